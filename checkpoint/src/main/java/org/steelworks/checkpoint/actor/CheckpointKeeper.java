@@ -58,7 +58,7 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
         }
     }
 
-    /** A member's buckets are on the disk. */
+    /** Reports that a member has written its buckets to disk. */
     public record PartWritten(long generation, BucketGroup group) implements Command {}
 
     /** A member could not write its buckets. */

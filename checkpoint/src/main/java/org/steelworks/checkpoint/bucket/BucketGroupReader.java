@@ -43,7 +43,7 @@ public final class BucketGroupReader implements Closeable {
         read(bucket, StatePart.SECOND_MOMENT, secondMoments);
     }
 
-    /** Reads one part of a bucket, advancing {@code out}, and checks it. */
+    /** Reads one part of a bucket into {@code out}, advancing its position, and verifies the checksum. */
     public void read(int bucket, StatePart part, ByteBuffer out) throws IOException {
         BucketEntry entry = manifest.buckets().get(bucket);
         int start = out.position();
@@ -54,9 +54,9 @@ public final class BucketGroupReader implements Closeable {
     }
 
     /**
-     * Checks one part of a bucket in pieces, without holding all of it.
+     * Verifies the checksum of one part of a bucket, reading it in chunks through {@code scratch}.
      *
-     * @throws FormatException where its checksum does not match
+     * @throws FormatException if the checksum does not match
      */
     public void check(BucketEntry entry, StatePart part, ByteBuffer scratch) throws IOException {
         DigestStream digest = new DigestStream();

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.steelworks.core.bucket.Bucket;
 
-/** Lends the state of buckets, one at a time, to a writer. */
+/** Gives a checkpoint writer temporary access to the weights and AdamW moments of one bucket at a time. */
 @FunctionalInterface
 public interface BucketSource {
     /** A callback that reads a borrowed bucket. */

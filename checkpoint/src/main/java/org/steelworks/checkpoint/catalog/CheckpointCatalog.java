@@ -69,7 +69,7 @@ public record CheckpointCatalog(Store store) {
 
     /**
      * Returns the metadata of the newest complete checkpoint that matches the filter. Older manifests are not read,
-     * because each lists all shards.
+     * because a manifest lists all data shards and can be large.
      */
     public Optional<CheckpointFacts> newest(Predicate<CheckpointFolder> filter) throws IOException {
         return publishedSteps().descendingSet().stream()

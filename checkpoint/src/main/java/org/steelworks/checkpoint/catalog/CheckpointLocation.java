@@ -55,7 +55,8 @@ public final class CheckpointLocation {
     }
 
     /**
-     * The step of the newest complete checkpoint of a run that may still train, without verifying it; empty for any other folder.
+     * Returns the step of a run's newest complete checkpoint, without verifying it. The run may still be training.
+     * Returns empty if the path is not a run folder or has no complete checkpoint.
      */
     public static OptionalLong newestStep(Path path) throws IOException {
         if (!Files.isDirectory(path.resolve(FOLDER))) {
@@ -119,9 +120,9 @@ public final class CheckpointLocation {
     }
 
     /**
-     * The newest checkpoint in a run's folder or a folder of checkpoints, as in {@link #find}, with the caller's own check.
+     * Like {@link #find} for a run folder or a folder of checkpoints, but validates each candidate with {@code check}.
      *
-     * @param check returns what is wrong with a complete checkpoint, or null
+     * @param check returns an error message for an unusable checkpoint, or null for a usable one
      */
     public static Found newest(Path path, Function<CheckpointFolder, String> check) throws IOException {
         List<CheckpointCatalog.Listing> listings = catalog(path).list();

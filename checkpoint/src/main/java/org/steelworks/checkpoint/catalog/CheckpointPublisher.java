@@ -27,7 +27,7 @@ import org.steelworks.core.model.ParameterTable;
  * renames the folder and deletes old checkpoints. Each run has one publisher. Not thread-safe.
  */
 public final class CheckpointPublisher {
-    /** An empty file that marks a checkpoint as timed. */
+    /** The name of the empty file that marks a checkpoint as triggered by {@code checkpoint.every_minutes}. */
     public static final String TIMED = "timed";
 
     private final Store store;

@@ -39,8 +39,8 @@ public final class StateReader implements Closeable {
     }
 
     /**
-     * A reader that checks each part of a bucket before it first reads from it. It opens all files now, so it can still
-     * read them after the run has deleted the checkpoint.
+     * Creates a reader that verifies the checksum of each bucket part on first access. All files are opened
+     * immediately, so they stay readable if the run deletes the checkpoint.
      */
     public static StateReader checking(CheckpointFolder checkpoint) throws IOException {
         StateReader state = new StateReader(checkpoint, ByteBuffer.allocateDirect(SCRATCH_BYTES));
@@ -65,9 +65,9 @@ public final class StateReader implements Closeable {
     }
 
     /**
-     * Fills {@code out} up to its limit with fp32 little-endian.
+     * Fills {@code out} up to its limit with little-endian fp32 values.
      *
-     * @param first first element inside the parameter
+     * @param first the index of the first element to read, relative to the parameter's start
      */
     public void read(Manifest.ParameterEntry parameter, StatePart part, long first, ByteBuffer out) throws IOException {
         long elements = out.remaining() / Float.BYTES;

@@ -1,10 +1,10 @@
 package org.steelworks.checkpoint.format;
 
 /**
- * The frozen model that an adapter was trained on.
+ * The frozen model that a LoRA adapter was trained on.
  *
- * @param digest XXH3-128 of its weights as fp32, in the order of its parameter table; it does not depend on how files store them
- * @param folder where the run found it; only a hint, since the digest decides
+ * @param digest the XXH3-128 of the weights as fp32, in parameter table order, independent of the file format
+ * @param folder the folder that the run loaded the model from. It is only a hint: the digest identifies the model.
  */
 public record BaseModel(String digest, String folder) {
     /** Ignores the folder, which changes when a run is moved. */

@@ -48,7 +48,7 @@ public record Manifest(CheckpointFacts facts, List<BucketEntry> buckets, List<Pa
         }
     }
 
-    /** The manifest of a model's state; {@code buckets} must be the plan's, in order. */
+    /** Creates the manifest of a checkpoint. {@code buckets} must match the model's {@link BucketPlan}, in order. */
     public static Manifest of(CheckpointFacts facts, List<BucketEntry> buckets) {
         ParameterTable table = ParameterTable.of(facts.model());
         if (!buckets.stream()

@@ -1,6 +1,6 @@
 package org.steelworks.checkpoint.format;
 
-/** The three fp32 numbers kept per parameter element. */
+/** The three fp32 values stored per parameter element: the weight and AdamW's two moments. */
 public enum StatePart {
     WEIGHTS("w"),
     FIRST_MOMENT("m"),

@@ -49,7 +49,8 @@ public final class GgufArchitecture {
             refuseIf(llama3, "Qwen3 with rope_type llama3");
             return new GgufArchitecture(spec, "qwen3");
         }
-        // llama.cpp's qwen2 has neither head_dim nor rope_freqs. Its llama has both, and takes the biases too.
+        // llama.cpp's qwen2 architecture supports neither head_dim nor rope_freqs. Its llama architecture supports
+        // both, as well as attention biases.
         boolean qwen2 = spec.family().equals(ModelSpec.QWEN2) && !spec.hasOwnHeadSize() && !llama3;
         return new GgufArchitecture(spec, qwen2 ? "qwen2" : LLAMA);
     }

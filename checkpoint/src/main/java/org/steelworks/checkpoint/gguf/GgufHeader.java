@@ -6,7 +6,7 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/** Builds the start of a GGUF file of version 3: the metadata in the order of the calls, then the tensor directory. */
+/** Builds the header of a GGUF v3 file: the metadata in insertion order, followed by the tensor directory. */
 final class GgufHeader {
 
     private static final int MAGIC = 0x46554747;

@@ -8,8 +8,8 @@ public sealed interface GgufSegmentation {
     /**
      * Byte-level BPE.
      *
-     * @param preTokenizer llama.cpp's name for the rule that splits text into words
-     * @param merges pairs with a space between, in order of rank
+     * @param preTokenizer llama.cpp's name for the pre-tokenizer
+     * @param merges the BPE merges as space-separated pairs, in rank order
      */
     record ByteLevel(String preTokenizer, List<String> merges) implements GgufSegmentation {}
 

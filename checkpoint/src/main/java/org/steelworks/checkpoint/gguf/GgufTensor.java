@@ -12,7 +12,7 @@ import org.steelworks.core.tensor.Shape;
  */
 record GgufTensor(String name, Shape shape, GgufType type, int chunkElements, Values values) {
 
-    /** The elements in the order of the file. */
+    /** Reads the tensor's elements in GGUF storage order. */
     @FunctionalInterface
     interface Values {
 

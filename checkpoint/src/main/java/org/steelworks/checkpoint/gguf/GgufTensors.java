@@ -39,7 +39,10 @@ final class GgufTensors {
 
     private GgufTensors() {}
 
-    /** The tensors, sorted by name. Vectors stay in f32, and a matrix whose rows do not fit the type becomes f16. */
+    /**
+     * Returns the tensors, sorted by name. Vectors stay in f32. A matrix falls back to f16 if its row length is not a
+     * multiple of the type's block size.
+     */
     static List<GgufTensor> of(GgufArchitecture architecture, WeightSource weights, GgufType type) {
         List<GgufTensor> tensors = new ArrayList<>();
         for (Parameter parameter : ParameterTable.of(architecture.spec()).parameters()) {
@@ -78,7 +81,10 @@ final class GgufTensors {
         return new GgufTensor(name, shape, type, Math.max(1, CHUNK_ELEMENTS / row) * row, values);
     }
 
-    /** Reads one head at a time, and alternates the rows of its first and second half. */
+    /**
+     * Permutes Q or K rows from the rotate-half RoPE layout to the interleaved layout. Each read covers one attention
+     * head.
+     */
     private static GgufTensor.Values interleaved(GgufTensor.Values values, int headSize) {
         return (first, out) -> {
             ByteBuffer head = ByteBuffer.allocate(out.remaining()).order(ByteOrder.LITTLE_ENDIAN);

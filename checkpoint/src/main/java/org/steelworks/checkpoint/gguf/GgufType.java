@@ -6,12 +6,12 @@ import java.util.Optional;
 import org.steelworks.checkpoint.format.ElementType;
 import org.steelworks.checkpoint.format.Narrowing;
 
-/** The tensor types that an export writes, with their encodings. Pure. */
+/** The tensor types that a GGUF export supports, with their encoders. */
 public enum GgufType {
     F32(0, 0, 1, 4),
     F16(1, 1, 1, 2),
     BF16(30, 32, 1, 2),
-    /** Blocks of 32 signed bytes, each after its scale in f16. */
+    /** Blocks of one f16 scale followed by 32 int8 values. */
     Q8_0(8, 7, 32, 34);
 
     private static final int HALF_INFINITY = 0x7c00;
@@ -39,7 +39,7 @@ public enum GgufType {
         };
     }
 
-    /** Its name on the command line. */
+    /** Returns the type's command-line name. */
     public String key() {
         return name().toLowerCase(Locale.ROOT);
     }
@@ -102,7 +102,10 @@ public enum GgufType {
         }
     }
 
-    /** IEEE binary16, rounded to nearest with ties to even. {@code weight} is the value to report. */
+    /**
+     * Converts to IEEE binary16, rounding to nearest with ties to even. If the result is not finite, throws an
+     * exception that reports {@code weight}.
+     */
     private static short finiteHalf(float value, float weight) {
         // Subnormal numbers share the exponent -14. A significand that rounds up to 2048 carries into the exponent.
         int exponent = Math.max(-14, Math.getExponent(value));

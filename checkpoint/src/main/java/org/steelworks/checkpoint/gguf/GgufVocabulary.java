@@ -3,13 +3,13 @@ package org.steelworks.checkpoint.gguf;
 import java.util.List;
 
 /**
- * A tokenizer as llama.cpp reads it.
+ * The tokenizer metadata of a GGUF file.
  *
- * @param tokens one for each row of the embedding
- * @param bos -1 if there is none
- * @param addBos whether a plain prompt starts with {@code bos}
- * @param ends distinct tokens that end generation. The first is the {@code eos_token} of the chat template
- * @param chatTemplate in Jinja, or null
+ * @param tokens one token per embedding row
+ * @param bos the BOS token id, or -1 if there is none
+ * @param addBos whether BOS is prepended to a plain prompt
+ * @param ends the distinct EOS token ids. The first is the {@code eos_token} of the chat template
+ * @param chatTemplate the Jinja chat template, or null
  */
 public record GgufVocabulary(
         GgufSegmentation segmentation,
@@ -31,7 +31,7 @@ public record GgufVocabulary(
         CONTROL(3),
         /** An added token that is not special. */
         USER_DEFINED(4),
-        /** A row of a padded embedding. */
+        /** A placeholder for a padding row of the embedding matrix. */
         UNUSED(5),
         /** A SentencePiece token for one byte, such as {@code <0x0A>}. */
         BYTE(6);
@@ -43,10 +43,10 @@ public record GgufVocabulary(
         }
     }
 
-    /** A token's text as {@code tokenizer.json} spells it. */
+    /** A vocabulary entry. The text is written as in {@code tokenizer.json}. */
     public record Token(String text, Kind kind) {}
 
-    /** The end tokens for which GGUF has no key. */
+    /** Returns the EOS token ids that are not exported, because GGUF has only three keys for them. */
     public List<Integer> omittedEnds() {
         return ends.stream().skip(END_KEYS.size()).toList();
     }

@@ -203,7 +203,7 @@ public final class AdaptedModel implements WeightSource, Closeable {
         return adapter;
     }
 
-    /** The recipe's settings; empty for a PEFT folder. */
+    /** Returns the LoRA settings of the training recipe, or empty if the adapter was loaded from a PEFT folder. */
     public Optional<LoraSpec> lora() {
         return Optional.ofNullable(lora);
     }
@@ -225,7 +225,7 @@ public final class AdaptedModel implements WeightSource, Closeable {
         }
     }
 
-    /** Accepts the base whatever its weights are, because the user chose it. */
+    /** Accepts a base model that the user chose explicitly, even if its digest differs from the recorded one. */
     public void acceptBase() throws IOException {
         if (baseDigest == null) {
             return;

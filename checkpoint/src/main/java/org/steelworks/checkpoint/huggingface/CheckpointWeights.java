@@ -15,7 +15,7 @@ public final class CheckpointWeights implements WeightSource, Closeable {
     private final CheckpointFolder checkpoint;
     private final StateReader reader;
 
-    /** The weights of a checkpoint that was verified. */
+    /** Opens the weights of a checkpoint that the caller has already verified. */
     public CheckpointWeights(CheckpointFolder checkpoint) {
         this(checkpoint, new StateReader(checkpoint));
     }

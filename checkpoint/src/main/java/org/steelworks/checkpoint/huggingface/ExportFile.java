@@ -8,7 +8,10 @@ public record ExportFile(String name, long size, Content content) {
     /** The bytes of a file. */
     @FunctionalInterface
     public interface Content {
-        /** Fills {@code out} up to its limit. A range starts at a multiple of 8, and ends at one or at the file's end. */
+        /**
+         * Fills {@code out} up to its limit. The range must start on an 8-byte boundary, and must end on one or at the
+         * end of the file.
+         */
         void read(long position, ByteBuffer out) throws IOException;
     }
 

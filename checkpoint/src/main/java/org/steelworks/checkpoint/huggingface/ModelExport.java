@@ -141,7 +141,7 @@ public final class ModelExport {
         return publish(files, table, target, written -> compare(files.get(0), written));
     }
 
-    /** Reads a folder back before it is published. */
+    /** Verifies the written folder before it is renamed to its final name. */
     private interface Check {
         void of(Path written) throws IOException;
     }

@@ -109,7 +109,10 @@ public final class ModelImport implements WeightSource, Closeable {
         return WeightSource.digest(table, this);
     }
 
-    /** Equal for two imports only if they read the same unchanged files, or a run's copy of them, as the same model. */
+    /**
+     * Returns a key that identifies the model. Two imports have equal keys only if they have the same spec and read the
+     * same unmodified weight files, or a run's copy of those files.
+     */
     public String identity() throws IOException {
         String stamp = stamp();
         return spec
@@ -119,7 +122,10 @@ public final class ModelImport implements WeightSource, Closeable {
                         .orElse(stamp);
     }
 
-    /** Changes when a weight file is written or replaced. Hard links have the same stamp. Reads no weight. */
+    /**
+     * Returns a fingerprint of the weight files' inodes, sizes and modification times, without reading any weights.
+     * Hard links have the same fingerprint.
+     */
     public String stamp() throws IOException {
         StringBuilder stamp = new StringBuilder();
         for (SafetensorsReader file : files) {
@@ -132,7 +138,7 @@ public final class ModelImport implements WeightSource, Closeable {
         return stamp.toString();
     }
 
-    /** The file's element type of a parameter. */
+    /** Returns the dtype in which a parameter is stored. */
     public ElementType type(Parameter parameter) {
         return location(parameter).tensor().type();
     }
@@ -279,7 +285,10 @@ public final class ModelImport implements WeightSource, Closeable {
         return type == ElementType.F32 || type == ElementType.BF16 || type == ElementType.F16;
     }
 
-    /** Rotary frequencies are a function of the configuration; a tied head is checked on its own. */
+    /**
+     * Returns whether an extra tensor can be ignored. RoPE frequencies are recomputed from the config, and a tied LM
+     * head is checked separately.
+     */
     private boolean isIgnored(String name) {
         return name.endsWith(".rotary_emb.inv_freq") || (spec.tied() && name.equals(HEAD));
     }

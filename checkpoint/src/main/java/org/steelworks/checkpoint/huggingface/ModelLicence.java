@@ -134,7 +134,7 @@ public record ModelLicence(String metadata, Map<String, byte[]> files) {
         }
     }
 
-    /** The files of a folder from which {@link #read} gives this licence. */
+    /** Serializes the licence as files, keyed by name, that {@link #read} can load. */
     public Map<String, byte[]> asFolder() {
         Map<String, byte[]> all = new TreeMap<>(files);
         all.put(CARD, (HEADER_MARK + "\n" + metadata + HEADER_MARK + "\n").getBytes(StandardCharsets.UTF_8));

@@ -45,12 +45,14 @@ public record ModelUsage(Chat chat, ObjectNode generation) {
                 object(folder.resolve("tokenizer_config.json")).path(END_KEY).textValue());
     }
 
-    /** Whether a Hugging Face folder has generation settings of its own. */
+    /** Returns whether a Hugging Face folder has a {@code generation_config.json}. */
     public static boolean hasGeneration(Path folder) {
         return Files.isRegularFile(folder.resolve(GENERATION));
     }
 
-    /** The generation settings of a Hugging Face folder; token ids that they lack come from {@code config.json}. */
+    /**
+     * Reads a folder's {@code generation_config.json}. Missing special token ids are taken from {@code config.json}.
+     */
     public static ObjectNode generationOf(Path folder) throws IOException {
         ObjectNode generation = object(folder.resolve(GENERATION));
         // with this key, some versions of transformers replace the settings by those of config.json
@@ -64,7 +66,7 @@ public record ModelUsage(Chat chat, ObjectNode generation) {
         return generation;
     }
 
-    /** The end tokens that generation settings list; none for null. */
+    /** Returns the EOS token ids in a generation config, or an empty list if the config is null. */
     public static List<Integer> endIds(ObjectNode generation) {
         if (generation == null) {
             return List.of();

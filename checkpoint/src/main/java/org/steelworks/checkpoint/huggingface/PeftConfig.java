@@ -36,7 +36,7 @@ public final class PeftConfig {
 
     private static final String BASE = "base_model_name_or_path";
 
-    /** The two ways to give an adapter another base, for messages. */
+    /** The error hint that explains how to override an adapter's base model. */
     public static final String BASE_OVERRIDE_HINT = "with --base, or as " + BASE + " in " + FILE;
 
     private static final String DIGEST = "weights_digest";
@@ -190,7 +190,10 @@ public final class PeftConfig {
         return folder.resolve(baseName()).toAbsolutePath().normalize();
     }
 
-    /** The base model's folder: {@link #namedBase}, or else the name relative to the current folder, as PEFT reads it. */
+    /**
+     * Looks for the base model in {@link #namedBase}, then relative to the working directory as PEFT does. Returns
+     * empty if neither folder exists.
+     */
     public Optional<Path> localBase() {
         return Stream.of(namedBase(), Path.of(baseName()).toAbsolutePath().normalize())
                 .filter(Files::isDirectory)
@@ -229,7 +232,10 @@ public final class PeftConfig {
         return Files.isRegularFile(file) ? json(file).path(DIGEST).textValue() : null;
     }
 
-    /** The configuration of an export. A base in the hub's cache is named as on the hub. */
+    /**
+     * Builds the {@code adapter_config.json} of an export. A base model in the hub cache is recorded by repository and
+     * revision.
+     */
     static ObjectNode write(LoraSpec lora, Path base) {
         ObjectNode config = JsonNodeFactory.instance.objectNode();
         config.put("peft_type", "LORA").put("task_type", "CAUSAL_LM");

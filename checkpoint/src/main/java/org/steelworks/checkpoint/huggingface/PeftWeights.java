@@ -22,7 +22,10 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.ModelSpec;
 
-/** The {@code adapter_model.safetensors} of a PEFT folder. Every name and shape is checked against the base before a weight is read. */
+/**
+ * Reads and writes the {@code adapter_model.safetensors} of a PEFT folder. Tensor names and shapes are validated
+ * against the base model before any weights are read.
+ */
 final class PeftWeights {
     /** The prefix of PEFT's tensor names. */
     static final String PREFIX = "base_model.model.";
@@ -75,7 +78,10 @@ final class PeftWeights {
                 new ShardContent(header, name -> table.find(name.substring(PREFIX.length())), source));
     }
 
-    /** The base's linear layers that the configuration selects or the file has weights for. */
+    /**
+     * Returns the base model's linear layers that are listed in {@code target_modules} or have LoRA weights in the
+     * file.
+     */
     private static List<String> modules(
             PeftConfig config, ModelSpec model, Map<String, SafetensorsHeader.Entry> tensors) {
         return IntStream.range(0, model.layers())

@@ -11,7 +11,7 @@ import org.steelworks.checkpoint.format.Narrowing;
 import org.steelworks.checkpoint.format.SafetensorsHeader;
 import org.steelworks.core.model.Parameter;
 
-/** Computes any range of an exported safetensors file from a model's weights. */
+/** Generates any byte range of an exported safetensors file on demand from a model's weights. */
 final class ShardContent implements ExportFile.Content {
     private final byte[] header;
     private final TreeMap<Long, SafetensorsHeader.Entry> tensors = new TreeMap<>();

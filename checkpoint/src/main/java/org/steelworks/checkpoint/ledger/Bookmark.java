@@ -19,7 +19,7 @@ import org.steelworks.core.digest.DigestStream;
  * valid only while the bytes just before that offset are unchanged. Short files have none. Not thread-safe.
  */
 public final class Bookmark {
-    /** The folder with the bookmarks, beside their files. */
+    /** The subfolder that holds bookmarks, located next to the bookmarked files. */
     public static final String FOLDER = "bookmarks";
 
     private static final int SAVE_INTERVAL_BYTES = 512 << 10;
@@ -44,7 +44,7 @@ public final class Bookmark {
         this.name = name + ".mark";
     }
 
-    /** The saved state; empty if there is none that fits the file. */
+    /** Returns the saved state, or empty if it is missing, corrupt or no longer matches the file. */
     public <T> Optional<T> read(Class<T> type) {
         String path = AtomicPublish.join(folder, name);
         try {
@@ -74,7 +74,10 @@ public final class Bookmark {
         }
     }
 
-    /** Saves the state at a position, if that is far from the last one. A failure only slows the next reader down. */
+    /**
+     * Saves the state if the offset is at least {@code SAVE_INTERVAL_BYTES} from the last saved offset. Failures are
+     * only logged, because a bookmark is just a cache.
+     */
     public void moveTo(long offset, Supplier<?> state) {
         if (Math.abs(offset - position) < SAVE_INTERVAL_BYTES) {
             return;

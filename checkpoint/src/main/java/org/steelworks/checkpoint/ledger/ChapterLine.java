@@ -67,7 +67,7 @@ final class ChapterLine {
         return line;
     }
 
-    /** The fork that begins with the line of a chapter, if any. */
+    /** Parses the fork recorded in a chapter line, if there is one. */
     static Optional<Fork> fork(ObjectNode line) {
         if (!line.has(FORK)) {
             return Optional.empty();

@@ -74,7 +74,11 @@ public final class JsonLinesFile implements Closeable {
         return new LineScan(store.describe(AtomicPublish.join(folder, file)), (number, offset, line) -> {});
     }
 
-    /** @param onSync called whenever all lines of the scan are on the disk */
+    /**
+     * Opens or creates a file, continuing the given scan.
+     *
+     * @param onSync called after each successful fsync
+     */
     static JsonLinesFile open(Store store, String folder, String file, LineScan scan, Runnable onSync)
             throws IOException {
         String path = AtomicPublish.join(folder, file);
@@ -155,7 +159,7 @@ public final class JsonLinesFile implements Closeable {
         lastStep = Math.min(lastStep, step);
     }
 
-    /** The newest chapter, from 1. */
+    /** Returns the number of the newest chapter, starting at 1. */
     public long chapter() {
         return chapter;
     }
@@ -183,7 +187,7 @@ public final class JsonLinesFile implements Closeable {
         return scan.lines();
     }
 
-    /** Lines that survive a power cut. */
+    /** Returns the number of lines that have been fsynced. */
     public long durableLines() {
         return durableLines;
     }
@@ -206,7 +210,7 @@ public final class JsonLinesFile implements Closeable {
         out.close();
     }
 
-    /** Reads one line's object, or fails with the line's number. */
+    /** Parses a line as a JSON object. Error messages include the file name and line number. */
     static ObjectNode parse(String line, String name, long number) {
         if (CanonicalJson.read(line, name + ", line " + number) instanceof ObjectNode object) {
             return object;

@@ -21,7 +21,11 @@ final class LedgerIndex implements Closeable {
     /** The number of lines between index entries. */
     private static final int INDEX_INTERVAL = 1024;
 
-    /** A range of steps on consecutive lines. It ends at the next part or the newest step. */
+    /**
+     * A range of steps stored on consecutive lines. It ends at the next range or at the newest step.
+     *
+     * @param index the byte offset of every {@code INDEX_INTERVAL}-th line of the range
+     */
     record Part(long firstStep, long firstLine, List<Long> index) {
         long line(long step) {
             return firstLine + step - firstStep;
@@ -121,7 +125,7 @@ final class LedgerIndex implements Closeable {
         return lastStep;
     }
 
-    /** The newest chapter; the first one has no fingerprint here. */
+    /** Returns the newest chapter. The ledger stores no fingerprint for the first chapter. */
     Chapter chapter() {
         return chapters.get(chapters.size() - 1);
     }

@@ -23,7 +23,7 @@ final class LineCursor implements Closeable {
         this.nextLine = firstLine;
     }
 
-    /** Number of the line that {@link #next} gives, from 1. */
+    /** Returns the 1-based number of the line that {@link #next} will return. */
     long nextLine() {
         return nextLine;
     }

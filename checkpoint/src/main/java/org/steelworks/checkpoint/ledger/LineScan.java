@@ -33,7 +33,7 @@ final class LineScan {
         return new State(validBytes, lines, lastStep, chapter);
     }
 
-    /** The visitor does not see the skipped lines. */
+    /** Resumes from a saved scan state. The visitor is not called for the skipped lines. */
     void skipTo(State state) {
         validBytes = state.bytes();
         lines = state.lines();

@@ -10,7 +10,10 @@ import java.util.Optional;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.checkpoint.store.Store;
 
-/** The first part of a ledger or metrics file, which ends with the valid line of a step. The run may still append to the file. */
+/**
+ * The prefix of a ledger or metrics file, up to and including the last line written for a given step. The run may keep
+ * appending to the file.
+ */
 public final class StepPrefix {
 
     private final Path file;
@@ -25,7 +28,9 @@ public final class StepPrefix {
         this.step = step;
     }
 
-    /** Empty if the file has no line of that step. The prefix of step 0 has no lines. */
+    /**
+     * Finds the prefix, or returns empty if the file has no line for {@code step}. The prefix for step 0 has no lines.
+     */
     public static Optional<StepPrefix> of(Path file, long step) throws IOException {
         StepPrefix prefix = new StepPrefix(file, step);
         if (step > 0 && Files.exists(file)) {
@@ -51,7 +56,7 @@ public final class StepPrefix {
         return chapterOfStep;
     }
 
-    /** Writes the prefix to a new file of the same name in a folder, durably. */
+    /** Copies the prefix to a new file of the same name in {@code folder}, and fsyncs it. */
     public void copyTo(Path folder) throws IOException {
         try (FileChannel out = FileChannel.open(
                 folder.resolve(file.getFileName()), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {

@@ -6,7 +6,7 @@ import java.util.function.LongPredicate;
 
 /**
  * Chooses the checkpoints to delete: all that are older than the newest K valid ones. The last valid checkpoint is
- * therefore never deleted. Timed checkpoints do not evict the others, so up to 2K are kept.
+ * therefore never deleted. Time-triggered checkpoints do not evict the others, so up to 2 * K are kept.
  */
 public final class RetentionRule {
     /**

@@ -31,7 +31,7 @@ public record AtomicPublish(Store store) {
         store.syncFolder(parent);
     }
 
-    /** A path under a folder; the empty folder is the root. */
+    /** Joins a folder and a name into a store path. An empty {@code folder} denotes the root. */
     public static String join(String folder, String name) {
         return folder.isEmpty() ? name : folder + "/" + name;
     }

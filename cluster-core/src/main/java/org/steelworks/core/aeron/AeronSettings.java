@@ -134,7 +134,7 @@ public record AeronSettings(
         return new ProportionalIdleStrategy(idleParkNs);
     }
 
-    /** The TCP threads of a worker on a machine with this many CPUs. */
+    /** Returns the number of TCP threads per worker on a machine with {@code cpus} CPUs. */
     public int tcpThreadsFor(int cpus) {
         return tcpThreads > 0 ? tcpThreads : Math.max(1, Math.min(DEFAULT_MAX_TCP_THREADS, cpus / CPUS_PER_TCP_THREAD));
     }

@@ -18,11 +18,12 @@ import org.slf4j.LoggerFactory;
 import org.steelworks.core.tensor.CommonBuffer;
 
 /**
- * Read-only memory that the processes of a node share, with one file for each content. The first process fills the file, and the last
- * one removes it. A file holds its state, zeros up to {@link SharedFiles#HEADER}, and then the buffer.
+ * Named read-only buffers that a node's processes share through memory-mapped files. The first process to map a buffer
+ * fills its file, and the last to close it deletes the file. A file holds a state byte, zero padding up to
+ * {@link SharedFiles#HEADER}, and the buffer.
  *
- * <p>Using and filling lock different bytes, so a process never waits for one that only uses the file. The kernel releases the locks of
- * a killed process.
+ * <p>The usage lock and the fill lock cover different bytes, so a process never waits for a reader. The kernel releases
+ * the locks of a killed process.
  */
 final class CommonFiles {
     private static final Logger LOG = LoggerFactory.getLogger(CommonFiles.class);

@@ -16,8 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The secrets in {@code steel.aeron.key-file}, one per line: the first encrypts, and all decrypt. A background thread rereads the
- * file for as long as the object is in use, so a slow disk never stalls the data plane. Any thread.
+ * The secrets in {@code steel.aeron.key-file}, one per line. The first is used for encryption, and all are accepted for
+ * decryption. A background thread reloads the file until this object is garbage-collected, so a slow disk never stalls
+ * the data plane. Thread-safe.
  */
 final class DataKeys {
     private static final Logger LOG = LoggerFactory.getLogger(DataKeys.class);

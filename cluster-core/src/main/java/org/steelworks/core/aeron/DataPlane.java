@@ -117,8 +117,8 @@ public final class DataPlane implements Agent, AutoCloseable {
     }
 
     /**
-     * Begins to open links for bulk items to these connected peers, and closes those to all others. A bulk item for another peer is
-     * still sent, and opens such a link.
+     * Starts opening bulk-transfer links to the given connected peers, and closes all other bulk-transfer links.
+     * Sending a bulk item to another peer opens a link on demand.
      */
     public void expectBulk(Set<PeerId> peers) {
         sender.expectBulk(peers);
@@ -130,13 +130,16 @@ public final class DataPlane implements Agent, AutoCloseable {
         return route != null && route.usesTcp();
     }
 
-    /** Why TCP to the peer has been unusable for several seconds, so that bulk items go over UDP; otherwise empty. */
+    /**
+     * Returns the cause if TCP to the peer has been down for several seconds and bulk items fall back to UDP. Otherwise
+     * returns an empty string.
+     */
     public String tcpOutage(PeerId peer) {
         PeerRoute route = sender.route(peer);
         return route == null ? "" : route.tcpOutage();
     }
 
-    /** Whether an item is still on its way to the peer. Sending it again would do nothing. */
+    /** Returns whether an item is still being sent to the peer, in which case resending it is a no-op. */
     public boolean isSending(PeerId peer, FrameKey key) {
         PeerRoute route = sender.route(peer);
         return route != null && route.has(key);
@@ -165,7 +168,10 @@ public final class DataPlane implements Agent, AutoCloseable {
         return receiver.hasRemoteSender();
     }
 
-    /** Why streams to or from these peers are missing, if this machine's shared memory is full; otherwise empty. */
+    /**
+     * Returns a diagnostic if this machine's shared memory is full and a stream to or from one of the peers is not
+     * connected. Otherwise returns an empty string.
+     */
     public String shortage(Set<PeerId> peers) {
         String shortage = space.shortage();
         boolean missing = !shortage.isEmpty()

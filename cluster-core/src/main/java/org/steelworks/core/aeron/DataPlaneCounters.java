@@ -19,12 +19,12 @@ public final class DataPlaneCounters {
         DROPPED_ITEMS,
         /** Items rejected because a peer's queue was full. */
         BACK_PRESSURED,
-        /** Publications opened again. */
+        /** Aeron publications that were reopened. */
         REOPENED,
         FRAMES_IN,
         BYTES_IN,
         ITEMS_IN,
-        /** New parts of large items that are not complete yet. */
+        /** Non-duplicate chunks received for items that are still incomplete. */
         PARTS_IN,
         /** Valid frames whose bytes had all been received before. */
         DUPLICATE_FRAMES,

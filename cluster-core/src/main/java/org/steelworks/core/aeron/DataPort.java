@@ -25,7 +25,10 @@ final class DataPort {
         return address.substring(address.lastIndexOf(':'));
     }
 
-    /** Replaces port 0 by a number that is free for both protocols. If none is found, the media driver chooses or reports the cause. */
+    /**
+     * Replaces port 0 with a port that is free for both TCP and UDP. If none is found, returns the inbox unchanged, so
+     * that the media driver picks a port or reports the bind error.
+     */
     static Endpoint forBothProtocols(Endpoint inbox, AeronSettings settings) {
         if (!inbox.udp().endsWith(":0")) {
             return inbox;

@@ -4,7 +4,7 @@ import java.util.OptionalLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Decides whether an existing driver folder is stale and may be removed. */
+/** Decides whether an existing Aeron media driver folder is stale and may be removed. */
 final class DriverFolderRule {
     /** A driver writes its heartbeat every second. */
     static final long FRESH_HEARTBEAT_MS = 3_000;
@@ -13,7 +13,11 @@ final class DriverFolderRule {
 
     private DriverFolderRule() {}
 
-    /** Parts of a folder's name. */
+    /**
+     * The parts of a driver folder's name.
+     *
+     * @param start the owning process's start time, see {@link ProcessStart}
+     */
     record Name(long uid, String node, long pid, long start) {
         @Override
         public String toString() {

@@ -27,7 +27,7 @@ final class DriverFolders {
         this.root = root;
     }
 
-    /** Makes the folder of this process, readable by its user only. */
+    /** Creates this process's folder with owner-only permissions. */
     Path create(String node) throws IOException {
         long pid = ProcessHandle.current().pid();
         long start = ProcessStart.of(pid).orElseThrow();
@@ -86,7 +86,7 @@ final class DriverFolders {
         }
     }
 
-    /** Containers may share a memory folder and not see one another's processes. */
+    /** Returns this process's pid namespace. Containers may share a tmpfs without seeing each other's processes. */
     private static String ownNamespace() throws IOException {
         return Files.readSymbolicLink(Path.of("/proc/self/ns/pid")).toString();
     }

@@ -18,14 +18,14 @@ import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * Encrypts and authenticates frames that leave the machine, by AES-256-GCM and a secret that all machines of a cluster have.
- * Every sender has a key of its own, made of the secret and a random salt that goes with each frame; its nonce counts frames, so
- * none is used twice. It takes a new salt every 2^27 frames, about 190 GB at the default frame size, which keeps each key within
- * the usual limit for GCM. A frame that is sent again by a stranger does no harm: equal keys of items mean equal bytes.
+ * Encrypts and authenticates frames between machines with AES-256-GCM. Each sender derives its key from the cluster
+ * secret and a random salt, which every frame carries. The nonce is a frame counter, so it never repeats. The salt
+ * changes every 2^27 frames (about 190 GB at the default frame size), which keeps each key within GCM's usage limit.
+ * Replayed frames are harmless, because items with equal keys have equal bytes.
  *
  * <pre>frame, encrypted | 16 bytes tag | 16 bytes salt | 8 bytes number of the frame</pre>
  *
- * One thread at a time.
+ * Not thread-safe.
  */
 final class FrameCipher {
     private static final int TAG = 16;
@@ -92,8 +92,8 @@ final class FrameCipher {
     }
 
     /**
-     * Triggers JIT compilation. Before it, a frame takes 100 times as long, which is too slow for peers that wait for a
-     * step.
+     * Triggers JIT compilation of the cipher. Uncompiled, it is 100 times slower, which would stall peers during a
+     * training step.
      */
     private void warmUp() {
         if (System.getProperty("java.vm.info", "").contains("emulated-client")) {
@@ -108,7 +108,7 @@ final class FrameCipher {
         }
     }
 
-    /** Forgets the derived keys when the secrets have changed. */
+    /** Clears the derived keys if the secrets have been rotated. */
     @SuppressWarnings("ReferenceEquality") // a list is replaced only when its content changes
     private void followRotation() {
         List<SecretKeySpec> latest = source.current();

@@ -20,12 +20,12 @@ import org.steelworks.core.tcp.TcpSink;
 import org.steelworks.core.tcp.TcpTransport;
 
 /**
- * Polls the inbox and reassembles items directly in the sink's buffers. Chunks may be duplicated or reordered. Invalid
- * frames, and frames of an unknown run or an old generation, are rejected and counted. Items from TCP pass the same
- * checks.
+ * Polls the inbox and reassembles items (whole messages, such as a gradient bucket) directly in the sink's buffers.
+ * Chunks may be duplicated or reordered. Invalid frames, and frames of an unknown run or an old generation, are
+ * rejected and counted. Items received over TCP pass the same checks.
  *
  * <p>If a frame holds a shared-memory location, the item is copied from there immediately, unless the sink reads it in
- * place. Once an item is complete, no other transfer of it writes to its buffer. Not thread-safe.
+ * place. Once an item is complete, duplicate transfers no longer write to its buffer. Not thread-safe.
  */
 final class FrameReceiver {
     /** The maximum number of frames per poll of one subscription. */
@@ -80,7 +80,7 @@ final class FrameReceiver {
         abandon(key -> key.runTag() == runTag && key.generation() < generation);
     }
 
-    /** From now on frames of this run are refused. */
+    /** Stops accepting this run's frames and abandons its partial items. */
     void leave(long runTag) {
         oldestGeneration.remove(runTag);
         sharedReader.unmapAll();
@@ -97,7 +97,7 @@ final class FrameReceiver {
         return inbox.size() > 1 && inbox.get(1).isConnected();
     }
 
-    /** Streams that are open to this inbox. */
+    /** Returns the number of sender streams connected to this inbox. */
     int senders() {
         return inbox.stream().mapToInt(Subscription::imageCount).sum();
     }

@@ -11,8 +11,8 @@ import org.steelworks.core.frame.LocationFrame;
 import org.steelworks.core.tcp.TcpTransport;
 
 /**
- * Sends items to peers through their {@link PeerRoute}s, without blocking. Items that do not fit in the log are queued
- * by reference, and {@link #doWork()} sends them round-robin across peers. Not thread-safe.
+ * Sends items to peers through their {@link PeerRoute}s, without blocking. Items that do not fit in the Aeron log
+ * buffer are queued by reference, and {@link #doWork()} sends them round-robin across peers. Not thread-safe.
  */
 final class FrameSender {
     /** The maximum number of chunks sent to one peer per round. */
@@ -38,7 +38,7 @@ final class FrameSender {
         this.clock = clock;
     }
 
-    /** Begins to open the stream to a peer; a stream to another endpoint of the same peer is revoked first. */
+    /** Starts opening a stream to a peer. If the peer's endpoint has changed, the old stream is revoked first. */
     void connect(PeerId peer, Endpoint endpoint) {
         PeerRoute existing = links.get(peer);
         if (existing != null && existing.stream().endpoint().equals(endpoint)) {

@@ -23,8 +23,8 @@ public final class MediaDriverOwner implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MediaDriverOwner.class);
 
     /**
-     * Terms of at least this size use sparse files. Smaller ones are preallocated, so that a full tmpfs cannot kill the
-     * process.
+     * Aeron term buffers of at least this size use sparse files. Smaller ones are preallocated, so that a full tmpfs
+     * cannot kill the process.
      */
     private static final int SPARSE_FROM_BYTES = 64 << 20;
 
@@ -45,10 +45,10 @@ public final class MediaDriverOwner implements AutoCloseable {
     }
 
     /**
-     * Removes folders of ended processes, checks the space, and starts the driver.
+     * Removes the folders of dead processes, checks the free space, and starts the driver.
      *
-     * @param node name of the node, {@code [a-z0-9-]{1,64}}
-     * @param neededBytes shared memory the machine's streams will take, see {@link StreamPlan#sharedMemoryBytes}
+     * @param node the node's name, {@code [a-z0-9-]{1,64}}
+     * @param neededBytes the shared memory that the machine's streams need, see {@link StreamPlan#sharedMemoryBytes}
      * @throws MediaDriverRefused if the folder cannot be used or has too little space
      */
     public static MediaDriverOwner start(AeronSettings settings, String node, long neededBytes) {
@@ -155,7 +155,10 @@ public final class MediaDriverOwner implements AutoCloseable {
                 .errorHandler(e -> LOG.warn("media driver in {}: {}", driverFolder, e.toString()));
     }
 
-    /** Exceeds the client timeout, so that a claim is unblocked only when its client can no longer commit it. */
+    /**
+     * Returns a timeout longer than the client timeout, so that Aeron releases a claimed buffer range only after its
+     * client can no longer commit it.
+     */
     private static long unblockTimeoutNs(long clientTimeoutNs) {
         return Math.max(Configuration.PUBLICATION_UNBLOCK_TIMEOUT_DEFAULT_NS, clientTimeoutNs + clientTimeoutNs / 2);
     }

@@ -198,7 +198,7 @@ final class PeerLink {
         }
     }
 
-    /** Sends one chunk. Returns false if the queue is empty or the log is full. */
+    /** Sends one chunk. Returns false if the queue is empty or the Aeron log buffer is full. */
     private boolean sendChunk(long nowNs) {
         PendingSend item = queue.next();
         if (item == null) {

@@ -7,9 +7,11 @@ import org.steelworks.core.tcp.TcpLink;
 import org.steelworks.core.tcp.TcpTransport;
 
 /**
- * The links to one peer. There is always an Aeron stream. Between workers of different machines that stream is small, and bulk items
- * take the best link that is open at the moment: TCP, a large stream that exists only while TCP is unusable, or the small stream. No
- * item waits for a link to open. One thread.
+ * The links to one peer, which always include an Aeron stream.
+ *
+ * <p>Between workers on different machines, that stream has small buffers. Bulk items, such as gradients, then use the
+ * first open link of these: TCP, a fallback Aeron stream with large buffers that exists only while TCP is unusable, or
+ * the small stream. Items never wait for a link to open. Not thread-safe.
  */
 final class PeerRoute {
     private final PeerId peer;
@@ -26,7 +28,10 @@ final class PeerRoute {
 
     private PeerLink large;
 
-    /** @param worker whether this process is a worker; the feed sends token blocks, which need a large stream */
+    /**
+     * @param worker whether this process is a worker, as opposed to the data feed, whose token blocks always need a
+     *     large stream
+     */
     PeerRoute(
             PeerId peer,
             Endpoint endpoint,

@@ -68,7 +68,7 @@ final class PendingSend {
         return sent;
     }
 
-    /** Where the next chunk starts in {@link #payload()}. */
+    /** Returns the offset of the next chunk in {@link #payload()}. */
     int nextByte() {
         return offset + sent;
     }

@@ -17,7 +17,6 @@ final class ProportionalIdleStrategy implements IdleStrategy {
     private final long maxSleepNs;
     private long sleptNs;
 
-    /** @param maxSleepNs the maximum sleep */
     ProportionalIdleStrategy(long maxSleepNs) {
         this.maxSleepNs = maxSleepNs;
     }

@@ -5,14 +5,14 @@ import org.steelworks.core.frame.FrameKey;
 /** Notified when the buffer of a {@link SendResult#SENT} item may be reused. */
 @FunctionalInterface
 public interface SendListener {
-    /** For memory that never changes. */
+    /** A no-op listener, for buffers that are never modified. */
     SendListener NONE = (key, outcome) -> {};
 
     /** The outcome of a send. */
     enum Outcome {
         /**
-         * All bytes are in the log, or were read from the TCP connection. This is not an acknowledgement: the receiver
-         * may still request the item again.
+         * All bytes were written to the Aeron log buffer, or were read from the TCP connection. This is not an
+         * acknowledgement: the receiver may still request the item again.
          */
         LOGGED,
         /** The item's generation was cancelled, the peer is gone, or the same item is already queued. */

@@ -28,12 +28,12 @@ import org.steelworks.core.tensor.CommonBuffer;
 
 /**
  * Allocates buffers that local peers can read. Each is a memory-mapped file in the node's folder. The data plane sends
- * such a peer only an item's location, and the peer reads it later with {@link SharedReader}.
+ * a local peer only an item's location, and the peer reads the item later with {@link SharedReader}.
  *
- * <p>A sender must call {@link #invalidate} before overwriting a buffer. As in a seqlock, this increments the file's version
- * (its edition), and a reader that sees a changed version discards what it read.
+ * <p>A sender must call {@link #invalidate} before overwriting a buffer. As in a seqlock, this increments the file's
+ * version, and a reader that sees a changed version discards what it read.
  *
- * <p>If shared memory is short, buffers are private and their contents are copied to peers. A file is deleted when its
+ * <p>If shared memory runs low, buffers are private and their contents are copied to peers. A file is deleted when its
  * buffer is garbage-collected. Thread-safe.
  */
 final class SharedMemory implements BufferSource, AutoCloseable {

@@ -1,6 +1,6 @@
 package org.steelworks.core.aeron;
 
-/** Decides whether to allocate a buffer in shared memory, which the Aeron logs also need. */
+/** Decides whether to allocate a buffer in shared memory, leaving space for Aeron's log buffers. */
 final class SharedSpaceRule {
     /**
      * Free space must be this multiple of the buffer size. The margin is for the logs of joining workers, and for other

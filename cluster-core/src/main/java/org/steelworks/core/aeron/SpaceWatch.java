@@ -30,8 +30,8 @@ final class SpaceWatch {
     }
 
     /**
-     * Returns a description of the shortage and its remedy, or an empty string. A shortage lasts from a driver error
-     * until another stream fits.
+     * Returns a description of the shortage and its remedy, or an empty string. A shortage is reported from the time of
+     * a driver error until there is space for one more stream.
      */
     String shortage() {
         long nowNs = context.nanoClock().nanoTime();

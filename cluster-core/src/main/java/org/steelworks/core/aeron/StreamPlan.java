@@ -9,7 +9,7 @@ public final class StreamPlan {
     private static final long DRIVER_BYTES = 48L << 20;
 
     private static final int TERMS_PER_LOG = 3;
-    /** Aeron's smallest term, and the largest frame that it allows in it. */
+    /** Aeron's minimum term buffer size in bytes. A frame may be at most an eighth of a term. */
     private static final int SMALL_TERM = 64 << 10;
 
     private static final int SMALL_MTU = SMALL_TERM / 8;
@@ -48,7 +48,9 @@ public final class StreamPlan {
         return new Route(channel, peer.stream(), false, reason);
     }
 
-    /** A worker's stream to another machine, for {@code Prepared} and requests. */
+    /**
+     * Returns the small-buffer route that a worker uses for {@code Prepared} messages and requests to another machine.
+     */
     static Route small(Endpoint peer, AeronSettings settings) {
         String channel = udp(peer, SMALL_TERM, Math.min(SMALL_MTU, settings.udpMtuBytes()));
         return new Route(channel, peer.stream(), false, "bulk items take another link");
@@ -93,7 +95,7 @@ public final class StreamPlan {
                 : pairs * TERMS_PER_LOG * settings.ipcTermBytes();
         long largeLog = (long) TERMS_PER_LOG * settings.udpTermBytes();
         long crossMachineStreams = 2L * local * remote;
-        // the feed is either here and sends to the remote workers, or elsewhere and sends to the local ones
+        // The data feed is either local and sends to the remote workers, or remote and sends to the local workers.
         long feedStreams = remote == 0 ? 0 : Math.max(local, remote);
         long largeStreams = settings.tcp() ? feedStreams : crossMachineStreams;
         return DRIVER_BYTES + sameMachine + crossMachineStreams * SMALL_LOG_BYTES + largeStreams * largeLog;

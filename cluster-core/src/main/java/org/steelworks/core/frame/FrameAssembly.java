@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 
-/** A bounded LRU table of partly received items. Not thread-safe. */
+/** An LRU table of items (data plane messages) that are being reassembled from frames. Not thread-safe. */
 public final class FrameAssembly {
     private final int maxItems;
     private final Map<FrameKey, PartialItem> items = new LinkedHashMap<>(16, 0.75f, true);
@@ -22,7 +22,7 @@ public final class FrameAssembly {
         this.maxItems = maxItems;
     }
 
-    /** The item under {@code key}, null if none was begun. */
+    /** Returns the partial item for {@code key}, or null if there is none. */
     public PartialItem find(FrameKey key) {
         if (last != null && last.key().equals(key)) {
             return last;

@@ -10,7 +10,7 @@ final class FrameChecksum {
     private ByteBuffer lastSource;
     private ByteBuffer lastView;
 
-    /** @return 0..2^32-1 */
+    /** Returns the frame's unsigned 32-bit checksum, excluding bytes {@code [skipFrom, skipTo)}. */
     long of(DirectBuffer frame, int offset, int length, int skipFrom, int skipTo) {
         crc.reset();
         if (frame.byteArray() != null) {

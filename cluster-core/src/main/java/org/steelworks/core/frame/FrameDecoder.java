@@ -69,7 +69,7 @@ public final class FrameDecoder {
         return payloadOffset;
     }
 
-    /** Bytes of the chunk, which starts {@link FrameEncoder#HEADER_LENGTH} bytes into the frame. */
+    /** Returns the chunk's size in bytes. The chunk starts {@link FrameEncoder#HEADER_LENGTH} bytes into the frame. */
     public int chunkLength() {
         return chunkLength;
     }

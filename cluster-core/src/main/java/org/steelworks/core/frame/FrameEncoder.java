@@ -10,17 +10,17 @@ import org.steelworks.core.frame.sbe.MessageHeaderEncoder;
  *
  * <pre>
  *  0  u16 block length (72)   2  u16 template (1)   4  u16 schema (21321)   6  u16 version (1)
- *  8  u32 checksum: CRC32C of bytes 0..7 and 12..end     12  u8 kind    13  u8 form (0 bytes, 1 place)    14  2 bytes of zero
+ *  8  u32 checksum: CRC32C of bytes 0..7 and 12..end     12  u8 kind    13  u8 form (0 bytes, 1 location)    14  2 bytes of zero
  * 16  u64 run tag            24  i64 generation     32  i64 step
  * 40  i64 total length       48  i64 payload offset  56  i32 chunk length   60  i32 sender
  * 64  i32 bucket             68  i32 node level      72  i32 node index     76  i32 leaf
- * 80  the chunk: bytes of the item, or the place where all of them are
+ * 80  the chunk: bytes of the item, or its location in shared memory
  * </pre>
  *
- * One thread at a time.
+ * Not thread-safe.
  */
 public final class FrameEncoder {
-    /** Bytes before the chunk. */
+    /** The header size in bytes. */
     public static final int HEADER_LENGTH = MessageHeaderEncoder.ENCODED_LENGTH + DataFrameEncoder.BLOCK_LENGTH;
 
     static final int CHECKSUM_OFFSET = MessageHeaderEncoder.ENCODED_LENGTH + DataFrameEncoder.checksumEncodingOffset();
@@ -31,13 +31,13 @@ public final class FrameEncoder {
     private final FrameChecksum checksum = new FrameChecksum();
 
     /**
-     * Completes a frame whose chunk is already in place.
+     * Writes the header and checksum for a chunk that is already in the buffer.
      *
      * @param buffer holds the chunk at {@code offset + HEADER_LENGTH}
-     * @param offset where the frame starts
-     * @param totalLength bytes of the item
-     * @param payloadOffset where the chunk belongs in the item
-     * @param chunkLength bytes of the chunk
+     * @param offset the frame's offset in the buffer
+     * @param totalLength the item's size in bytes
+     * @param payloadOffset the chunk's byte offset in the item
+     * @param chunkLength the chunk's size in bytes
      */
     public void encode(
             MutableDirectBuffer buffer,

@@ -10,9 +10,9 @@ public enum FrameKind {
     CREDIT(Kind.CREDIT, true, CreditFrame.LENGTH),
     /** One bucket's gradient summed over a subtree of leaves, fp32. Key: bucket, node. */
     GRADIENT(Kind.GRADIENT, false),
-    /** Reduced bucket, fp32. Key: bucket. */
+    /** A bucket's fully reduced gradient, fp32. Key: bucket. */
     REDUCED(Kind.REDUCED, false),
-    /** Compute weights of a bucket, in the type of its vector. Key: bucket. */
+    /** A bucket's compute weights, in the dtype in which they are stored. Key: bucket. */
     WEIGHTS(Kind.WEIGHTS, false),
     /** Master weights, first and second moments of a bucket, fp32, in this order. Key: bucket. */
     STATE(Kind.STATE, false),
@@ -42,7 +42,7 @@ public enum FrameKind {
         return urgent;
     }
 
-    /** Gradients, weights and optimizer state: between machines they travel over TCP. */
+    /** Whether this kind carries gradients, weights or optimizer state, which are sent over TCP between machines. */
     public boolean bulk() {
         return !urgent && this != BLOCK;
     }

@@ -6,7 +6,7 @@ public enum FrameRefusal {
     NONE,
     /** Shorter than a header. */
     SHORT,
-    /** Not a frame of this schema. */
+    /** The schema ID or template ID does not match. */
     FOREIGN,
     /** A frame of another version of the schema. */
     VERSION,
@@ -18,9 +18,9 @@ public enum FrameRefusal {
     SEAL,
     /** The frame was corrupted in transit. */
     CHECKSUM,
-    /** A run this process does not take part in. */
+    /** The frame belongs to a run in which this process does not take part. */
     OTHER_RUN,
-    /** A generation that has ended. */
+    /** The frame belongs to an earlier generation. */
     STALE,
     /** The item is already complete, or was not expected. */
     UNWANTED,

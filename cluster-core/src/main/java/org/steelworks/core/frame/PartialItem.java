@@ -34,7 +34,7 @@ public final class PartialItem {
         return key;
     }
 
-    /** Bytes of the item. */
+    /** Returns the item's size in bytes. */
     public int totalLength() {
         return totalLength;
     }

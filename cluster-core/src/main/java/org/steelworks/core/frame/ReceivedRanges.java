@@ -7,7 +7,7 @@ import java.util.Arrays;
  * different transmissions and transports can be combined.
  */
 final class ReceivedRanges {
-    /** Enough for every second chunk of the largest item over the smallest MTU. */
+    /** Large enough to track the largest item at the smallest MTU when every other chunk is lost. */
     static final int MAX_RANGES = 8192;
 
     private long[] from = new long[4];

@@ -7,22 +7,23 @@ import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
 
 /**
- * How a run orders its computations. All versions compute the same function but round differently, so the version is
- * an item of the fingerprint, and a run changes it only in a new chapter. Other classes ask for a property and
- * never compare versions. See docs/internals/compatibility.md.
+ * The numerics version, which fixes the order of a run's floating-point operations. All versions are mathematically
+ * equivalent but round differently. The version is therefore part of the fingerprint, and a run changes it only in a
+ * new chapter. Callers use the feature methods and never compare versions. See docs/internals/compatibility.md.
  */
 public enum Arithmetic {
-    /** Each answer is computed with its own copy of the prompt. Fingerprints without the item have this version. */
+    /** The prompt is recomputed for each completion. This is the default for fingerprints that record no version. */
     V1,
     /**
-     * A group or pair computes its prompt once, the head computes only the trained tokens, several groups are generated in one
-     * batch, and attention reads the KV cache in place. On a CPU, the CPU decoder generates for dense models.
+     * The prompt is computed once per GRPO group or DPO pair, and the LM head runs only on target tokens. Several
+     * groups are generated in one batch, and attention reads the KV cache in place. On a CPU, dense models generate
+     * with the CPU decoder.
      */
     V2,
     /** SFT computes logits only for target tokens, in every model. */
     V3;
 
-    /** The version of inference. New runs start with its {@link #forRun} equivalent. */
+    /** The version used for inference. New runs start with its {@link #forRun} equivalent. */
     public static final Arithmetic NEWEST = V3;
 
     static final String ITEM = "arithmetic";
@@ -44,7 +45,10 @@ public enum Arithmetic {
         return since(V2);
     }
 
-    /** Whether DPO with stored reference values uses one pass per pair, to match how those values were computed. */
+    /**
+     * Whether DPO with precomputed reference log-probabilities runs one forward pass per pair, as the precomputation
+     * did.
+     */
     public boolean repeatsReferencePasses() {
         return since(V2);
     }
@@ -59,7 +63,7 @@ public enum Arithmetic {
         return since(V2);
     }
 
-    /** Whether attention of one new position reads the KV cache without copying it. */
+    /** Whether single-token decoding reads the KV cache without copying it. */
     public boolean readsCacheInPlace() {
         return since(V2);
     }
@@ -69,15 +73,18 @@ public enum Arithmetic {
         return since(V3) || skippedBeforeV3(model);
     }
 
-    /** Runs before V3 did not record which head they used. This rule reconstructs it, and must never change. */
+    /**
+     * Runs before V3 did not record whether the LM head skipped masked tokens. This rule infers it and must never
+     * change.
+     */
     private static boolean skippedBeforeV3(ModelSpec model) {
         return model.hasLora()
                 || (model.feedForward().isSwiGlu() && !model.family().equals(ModelSpec.QWEN2));
     }
 
     /**
-     * The oldest version that computes a run exactly as this one does. Fingerprints name that version, so a new version does not
-     * change the fingerprints of runs that it does not affect.
+     * Returns the oldest version that gives bit-identical results to this one for the given run. Fingerprints record
+     * that version, so a new version does not change the fingerprints of unaffected runs.
      *
      * @param objective null for pretraining
      */
@@ -92,7 +99,10 @@ public enum Arithmetic {
         };
     }
 
-    /** The version after {@code --new-chapter}. A run does not move to V3, so the flag keeps an SFT run's bits on the same machine. */
+    /**
+     * Returns the version to use after {@code --new-chapter}. It never upgrades to V3, so an SFT run stays
+     * bit-identical on the same machine.
+     */
     public Arithmetic inRequestedChapter() {
         return since(V2) ? this : V2;
     }

@@ -16,7 +16,7 @@ import java.util.stream.IntStream;
  * <p>Rebalancing depends only on the placement, so a completed placement is stable while the members stay the same.
  */
 final class BucketPlacement {
-    /** No copy moves between two members whose shares are within this factor. */
+    /** Replicas are not moved between members whose loads differ by at most this factor. */
     private static final double TOLERANCE = 1.1;
     /** Fibonacci hashing. A member's buckets are scattered over the model, so that its traffic is spread over the step. */
     private static final int SCATTER = 0x9E3779B9;
@@ -61,7 +61,7 @@ final class BucketPlacement {
         }
     }
 
-    /** The buckets of each member. See {@link HolderPlan#of} for the parameters. */
+    /** Returns the buckets assigned to each member. See {@link HolderPlan#of} for the parameters. */
     static List<BitSet> of(int[] elements, Machines machines, int replicas, List<BitSet> held, List<BitSet> previous) {
         if (replicas >= machines.memberCount()) {
             BitSet all = new BitSet();

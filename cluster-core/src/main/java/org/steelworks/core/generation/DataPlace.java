@@ -8,7 +8,7 @@ package org.steelworks.core.generation;
  * @param generation the first generation that uses the new data
  */
 public record DataPlace(long step, long generation) {
-    /** Nothing was changed. */
+    /** The value for a run whose data has never changed. */
     public static final DataPlace NONE = new DataPlace(0, 0);
 
     public DataPlace {

@@ -24,14 +24,17 @@ public final class ExchangePlan {
     /**
      * A subtree's partial gradient sum.
      *
-     * @param from the member that has it
+     * @param from the index of the member that computes this sum
      */
     public record Root(LeafTree.Node node, int from) {}
 
     /** A subtree root that a relay computes from the roots of local members. */
     public record Sum(LeafTree.Node node, List<Root> parts) {}
 
-    /** One machine's leaves, both as its members' roots and merged into the fewest subtrees. */
+    /**
+     * One machine's partial gradient sums: the subtree roots of each member, and the same roots merged into the fewest
+     * subtrees.
+     */
     private record MachineRoots(List<Root> roots, List<Sum> merged) {
         static MachineRoots of(Generation generation, LeafTree tree, int[] members) {
             List<Root> roots = new ArrayList<>();
@@ -101,7 +104,8 @@ public final class ExchangePlan {
     }
 
     /**
-     * Returns a machine's relay for a bucket: a local holder if there is one, otherwise a member chosen round-robin.
+     * Returns a machine's relay for a bucket. This is a local holder (a member with the bucket's optimizer state) if
+     * there is one, otherwise a member chosen round-robin.
      */
     int relay(int machine, int bucket) {
         return relays.computeIfAbsent(bucket, this::relays)[machine];
@@ -121,8 +125,8 @@ public final class ExchangePlan {
     }
 
     /**
-     * Returns the destination of a member's root: the bucket's primary, or the local relay, which may be the member
-     * itself.
+     * Returns the member to which a partial gradient sum is sent. This is the bucket's primary (the member that reduces
+     * it) or the local relay, which may be the sender itself.
      */
     public int receiver(int member, int bucket, LeafTree.Node node) {
         int primary = generation.primary(bucket);

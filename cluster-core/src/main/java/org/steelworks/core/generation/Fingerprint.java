@@ -39,7 +39,10 @@ public record Fingerprint(Map<String, String> items) {
                 .toList();
     }
 
-    /** Returns a copy with another arithmetic version. Valid only if no other item depends on that version. */
+    /**
+     * Returns a copy with a different numerics version ({@link Arithmetic}). Valid only if no other item depends on
+     * that version.
+     */
     public Fingerprint with(Arithmetic arithmetic) {
         Map<String, String> changed = new TreeMap<>(items);
         arithmetic.recordIn(changed);

@@ -6,12 +6,14 @@ import java.util.stream.IntStream;
 import org.steelworks.core.leaf.LeafRange;
 
 /**
- * The membership version of a run. Every frame and message carries its number; older ones are dropped and counted.
+ * One version of a run's worker group and its assignment of work. Every frame and message carries the generation
+ * number. Those from older generations are dropped and counted.
  *
- * @param number grows by one with every attempt to form a generation
- * @param members in the order of {@code ranges}; a member's index names it in frames
- * @param ranges leaves of each member; together they cover a step's leaves once
- * @param holders per bucket the members (indices) that keep master weights and moments; the first is the primary
+ * @param number incremented on every attempt to form a generation
+ * @param members the workers, in the order of {@code ranges}; a member's index is its rank in frames
+ * @param ranges the leaves that each member computes; together they cover each leaf of a step once
+ * @param holders for each bucket, the indices of the members that store its master weights and optimizer moments; the
+ *     first is the primary
  */
 public record Generation(long number, List<Member> members, List<LeafRange> ranges, List<int[]> holders) {
     public Generation {
@@ -29,12 +31,12 @@ public record Generation(long number, List<Member> members, List<LeafRange> rang
         return members.indexOf(member);
     }
 
-    /** The member (index) that sums a bucket. */
+    /** Returns the index of the member that reduces a bucket's gradient. */
     public int primary(int bucket) {
         return holders.get(bucket)[0];
     }
 
-    /** Whether a member (index) keeps a bucket's master state. */
+    /** Whether the member with this index stores a bucket's master weights and optimizer moments. */
     public boolean holds(int member, int bucket) {
         for (int holder : holders.get(bucket)) {
             if (holder == member) {
@@ -44,14 +46,14 @@ public record Generation(long number, List<Member> members, List<LeafRange> rang
         return false;
     }
 
-    /** Buckets whose master state a member (index) keeps. */
+    /** Returns the buckets whose master weights and optimizer moments the member with this index stores. */
     public BitSet heldBy(int member) {
         BitSet held = new BitSet();
         IntStream.range(0, buckets()).filter(bucket -> holds(member, bucket)).forEach(held::set);
         return held;
     }
 
-    /** Buckets that have a holder on a node. Its workers read no others from a checkpoint. */
+    /** Returns the buckets that have a holder on a node. The node's workers load only these from a checkpoint. */
     public BitSet heldOn(String node) {
         BitSet held = new BitSet();
         IntStream.range(0, members.size())
@@ -60,7 +62,7 @@ public record Generation(long number, List<Member> members, List<LeafRange> rang
         return held;
     }
 
-    /** Buckets that a member (index) sums. */
+    /** Returns the buckets whose gradients the member with this index reduces. */
     public int[] primaryOf(int member) {
         return IntStream.range(0, buckets())
                 .filter(bucket -> primary(bucket) == member)
@@ -71,7 +73,7 @@ public record Generation(long number, List<Member> members, List<LeafRange> rang
         return holders.size();
     }
 
-    /** By bucket, the member that writes it into a checkpoint: its primary. */
+    /** Returns, for each bucket, the member that writes it to checkpoints. This is the bucket's primary. */
     public List<Member> writers() {
         return IntStream.range(0, buckets())
                 .mapToObj(bucket -> members.get(primary(bucket)))

@@ -4,23 +4,26 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * Everything a member needs to enter a generation. All changes to the course of a run are delivered in this plan.
+ * Everything a member needs to join a generation. Every change to a running training run reaches the members through
+ * this plan.
  *
- * @param generation the members, leaf ranges and holders
- * @param base the starting state
- * @param decision the decision of {@code base.step()} for members that lag by one step, or null
+ * @param generation the members, leaf ranges and bucket holders
+ * @param base the training state that the generation starts from
+ * @param decision the outcome of {@code base.step()} for members that lag by one step, or null
  * @param decidedIn the generation that made that decision; a member that prepared the step in another generation must
  *     copy the state instead
- * @param sources for each bucket, the index of a member that has it at the base, or -1 to load it from the base's
- *     source
+ * @param sources for each bucket, the index of a member that has its starting state, or -1 to load it from
+ *     {@code base.source()}
  * @param lastStep the step after which the run ends or stops
- * @param snapshotBase whether to save the base as a checkpoint
+ * @param snapshotBase whether to checkpoint the starting state
  * @param skipStep the step whose non-finite update is skipped, or -1
  * @param recordedThrough the last step already written to the ledger and metrics
- * @param data the point of the latest data change; state that it outdates is discarded. Absent in older journals
+ * @param data the point in the run at which the training data last changed; state invalidated by that change is
+ *     discarded. Absent in older journals
  * @param savesSince the oldest generation whose checkpoint parts are still valid; 0 in older journals, which means this
  *     generation
- * @param validation whether to validate the base; null in older journals, which means {@code AS_DUE}
+ * @param validation whether to run validation on the starting weights; null in older journals, which means
+ *     {@code AS_DUE}
  * @param reason why the generation was formed
  */
 public record GenerationPlan(
@@ -37,7 +40,7 @@ public record GenerationPlan(
         long savesSince,
         BaseValidation validation,
         String reason) {
-    /** Whether members run validation on the base weights. */
+    /** Whether members run validation on the generation's starting weights. */
     public enum BaseValidation {
         /** Validate if the recipe schedules it and the step is not recorded yet. */
         AS_DUE,
@@ -57,7 +60,7 @@ public record GenerationPlan(
      * Chooses the member to copy each bucket from: the primary if it has the bucket, otherwise the first member that
      * does.
      *
-     * @param held the buckets that each member has at the base
+     * @param held for each member, the buckets whose starting state it has
      */
     public static int[] sources(Base base, Generation generation, List<BitSet> held) {
         int[] sources = new int[generation.buckets()];

@@ -8,13 +8,16 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Which members hold which buckets in a generation. {@link BucketPlacement} says where the copies belong.
+ * Assigns the replicas of each bucket's master weights and optimizer moments to members, called holders.
+ * {@link BucketPlacement} computes the target placement.
  *
- * <p>A holder that lacks a bucket receives it while training continues. Until then it does not count as a copy and is not the primary.
- * Members that have the bucket hold it as well, so that it has neither fewer copies nor fewer machines while it moves.
+ * <p>A new holder receives its bucket while training continues. Until the transfer completes, it does not count as a
+ * replica and cannot be the primary. Existing replicas are kept during the transfer, so neither the replica count nor
+ * the number of machines drops.
  *
- * @param holders per bucket the member indices: the primary, the others that have it, then those that lack it
- * @param placement per member the buckets that it holds once all transfers are complete
+ * @param holders for each bucket, the member indices: the primary, the other existing replicas, then the members
+ *     awaiting a transfer
+ * @param placement for each member, the buckets that it holds once all transfers are complete
  */
 public record HolderPlan(List<int[]> holders, List<BitSet> placement) {
 
@@ -24,11 +27,12 @@ public record HolderPlan(List<int[]> holders, List<BitSet> placement) {
     }
 
     /**
-     * @param elements the size of each bucket
+     * @param elements the number of elements in each bucket
      * @param machines the machine of each member
      * @param replicas the desired holders per bucket, capped at the number of members
-     * @param held the buckets that each member already has at the base
-     * @param previous each member's {@link #placement} in the previous plan, which decides which surplus copies stay
+     * @param held the buckets that each member already has at the generation's starting step
+     * @param previous each member's {@link #placement} in the previous plan, which determines which surplus replicas
+     *     are kept
      */
     public static HolderPlan of(
             int[] elements, Machines machines, int replicas, List<BitSet> held, List<BitSet> previous) {
@@ -36,7 +40,7 @@ public record HolderPlan(List<int[]> holders, List<BitSet> placement) {
         List<List<Integer>> ready = new ArrayList<>();
         for (int bucket = 0; bucket < elements.length; bucket++) {
             List<Integer> present = membersWith(held, bucket);
-            // a bucket that nobody has is loaded before the first step
+            // A bucket without any replica is loaded before the first step.
             ready.add(
                     present.isEmpty()
                             ? membersWith(placement, bucket)
@@ -53,7 +57,10 @@ public record HolderPlan(List<int[]> holders, List<BitSet> placement) {
         return new HolderPlan(List.copyOf(holders), placement);
     }
 
-    /** The holders of a generation that only saves its base: one per bucket, among the members that have it. */
+    /**
+     * Chooses the holders for a generation that only checkpoints its starting state. Each bucket gets one holder, from
+     * the members that already have it.
+     */
     public static List<int[]> forSaving(int[] elements, List<BitSet> held) {
         List<List<Integer>> present = IntStream.range(0, elements.length)
                 .mapToObj(bucket -> membersWith(held, bucket))

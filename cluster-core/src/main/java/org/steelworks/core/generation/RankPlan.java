@@ -10,12 +10,13 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
 /**
- * Assigns leaves to members. Leaves are split among machines first and then within each machine, so that few subtree
+ * Assigns the leaves of a step's gradient reduction tree to members. A member sends one partial gradient sum (a root)
+ * per complete subtree in its range. Leaves are split among machines first and then within each machine, so that few
  * roots cross the network.
  *
- * <p>Leaves cost compute time, and roots cost traffic. The plan minimises the largest range plus half the number of
- * roots. For example, three members split 64 leaves as 20, 22 and 22 with nine roots, instead of 21, 21 and 22 with
- * eleven. With several machines, only the roots sent between machines count.
+ * <p>Leaves cost compute time, and roots cost traffic. The plan minimises the size of the largest range plus half the
+ * number of roots. For example, three members split 64 leaves as 20, 22 and 22 with nine roots, instead of 21, 21 and
+ * 22 with eleven. With several machines, only the roots sent between machines count.
  *
  * @param ranges one range per member, in leaf order
  * @param reason the explanation for the journal
@@ -77,14 +78,17 @@ public record RankPlan(List<LeafRange> ranges, Reason reason) {
         return best;
     }
 
-    /** The same ranges handed to other members: member i gets what member {@code i + shift} had. */
+    /** Returns a copy in which member i gets the range of member {@code i + shift}, wrapping around. */
     public RankPlan rotated(int shift) {
         List<LeafRange> rotated = new ArrayList<>(ranges);
         Collections.rotate(rotated, -shift);
         return new RankPlan(rotated, reason.with(ReasonCode.RANGES_ROTATED.of(shift)));
     }
 
-    /** The cuts of a range with the fewest roots, by dynamic programming over (parts left, leaf). */
+    /**
+     * The partition of a leaf range that has the fewest subtree roots. Computed by dynamic programming over (remaining
+     * parts, first leaf).
+     */
     private record Cuts(List<LeafRange> ranges, int roots) {
         /**
          * @param whole the range to split, with 1 to {@code maxLeaves} leaves per member
@@ -106,7 +110,7 @@ public record RankPlan(List<LeafRange> ranges, Reason reason) {
                 membersBefore -= members;
                 int membersAfter = membersFromHere;
                 membersFromHere += members;
-                // Consider only cuts that leave a feasible number of leaves on both sides.
+                // Consider only split points that leave a feasible number of leaves on both sides.
                 int first = Math.max(membersBefore, leaves - membersFromHere * maxLeaves);
                 int last = Math.min(membersBefore * maxLeaves, leaves - membersFromHere);
                 for (int from = first; from <= last; from++) {

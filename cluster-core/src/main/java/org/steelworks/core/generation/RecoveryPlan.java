@@ -11,22 +11,22 @@ import org.steelworks.core.reason.ReasonCode;
  * Uses the members' stop reports to choose the step from which the next generation starts, and the members that can
  * supply each bucket.
  *
- * @param step T, the highest decided step at which every bucket has a holder; -1 if there is none, so the run must
- *     restart from a checkpoint or from the beginning
- * @param appliedSteps AdamW's step count after T
- * @param decision the decision of T, or null if unknown
+ * @param step the recovery step: the latest decided step for which every bucket's state survives; -1 if there is none,
+ *     so the run must restart from a checkpoint or from the beginning
+ * @param appliedSteps AdamW's step count after the recovery step
+ * @param decision the outcome of the recovery step, or null if unknown
  * @param decidedIn the generation that made that decision
- * @param has the buckets that each member has at T, including those for which it only needs to apply T's decision
+ * @param has for each member, the buckets that are at the recovery step or reach it once its update is applied
  * @param reason the explanation for the journal
  */
 public record RecoveryPlan(
         long step, long appliedSteps, Decision decision, long decidedIn, List<BitSet> has, Reason reason) {
 
     /**
-     * @param reports one per member of the next generation, in its order
-     * @param journalled T's decision as the coordinator journalled it with the stopped generation, or null
-     * @param journalledIn number of the generation that made it
-     * @param buckets number of buckets
+     * @param reports one report per member of the next generation, in member order
+     * @param journalled the decision that the coordinator recorded in the journal with the stopped generation, or null
+     * @param journalledIn the generation that made that decision
+     * @param buckets the number of buckets
      */
     public static RecoveryPlan of(List<StopReport> reports, Decision journalled, long journalledIn, int buckets) {
         List<Long> decided = reports.stream()

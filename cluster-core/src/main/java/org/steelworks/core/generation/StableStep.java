@@ -3,12 +3,12 @@ package org.steelworks.core.generation;
 import org.steelworks.core.digest.Digest128;
 
 /**
- * A step that can no longer be lost, with its timing on the reporting member.
+ * A committed step, which can no longer be lost, with its timing on the reporting member.
  *
  * @param decision the outcome, identical on all members
  * @param durationNs the time until this decision, measured from the previous decision or from when the step could
  *     begin; {@link #UNKNOWN} if the member did not compute the step
- * @param blocksWaitNs the time the member spent waiting for token blocks, or 0
+ * @param blocksWaitNs the time the member spent waiting for training data, or 0
  */
 public record StableStep(Decision decision, long durationNs, long blocksWaitNs) {
     /** The duration of a step that no surviving member measured. */

@@ -5,23 +5,29 @@ import java.util.List;
 import org.steelworks.core.leaf.LeafRange;
 
 /**
- * A member's share of one validation pass.
+ * The losses that one member computed in a validation pass.
  *
- * @param firstBatch the index of its first batch
+ * @param firstBatch the index of the member's first batch
  * @param losses the loss of each of its batches, in order; empty if nothing was validated
  */
 public record ValidationLosses(int firstBatch, List<Double> losses) {
     /** Nothing was validated. */
     public static final ValidationLosses NONE = new ValidationLosses(0, List.of());
 
-    /** The run stopped before this share was complete. The mean is then NaN, and the validation is repeated on resume. */
+    /**
+     * The run stopped before the member finished its batches. The mean is then NaN, and the validation is repeated on
+     * resume.
+     */
     public static final ValidationLosses SKIPPED = new ValidationLosses(0, List.of(Double.NaN));
 
     public ValidationLosses {
         losses = List.copyOf(losses);
     }
 
-    /** The batches that member {@code index} of {@code members} computes; some have one more than others. */
+    /**
+     * Returns the range of validation batches for member {@code index} of {@code members}. Range sizes differ by at
+     * most one.
+     */
     public static LeafRange share(int batches, int index, int members) {
         return new LeafRange((int) ((long) batches * index / members), (int) ((long) batches * (index + 1) / members));
     }

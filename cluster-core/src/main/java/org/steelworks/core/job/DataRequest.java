@@ -9,6 +9,6 @@ import org.steelworks.core.recipe.Recipe;
  *
  * @param recipe the job's recipe
  * @param dir the job's folder, which may not exist yet
- * @param fence the scheduler's fencing number
+ * @param fence the scheduler's fencing token
  */
 public record DataRequest(JobId job, Recipe recipe, Path dir, long fence, RunCommand.ChangeData asked) {}

@@ -104,8 +104,8 @@ record Job(
     }
 
     /**
-     * Applies a run's first step. The workers' fingerprint is now the job's, so any request for a new chapter is
-     * cleared.
+     * Returns a copy for a run that has reported its first step. The job has then adopted the workers' fingerprint, so
+     * {@code newChapter} is cleared.
      */
     Job running(JobEvent.Running event) {
         return withProgress(event.step(), event.generation())

@@ -35,20 +35,20 @@ public sealed interface JobAnswer extends JobMessage {
     }
 
     /**
-     * Shards were added to a job. A running job uses them from its next generation, which forms at once. Any other job
-     * uses them when it resumes.
+     * Data shards were added to a job. A running job uses them from its next generation, which forms at once. Any other
+     * job uses them when it resumes.
      *
-     * @param set the index of the set that they were added to
+     * @param set the index of the dataset that they were added to
      * @param shards the number of shards
      * @param blocks the number of samples in them
      */
     record DataAdded(JobId job, int set, int shards, long blocks) implements JobAnswer {}
 
     /**
-     * A job's mixture weights were changed. A running job uses them from its next generation, which forms at once. Any
-     * other job uses them when it resumes.
+     * A job's data mixture weights were changed. A running job uses them from its next generation, which forms at once.
+     * Any other job uses them when it resumes.
      *
-     * @param weights the weights of all sets, in order
+     * @param weights the weights of all datasets, in order
      */
     record DataMixed(JobId job, List<Double> weights) implements JobAnswer {
         public DataMixed {
@@ -67,7 +67,7 @@ public sealed interface JobAnswer extends JobMessage {
         }
     }
 
-    /** Nothing was changed. */
+    /** The request was rejected, and nothing was changed. */
     record Refused(Cause cause, String reason, String hint) implements JobAnswer {}
 
     /** The causes of a refusal, each with a code that users can search for. */
@@ -94,7 +94,7 @@ public sealed interface JobAnswer extends JobMessage {
             this.number = number;
         }
 
-        /** {@code STEEL-nnnn}. */
+        /** Returns the error code, in the form {@code STEEL-nnnn}. */
         public String number() {
             return number;
         }

@@ -98,7 +98,8 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
             for (Job earlier : table.all()) {
                 recipe = earlier.dir().equals(submit.dir()) ? resuming(recipe, earlier) : recipe;
             }
-            // a run that is repeated in an emptied folder is a new run
+            // If the folder has been emptied, this is a new run and does not inherit the previous job's data mixture
+            // weights.
             if (previousJob != null && Files.exists(Path.of(previousJob.dir(), Runs.RECIPE))) {
                 recipe = withWeightsOf(previousJob, recipe);
             }
@@ -123,7 +124,7 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
             return unknownKey(submit.clientKey());
         }
         Job job = table.find(earlier.job());
-        // steel submit sends a resolved text, which can be compared with the job's as it is
+        // "steel submit" sends an already resolved recipe, so its text can be compared directly with the job's.
         return SubmitRule.beforeRecipe(table, submit, settings) instanceof SubmitRule.Refuse refused
                         && !SubmitRule.repeats(job, submit, submit.recipe(), settings)
                 ? new ChangeRule.Refuse(refused.answer())
@@ -134,7 +135,7 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
         return ChangeRule.refuse(Cause.NOT_FOUND, "no job was submitted under the key '" + key + "'", "Submit it");
     }
 
-    /** A recipe without {@code data.template} takes that of the job whose run it continues. */
+    /** If the recipe omits {@code data.template}, inherits the template of the job that it resumes. */
     private Recipe resuming(Recipe recipe, Job job) {
         return TemplateDefault.applies(recipe) ? TemplateDefault.ofRun(recipe, fixedKeys(job)) : recipe;
     }

@@ -3,15 +3,15 @@ package org.steelworks.core.job;
 import org.steelworks.core.reason.Reason;
 
 /**
- * An event in the job journal. Each carries the {@code fence} of the scheduler that wrote it and the wall-clock time.
- * Fields may only be added, and their absence must have a defined meaning.
+ * An event in the job journal. Each carries the writing scheduler's fencing token ({@code fence}) and the wall-clock
+ * time. Fields may only be added, and their absence must have a defined meaning.
  */
 public sealed interface JobEvent {
     long fence();
 
     long atMs();
 
-    /** A scheduler took over with the next fencing number; older ones may not act any more. */
+    /** A scheduler took over with the next fencing token. Earlier schedulers may no longer act. */
     record SchedulerStarted(long fence, long atMs, String node) implements JobEvent {}
 
     /**
@@ -45,9 +45,10 @@ public sealed interface JobEvent {
     record Launched(long fence, long atMs, String job, int attempt, int workers) implements JobEvent {}
 
     /**
-     * The job's start began, paused or ended; see {@link StartRule}.
+     * Updates the job's count of interrupted start-ups. Written when a start-up begins, pauses or ends; see
+     * {@link StartRule}.
      *
-     * @param unfinished the starts in a row that count as interrupted if the scheduler ends now
+     * @param unfinished the number of consecutive start-ups that count as interrupted if the scheduler terminates now
      */
     record StartsCounted(long fence, long atMs, String job, int unfinished) implements JobEvent {}
 
@@ -74,8 +75,8 @@ public sealed interface JobEvent {
     /**
      * The job failed.
      *
-     * @param reason the cause in English
-     * @param cause absent: only the text is known
+     * @param reason the cause as English text
+     * @param cause the structured cause; if absent, it is built from {@code reason}
      */
     record Failed(long fence, long atMs, String job, long step, String reason, Reason cause) implements JobEvent {
         public Failed {

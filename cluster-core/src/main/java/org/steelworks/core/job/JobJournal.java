@@ -16,7 +16,7 @@ import org.apache.pekko.persistence.typed.javadsl.EventSourcedBehavior;
 import org.apache.pekko.persistence.typed.javadsl.SignalHandler;
 
 /**
- * The job scheduler's persistent actor. It replays all jobs, takes the next fencing number, and then persists one
+ * The job scheduler's persistent actor. It replays all job events, takes the next fencing token, and then handles one
  * {@link Persist} at a time. It throws as soon as the database fails, because the outcome of the last write is then
  * unknown. The next instance determines that outcome during replay.
  */
@@ -45,7 +45,7 @@ final class JobJournal extends EventSourcedBehavior<JobJournal.Command, JobEvent
     /**
      * The parameters for opening the journal.
      *
-     * @param fence the scheduler's fencing number, or 0 at start-up
+     * @param fence the scheduler's fencing token, or 0 at start-up
      * @param doubt the events of a write with an unknown outcome, or empty
      * @param holds whether jobs that have not ended become {@link JobState#STOPPED}
      */

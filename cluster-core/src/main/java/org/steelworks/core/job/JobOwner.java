@@ -1,17 +1,17 @@
 package org.steelworks.core.job;
 
 /**
- * The token that submitted a job, and its quotas.
+ * The API token that submitted a job, and its quotas.
  *
  * @param name the token's name
  * @param jobs the maximum number of unfinished jobs, or 0 for no limit. A pipeline counts as one
  * @param workers the maximum number of workers over all its runs, or 0 for no limit
- * @param token the token's ID, which unlike its name is never reused. Null in jobs of earlier versions
+ * @param token the token's ID, which unlike its name is never reused. Null in jobs submitted by older versions
  * @param confined whether the token's role is below admin, so that its jobs run without the node's hub token. False in
- *     jobs of earlier versions
+ *     jobs submitted by older versions
  */
 public record JobOwner(String name, int jobs, int workers, String token, boolean confined) {
-    /** A name with its limits, not bound to a token. */
+    /** Creates an owner that has quotas but no token ID. */
     public JobOwner(String name, int jobs, int workers) {
         this(name, jobs, workers, null, false);
     }
@@ -29,7 +29,7 @@ public record JobOwner(String name, int jobs, int workers, String token, boolean
         return other != null && (other.token == null ? other.name.equals(name) : other.token.equals(token));
     }
 
-    /** Whether there is an owner, and it is confined. */
+    /** Returns whether {@code owner} is non-null and has a role below admin. */
     public static boolean confines(JobOwner owner) {
         return owner != null && owner.confined;
     }

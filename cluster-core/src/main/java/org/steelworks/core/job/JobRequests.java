@@ -26,7 +26,7 @@ final class JobRequests {
     private final Clock clock;
     private final Runnable queueChanged;
     private final ActorRef<Command> self;
-    /** Changes whose recipes are being read. */
+    /** The number of recipe reads in flight. */
     private final AtomicInteger reading = new AtomicInteger();
     /** Changes that wait for the journal, and reads that wait until the jobs are loaded. */
     private final Deque<Command> waiting = new ArrayDeque<>();
@@ -85,7 +85,7 @@ final class JobRequests {
         waiting.addFirst(change);
     }
 
-    /** Handles the oldest waiting request; false if there is none. */
+    /** Handles the oldest queued request. Returns false if the queue is empty. */
     boolean handleNext() {
         if (waiting.isEmpty()) {
             return false;
@@ -102,7 +102,7 @@ final class JobRequests {
         }
     }
 
-    /** Deletes the withdrawn jobs; true if that started a write. */
+    /** Deletes the jobs in {@link #withdrawn}. Returns whether a journal write was started. */
     boolean withdraw() {
         withdrawn.removeIf(job -> table.find(job) == null);
         if (withdrawn.isEmpty()) {
@@ -135,7 +135,10 @@ final class JobRequests {
         }
     }
 
-    /** Other jobs may change while a recipe is read, so the result counts only if the same recipe is still needed. */
+    /**
+     * Applies a change, first reading its recipe asynchronously if it needs one. The job table may change during the
+     * read, so the recipe is read again if its source no longer matches.
+     */
     private void process(Change request) {
         JobScheduler.WithRecipe read = request instanceof JobScheduler.WithRecipe with ? with : null;
         Change change = read == null ? request : read.change();

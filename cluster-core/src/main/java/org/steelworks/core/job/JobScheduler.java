@@ -46,7 +46,9 @@ public final class JobScheduler {
 
     private JobScheduler() {}
 
-    /** Requests; all but {@link WorkersCounted} are answered. Repeating any of them is harmless. */
+    /**
+     * A request to the scheduler. All requests are safe to retry, and all except {@link WorkersCounted} get a reply.
+     */
     public sealed interface Command {}
 
     /** A message from the scheduler to itself. */
@@ -194,7 +196,7 @@ public final class JobScheduler {
     /** Get one job. */
     public record Get(JobId job, ActorRef<JobAnswer> replyTo) implements Command, JobMessage {}
 
-    /** The resolved recipe of a job; answered with {@link JobAnswer.RecipeText}. */
+    /** Get a job's resolved recipe. The reply is a {@link JobAnswer.RecipeText}. */
     public record GetRecipe(JobId job, ActorRef<JobAnswer> replyTo) implements Command, JobMessage {}
 
     /** List a page of the jobs submitted after {@code after}, or the first page if it is null. */

@@ -159,7 +159,7 @@ public record JobSettings(
         return value;
     }
 
-    /** The settings of Pekko's journal plugin that follow from {@link #database()}. */
+    /** Returns the configuration of Pekko's JDBC journal plugin for {@link #database()}. */
     public Config pekkoConfig() {
         String prefix = "pekko-persistence-jdbc.shared-databases.slick.";
         Map<String, Object> values = new HashMap<>();

@@ -77,7 +77,7 @@ final class JobTable {
         return jobs.values().stream().filter(job -> job.state().active()).toList();
     }
 
-    /** The job that uses a folder and has not ended; null if there is none. */
+    /** Returns the unfinished job that uses {@code folder}, or null if there is none. */
     Job using(String folder) {
         return jobs.values().stream()
                 .filter(job -> !job.state().ended() && job.dir().equals(folder))

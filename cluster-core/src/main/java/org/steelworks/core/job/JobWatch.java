@@ -11,11 +11,14 @@ import org.steelworks.core.id.JobId;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
-/** Builds {@link JobView}s, tracks why queued jobs are waiting, and sends changed jobs to watchers in rounds. */
+/**
+ * Builds {@link JobView}s, tracks why queued jobs are waiting, and publishes changed jobs to watchers in periodic
+ * batches.
+ */
 final class JobWatch {
     /**
-     * The maximum number of backlog jobs, and of changed jobs, sent to a watcher per round. The queue to another node
-     * drops messages when it is full.
+     * The maximum number of backlog jobs, and of changed jobs, sent to a watcher per batch. The outbound queue to
+     * another node drops messages when it is full.
      */
     static final int PAGE_SIZE = 200;
 
@@ -72,7 +75,8 @@ final class JobWatch {
     }
 
     /**
-     * Updates the set of watchers. New ones get the first page of all jobs now, and another page in each round.
+     * Updates the set of watchers. A new watcher gets the first page of all jobs now, and another page on each
+     * {@link #publish}.
      *
      * @param views returns null for a deleted job
      */
@@ -88,7 +92,7 @@ final class JobWatch {
     }
 
     /**
-     * Sends one round of updates.
+     * Sends one batch of updates to each watcher.
      *
      * @param views returns null for a deleted job
      */

@@ -64,7 +64,7 @@ final class JournalLink {
     /** The result of a health check. The fault is empty if the database is healthy. */
     record Probed(String fault) implements JobScheduler.Internal {}
 
-    /** Whether the journal that another scheduler took over is free again. */
+    /** The result of a lease check: whether the lease of the scheduler that took over the journal has expired. */
     record LeaseChecked(boolean free) implements JobScheduler.Internal {}
 
     private enum State {

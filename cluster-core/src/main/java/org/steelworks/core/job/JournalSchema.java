@@ -84,7 +84,7 @@ public final class JournalSchema {
         connection.commit();
     }
 
-    /** Tables that the journal would not find. */
+    /** Returns the names of the required tables that do not exist. */
     private static List<String> missing(Connection connection, Database database) throws SQLException {
         List<String> missing = new ArrayList<>();
         for (String table : TABLES) {

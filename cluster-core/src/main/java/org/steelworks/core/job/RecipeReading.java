@@ -39,7 +39,11 @@ record RecipeReading(Recipe recipe, String refusal) {
         return pool;
     }
 
-    /** Reads a recipe asynchronously. Any failure becomes a refusal, in which {@code name} identifies the recipe. */
+    /**
+     * Reads a recipe asynchronously. A failure is delivered as a result with an error message.
+     *
+     * @param name the recipe's name in error messages
+     */
     static void start(String name, Futures.Blocking<Recipe> read, Consumer<RecipeReading> onResult) {
         var unused = Futures.supply(THREADS, read)
                 .handle((recipe, failure) ->
@@ -55,7 +59,10 @@ record RecipeReading(Recipe recipe, String refusal) {
         return name + " cannot be read: " + Futures.message(failure);
     }
 
-    /** An actor that reads a job's recipe and then becomes {@code next}, which receives the messages that came meanwhile. */
+    /**
+     * Creates a behaviour that reads a job's recipe and then switches to {@code next}. Messages that arrive during the
+     * read are stashed and replayed.
+     */
     static <T> Behavior<T> readThen(Futures.Blocking<Recipe> read, Function<RecipeReading, Behavior<T>> next) {
         return Behaviors.<Object>setup(context -> Behaviors.withStash(MAX_COMMANDS, stash -> {
                     start(Runs.RECIPE, read, context.getSelf()::tell);

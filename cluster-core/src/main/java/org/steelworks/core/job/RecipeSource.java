@@ -18,12 +18,12 @@ import org.steelworks.core.recipe.RecipeReader;
  */
 public record RecipeSource(
         String text, String name, String folder, List<String> options, String runRecipe, String runDir) {
-    /** A recipe that continues no other job. */
+    /** Creates the source of a new job's recipe, with no pinned hub commits to reuse. */
     public RecipeSource(String text, String name, String folder, List<String> options) {
         this(text, name, folder, options, null, null);
     }
 
-    /** Opens the model files that the recipe names. */
+    /** Parses and resolves the recipe. This opens the model files that it references. */
     public Recipe readWith(RecipeReader recipes) {
         RecipeReader reader = runRecipe == null ? recipes : recipes.resuming(runRecipe, Path.of(runDir));
         return reader.read(text, name, Path.of(folder), new Overrides(options, Map.of()));

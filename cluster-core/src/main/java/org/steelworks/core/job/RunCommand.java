@@ -6,7 +6,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 
 /** A local message from the job scheduler to a run. A repeated command has no effect or is rejected as a duplicate. */
 public sealed interface RunCommand {
-    /** Whether it asks the run to end with {@link RunUpdate.Stopped}. */
+    /** Returns whether {@code command} is a {@link Stop} or a {@link Suspend}. */
     static boolean isEnd(RunCommand command) {
         return command instanceof Stop || command instanceof Suspend;
     }

@@ -9,7 +9,10 @@ import org.steelworks.core.id.JobId;
 /** Creates the journal events for run progress that has not been recorded yet. */
 record RunRecords(Runs runs, Clock clock) {
 
-    /** The write for one run whose generation or lost steps the journal lacks, or null if there is none. */
+    /**
+     * Returns a journal write for the first run whose current generation or rolled-back step count is not yet recorded,
+     * or null if there is no such run.
+     */
     JournalLink.Write regrouping(JobTable table, Consumer<JobId> onWritten) {
         for (JobId id : runs.jobs()) {
             RunSlot slot = runs.find(id);

@@ -24,17 +24,17 @@ final class RunSlot {
     private boolean restartDue;
 
     /**
-     * The run ended without a result.
+     * Describes a run that terminated without a result.
      *
-     * @param outages the number of journal outages at that time
+     * @param outages the number of journal outages up to that time
      * @param journalFailed whether the journal was down or had just failed
      */
     record Crash(String cause, int outages, boolean journalFailed) {}
 
     /**
-     * @param number unique among this scheduler's runs
-     * @param minWorkers the workers that the run waits for before its first step
-     * @param actor null if the run could not be started
+     * @param number an ID that is unique among this scheduler's runs
+     * @param minWorkers the number of workers required before the first step
+     * @param actor the run's actor, or null if the run could not be started
      */
     RunSlot(
             long number,
@@ -96,12 +96,15 @@ final class RunSlot {
         crash = cause;
     }
 
-    /** {@link RunUpdate.Finished}, {@link RunUpdate.Stopped}, {@link RunUpdate.Failed}, or null before one came. */
+    /**
+     * Returns the final update ({@link RunUpdate.Finished}, {@link RunUpdate.Stopped} or {@link RunUpdate.Failed}), or
+     * null if none has arrived.
+     */
     RunUpdate result() {
         return result;
     }
 
-    /** How the run ended without a result, or null. */
+    /** Returns the crash details, or null if the run has not crashed. */
     Crash crash() {
         return crash;
     }
@@ -148,7 +151,10 @@ final class RunSlot {
         return positionKnown ? step() : Math.max(journalled, step());
     }
 
-    /** The newest generation, null before a training run has reported one and for all other runs. */
+    /**
+     * Returns the latest generation and its members. Returns null if none was reported yet or this is not a training
+     * run.
+     */
     RunUpdate.Regrouped group() {
         return group;
     }

@@ -8,7 +8,7 @@ import org.steelworks.core.reason.Reason;
  * final, and the scheduler then stops the run's actor.
  */
 public sealed interface RunUpdate {
-    /** A stable step. */
+    /** Training progress as of a stable step. */
     record Progress(long step, long steps, double loss, double tokensPerSecond, long generation, int workers)
             implements RunUpdate {}
 
@@ -22,14 +22,17 @@ public sealed interface RunUpdate {
             implements RunUpdate {}
 
     /**
-     * The newest generation of a training run, whenever it or its members change.
+     * Reports a training run's current generation. Sent whenever the generation or its members change.
      *
      * @param members the workers of that generation that are still in the run
      * @param device {@code cpu} or {@code cuda}
      */
     record Regrouped(long generation, List<String> members, String device) implements RunUpdate {}
 
-    /** The run continues from {@code step}: from its ledger when a coordinator starts, or from a checkpoint, which loses steps. */
+    /**
+     * Reports that the run resumes from {@code step}. The step comes from the ledger when a coordinator starts, or from
+     * a checkpoint after a rollback. {@code lostSteps} is the number of steps rolled back.
+     */
     record Continues(long step, long lostSteps) implements RunUpdate {}
 
     /** Why the run is not advancing. An empty cause means that it has resumed. */
@@ -44,7 +47,7 @@ public sealed interface RunUpdate {
         }
     }
 
-    /** Everything is done; {@code step} is the last one. */
+    /** The run completed, and {@code step} was its last step. */
     record Finished(long step) implements RunUpdate {}
 
     /** The run failed. */

@@ -91,7 +91,8 @@ final class Runs {
                                 job.newChapter(),
                                 confined,
                                 job.inputs())));
-        // after a takeover this node may lack even the configuration of a hub model, so downloads come first
+        // Download hub models before reading the recipe. After a failover, this node may not even have a model's
+        // configuration.
         List<HubUse> models = recipes.hubNames(job.recipe(), RECIPE, Path.of(job.dir()));
         ActorRef<RunCommand> actor = context.spawnAnonymous(
                 models.isEmpty()
@@ -166,7 +167,7 @@ final class Runs {
         return slots.get(job);
     }
 
-    /** Whether the actor of a run of this job has not ended yet. */
+    /** Returns whether the job has a run actor that has not terminated. */
     boolean hasActor(JobId job) {
         return actors.containsValue(job);
     }
@@ -176,7 +177,7 @@ final class Runs {
         return slots.keySet().stream().filter(job -> slots.get(job).isAlive()).toList();
     }
 
-    /** Jobs that have a run, or had one whose end is not in the journal. */
+    /** Returns the jobs that have a live run, or an ended run whose result is not yet journalled. */
     Set<JobId> jobs() {
         return new HashSet<>(slots.keySet());
     }

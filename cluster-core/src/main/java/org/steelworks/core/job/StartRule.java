@@ -10,21 +10,21 @@ final class StartRule {
 
     private StartRule() {}
 
-    /** How far a job's start is. */
+    /** The phase of a job's startup. */
     enum Phase {
-        /** The run is about to be launched, or works towards its first progress. */
+        /** The run is about to be launched, or is initializing and has not reported progress. */
         WORKING,
-        /** The run only waits for workers, for a node with its data, or for its turn to be prepared. */
+        /** The run is idle, waiting for workers, for a data node, or in the preparation queue. */
         WAITING,
         /** The run has reported progress. */
         COMPLETE
     }
 
     /**
-     * The count that the journal must hold now.
+     * Returns the number of unfinished starts to record in the journal.
      *
-     * @param interrupted starts in a row that were interrupted under earlier schedulers
-     * @param shuttingDown whether the node is in an orderly shutdown
+     * @param interrupted the number of consecutive starts that were interrupted under earlier schedulers
+     * @param shuttingDown whether the node is shutting down gracefully
      */
     static int unfinished(int interrupted, Phase phase, boolean shuttingDown) {
         return switch (phase) {

@@ -13,7 +13,10 @@ import org.steelworks.core.reason.ReasonCode;
 final class StartTracker {
     private final Runs runs;
     private final Clock clock;
-    /** Each active job's count without this scheduler's own start. Reopening the journal after an outage does not change it. */
+    /**
+     * The number of interrupted starts per active job, excluding the start by this scheduler. Reopening the journal
+     * after an outage does not change it.
+     */
     private final Map<JobId, Integer> interrupted = new HashMap<>();
 
     private boolean shuttingDown;
@@ -23,17 +26,23 @@ final class StartTracker {
         this.clock = clock;
     }
 
-    /** The node has begun an orderly shutdown. */
+    /** Records that the node has begun a graceful shutdown. */
     void shuttingDown() {
         shuttingDown = true;
     }
 
-    /** Another scheduler has taken the jobs over, so the counts must be read again. */
+    /**
+     * Clears the cached counts after another scheduler has taken over the jobs, so that they are reloaded from the
+     * journal.
+     */
     void takenOver() {
         interrupted.clear();
     }
 
-    /** The counts and failures that the journal lacks. No run may be launched until they are written. */
+    /**
+     * Returns the start-count and job-failure events that are not yet in the journal. No run may be launched until they
+     * are written.
+     */
     List<JobEvent> due(JobTable table) {
         interrupted
                 .keySet()

@@ -12,7 +12,7 @@ import java.util.ServiceLoader;
  * {@link WireKryo} registers. Two processes are compatible if their entries agree. Immutable.
  */
 public final class KryoRegistry {
-    /** First id of our own classes. */
+    /** The first wire ID available to Steelworks classes. */
     public static final int FIRST_ID = 64;
 
     private static final int LAST_ID = 100_000;
@@ -31,7 +31,7 @@ public final class KryoRegistry {
      */
     public record Entry(int id, Class<?> type) {}
 
-    /** The classes of every vocabulary on the class path. */
+    /** Creates a registry from every {@link KryoVocabulary} on the class path. */
     public static KryoRegistry standard() {
         List<KryoVocabulary> vocabularies = new ArrayList<>();
         ServiceLoader.load(KryoVocabulary.class, KryoRegistry.class.getClassLoader())
@@ -40,9 +40,9 @@ public final class KryoRegistry {
     }
 
     /**
-     * The classes of {@code vocabularies}.
+     * Creates a registry of the classes in {@code vocabularies}.
      *
-     * @throws IllegalArgumentException if an id or a class appears twice, or a class is neither record nor enum
+     * @throws IllegalArgumentException if an ID or a class appears twice, or a class is neither a record nor an enum
      */
     public static KryoRegistry of(List<? extends KryoVocabulary> vocabularies) {
         List<Entry> entries = new ArrayList<>();

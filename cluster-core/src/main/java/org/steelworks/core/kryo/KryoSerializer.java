@@ -110,7 +110,7 @@ public final class KryoSerializer extends SerializerWithStringManifest {
         return message;
     }
 
-    /** Explains the failure in full at the sender, since the receiver gets no sign of the dropped message. */
+    /** Builds a detailed error for the sender, because the receiver is not notified of the dropped message. */
     private WireRefusedException tooLarge(Object message) {
         return new WireRefusedException(
                 Reason.TOO_LARGE,

@@ -11,8 +11,8 @@ import com.typesafe.config.Config;
  */
 record KryoSettings(int maxWriteBytes, int maxReadBytes, int maxDepth) {
     /**
-     * Fits the largest messages of a run with the maximum number of buckets or shards. A lower setting would drop them,
-     * so it is raised to this value.
+     * The lower bound for the message size limit. Smaller settings are raised to it, so that the largest messages of a
+     * run with the maximum number of buckets or shards are not dropped.
      */
     static final int MIN_LIMIT = 16 << 20;
 

@@ -68,7 +68,7 @@ public final class LeafTree {
         return roots;
     }
 
-    /** How many {@link #roots} the leaves {@code [from, to)} have. */
+    /** Returns the size of {@link #roots} for the leaf range {@code [from, to)}, without building the list. */
     public int rootCount(int from, int to) {
         int count = 0;
         int leaf = from;

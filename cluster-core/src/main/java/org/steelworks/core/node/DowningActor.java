@@ -25,8 +25,9 @@ import org.steelworks.core.node.DowningRule.Role;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * Times broken links, applies {@link DowningRule} and logs each decision. It reads Pekko's internal reachability
- * records, because the public set of unreachable members does not identify the observers.
+ * Tracks how long each link between nodes has been broken, removes ("downs") the members that {@link DowningRule}
+ * selects, and logs each decision. It reads Pekko's internal reachability records, because the public set of
+ * unreachable members does not identify the observers.
  */
 final class DowningActor extends AbstractActorWithTimers {
     private static final Logger LOG = LoggerFactory.getLogger(DowningActor.class);
@@ -119,7 +120,10 @@ final class DowningActor extends AbstractActorWithTimers {
         return peers;
     }
 
-    /** A joining control node votes only in a cluster of several: a single control node must not be outvoted by newcomers. */
+    /**
+     * Returns a member's voting role. A joining control node votes only if the quorum exceeds one, so that joining
+     * nodes cannot outvote a single control node.
+     */
     private Role role(Member member) {
         MemberStatus status = member.status();
         if (status.equals(MemberStatus.down())) {

@@ -8,24 +8,25 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * Decides which members one node removes from the cluster, from its view of the broken links. Only links between control nodes count
- * against a control node. Every link has a timer of its own, so failures elsewhere never postpone a decision.
+ * The split-brain resolver: decides which members this node removes from the cluster, based on its view of the broken
+ * links. A control node is removed only for broken links to other control nodes. Each link has its own timer, so
+ * failures elsewhere never postpone a decision.
  *
  * <ul>
- *   <li>A control node that does not reach a majority of the control nodes removes itself.
- *   <li>The <i>core</i> is the largest group of control nodes that all reach each other; of equal groups, the one with the older
- *       nodes. If the core is a majority, its members remove the other control nodes. A node outside the core waits, because its view
- *       may be incomplete.
+ *   <li>A control node that cannot reach a majority of the control nodes removes itself.
+ *   <li>The <i>core</i> is the largest fully connected group of control nodes, with ties broken in favor of older
+ *       nodes. If the core is a majority, its members remove the other control nodes. A node outside the core waits,
+ *       because its view may be incomplete.
  *   <li>A member of the core removes every worker machine that it cannot reach.
- *   <li>Of two worker machines that reach the core but not each other, the oldest member of the core removes one.
- *   <li>A worker machine that does not reach a majority of the control nodes removes itself.
+ *   <li>If two worker machines reach the core but not each other, the oldest member of the core removes one of them.
+ *   <li>A worker machine that cannot reach a majority of the control nodes removes itself.
  * </ul>
  */
 final class DowningRule {
     enum Role {
-        /** A control node that counts for majorities. */
+        /** A control node that counts toward the quorum. */
         VOTER,
-        /** A control node that does not count yet, or no longer. */
+        /** A joining or exiting control node that does not count toward the quorum. */
         NON_VOTER,
         WORKER,
         /** Already marked as down, in any role. */
@@ -35,7 +36,7 @@ final class DowningRule {
     /** @param name unique among the members, and readable in a log */
     record Peer(String name, Role role) {}
 
-    /** Two members of which at least one misses the other's heartbeats. The order of the names does not matter. */
+    /** An unordered pair of members. The link is broken if either member misses the other's heartbeats. */
     record Link(String one, String other) {
         Link {
             if (one.compareTo(other) > 0) {
@@ -65,10 +66,12 @@ final class DowningRule {
     }
 
     /**
-     * @param members the oldest first, including {@code self}
-     * @param brokenMs for how long each broken link has been broken without interruption
-     * @param quorum control nodes that a cluster needs
-     * @param stableMs time after which a broken link counts as lost
+     * Returns the members that {@code self} should remove.
+     *
+     * @param members all members including {@code self}, oldest first
+     * @param brokenMs the duration of each broken link's current outage
+     * @param quorum the minimum number of control nodes in a cluster
+     * @param stableMs the outage duration after which a link times out
      */
     static List<Downing> decide(Peer self, List<Peer> members, Map<Link, Long> brokenMs, int quorum, long stableMs) {
         DowningRule rule = new DowningRule(self, members, brokenMs, quorum, stableMs);
@@ -127,7 +130,7 @@ final class DowningRule {
     }
 
     /**
-     * Downs a voter outside the core only when all its broken links to the core count as lost, so that a node in the
+     * Downs a voter outside the core only after all its broken links to the core have timed out, so that a node in the
      * minority has had time to remove itself.
      */
     private Optional<Downing> outsideCore(Peer voter, List<Peer> core) {
@@ -189,7 +192,7 @@ final class DowningRule {
                 .orElse(one);
     }
 
-    /** Of two equal halves, the one with the oldest node is the majority. */
+    /** Whether the group is a majority of the voters. In an even split, the half with the oldest node wins. */
     private boolean isMajority(List<Peer> group) {
         int twice = 2 * group.size();
         return group.size() == voters.size()

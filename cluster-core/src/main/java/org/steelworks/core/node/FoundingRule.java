@@ -3,13 +3,15 @@ package org.steelworks.core.node;
 import java.util.Collection;
 
 /**
- * Decides what one of several control nodes does before its cluster has formed. By default, Pekko lets only the first
- * seed node found a cluster, even if that node is merely cut off, and the node then stays in it forever. A cluster
- * becomes active only with a majority of the control nodes, so founding an extra one is harmless as long as it is
- * abandoned.
+ * Decides whether a control node waits, bootstraps ("founds") a new cluster or abandons its cluster, while a cluster
+ * with several control nodes is forming.
+ *
+ * <p>By default, Pekko lets only the first seed node bootstrap a cluster. It does so even if it is merely partitioned
+ * from the others, and then stays in that cluster forever. A cluster becomes active only with a majority of the control
+ * nodes, so an extra cluster is harmless as long as it is abandoned.
  */
 final class FoundingRule {
-    /** Longer than {@code seed-node-timeout}, after which a joining node retries or founds the cluster. */
+    /** Longer than {@code seed-node-timeout}, after which a joining node retries or bootstraps the cluster. */
     static final int ROUND_SECONDS = 15;
 
     enum Decision {
@@ -23,15 +25,14 @@ final class FoundingRule {
     /**
      * @param seedIndex this node's index among the seed nodes
      * @param controlNodes the number of control nodes in this node's cluster, or 0 if it has not joined one
-     * @param outsiderSeconds for each reachable seed node outside this node's cluster, the seconds for which that has been
-     *     the case
+     * @param outsiderSeconds how long each seed node outside this node's cluster has been reachable
      */
     static Decision decide(int seedIndex, int quorum, int controlNodes, Collection<Long> outsiderSeconds) {
         if (controlNodes > 0) {
             boolean elsewhere = outsiderSeconds.stream().anyMatch(seconds -> seconds >= ROUND_SECONDS);
             return controlNodes < quorum && elsewhere ? Decision.START_OVER : Decision.WAIT;
         }
-        // Wait until every earlier seed node has had one round in which to found the cluster.
+        // Wait until every earlier seed node has had one round in which to bootstrap the cluster.
         long waiting = outsiderSeconds.stream()
                 .filter(seconds -> seconds >= (seedIndex + 1L) * ROUND_SECONDS)
                 .count();

@@ -51,7 +51,8 @@ public final class JoinGate extends SerializerWithStringManifest {
     }
 
     private void check(InternalClusterAction.Join join) throws NotSerializableException {
-        // A node asks to join after this one has answered it, over a connection that verified its certificate.
+        // A Join follows this node's reply to the initial request. The connection for that reply has already verified
+        // the joining node's certificate.
         Optional<MachineCertificate> certificate =
                 PeerCertificates.of(system).certificateAt(join.node().address());
         if (certificate.isEmpty()) {

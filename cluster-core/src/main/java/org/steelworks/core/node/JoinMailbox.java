@@ -18,9 +18,11 @@ import org.apache.pekko.dispatch.UnboundedMessageQueueSemantics;
 import scala.Option;
 
 /**
- * The mailbox of Pekko's membership actor. Answering a machine's first join request costs tens of milliseconds, and every waiting
- * machine keeps repeating its request. In a plain queue many such machines delay gossip and downing, and the answers come
- * after the machines have given up. Here these requests wait for all other messages, and only each machine's newest one is kept.
+ * The mailbox of Pekko's membership actor. It gives {@code InitJoin} requests the lowest priority and keeps only the
+ * latest from each machine.
+ *
+ * <p>Each request takes tens of milliseconds to handle, and waiting machines keep retrying. In a FIFO queue, many such
+ * machines would delay gossip and downing, and their requests would time out before the replies.
  */
 public final class JoinMailbox implements MailboxType, ProducesMessageQueue<JoinMailbox.Messages> {
     /** Called by Pekko. */

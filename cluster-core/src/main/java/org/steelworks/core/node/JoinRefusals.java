@@ -10,8 +10,8 @@ import org.slf4j.LoggerFactory;
 import org.steelworks.core.reason.Reason;
 
 /**
- * The nodes that this process recently saw refused by the cluster. Each keeps retrying; see {@link Node}. The list is
- * static because Pekko instantiates {@link ProtocolCheck} without any context. Thread-safe.
+ * Records the nodes whose join requests were recently rejected. Those nodes keep retrying; see {@link Node}. The state
+ * is static because Pekko instantiates {@link ProtocolCheck} without any context. Thread-safe.
  */
 public final class JoinRefusals {
     /** A refused node that does not retry within this time is assumed to have given up. */

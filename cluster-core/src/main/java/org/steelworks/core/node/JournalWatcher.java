@@ -34,7 +34,9 @@ final class JournalWatcher extends AbstractBehavior<MemberEvent> {
         check();
     }
 
-    /** @param onResult receives a refusal, or an empty string once the node is up and accepted */
+    /**
+     * @param onResult receives the reason why this node must leave, or an empty string once the node is up and accepted
+     */
     static Behavior<MemberEvent> create(Consumer<String> onResult) {
         return Behaviors.setup(context -> new JournalWatcher(context, onResult));
     }
@@ -68,7 +70,7 @@ final class JournalWatcher extends AbstractBehavior<MemberEvent> {
             }
         }
         String refusal = JournalRule.refusal(control(self, false), others);
-        // until this node is up, others that are older may not be up either
+        // Report success only once this node is up. Before that, older nodes may not be up yet and would go unchecked.
         if (!refusal.isEmpty() || self.status() == MemberStatus.up()) {
             onResult.accept(refusal);
         }

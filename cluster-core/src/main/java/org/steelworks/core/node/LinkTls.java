@@ -9,8 +9,8 @@ import org.apache.pekko.remote.artery.tcp.ConfigSSLEngineProvider;
 import scala.Option;
 
 /**
- * TLS of the control link. It refuses revoked certificates. A worker at {@link WorkerLink#HOST} must present a certificate for its
- * node's address.
+ * Provides the TLS engines for the control link, and rejects revoked certificates. A worker at {@link WorkerLink#HOST}
+ * must present a certificate for its node's address.
  */
 public final class LinkTls extends ConfigSSLEngineProvider {
     private static final Duration REFRESH = Duration.ofSeconds(1);

@@ -22,10 +22,13 @@ import javax.security.auth.x500.X500Principal;
  * @param roles the subject's organizational units, which are the roles of an enrolled machine
  */
 public record MachineCertificate(String name, Instant issued, boolean enrolled, Set<String> roles) {
-    /** The organizational unit of an enrolment authority. The root signs it, so that authority cannot omit it. */
+    /**
+     * The organizational unit that marks an enrolment CA. The root CA signs this field, so the enrolment CA cannot omit
+     * it.
+     */
     public static final String ENROLMENT_UNIT = "steelworks enrolment";
 
-    /** A certificate is valid this long before it is issued, because other clocks may be slow. */
+    /** How far a certificate's {@code notBefore} is backdated, to tolerate clock skew. */
     public static final Duration BACKDATED = Duration.ofDays(1);
 
     public static MachineCertificate of(X509Certificate certificate) {
@@ -36,7 +39,7 @@ public record MachineCertificate(String name, Instant issued, boolean enrolled, 
                 Set.copyOf(values(certificate.getSubjectX500Principal(), "OU")));
     }
 
-    /** The other end of a connection; empty if it presented no certificate. */
+    /** Returns the peer's identity, or empty if it presented no certificate. */
     public static Optional<MachineCertificate> ofPeer(SSLSession session) {
         try {
             return Optional.of(of((X509Certificate) session.getPeerCertificates()[0]));

@@ -192,7 +192,7 @@ public final class Node implements AutoCloseable {
     /** Leaves the cluster and retries later, since the node that has the name may leave. */
     private synchronized void onNameTaken() {
         nameTaken = true;
-        // Leave at once, because a member would be given work.
+        // Leave immediately, so that no work is scheduled on this node.
         Cluster cluster = Cluster.get(system);
         cluster.manager().tell(new Leave(cluster.selfMember().address()));
         system.terminate();
@@ -328,7 +328,7 @@ public final class Node implements AutoCloseable {
         return system;
     }
 
-    /** How many actor systems this node has had. */
+    /** Returns the number of actor systems that this node has started. */
     public synchronized int incarnation() {
         return incarnation;
     }

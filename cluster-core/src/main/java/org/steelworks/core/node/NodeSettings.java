@@ -40,7 +40,7 @@ public record NodeSettings(
         JobSettings jobs,
         Pekko pekko) {
 
-    /** The setting of the local address to listen at; empty means the advertised one. */
+    /** The configuration key of the bind address. An empty value means the advertised address. */
     public static final String BIND = "steel.node.bind";
 
     private static final Set<String> KNOWN_ROLES = Set.of("control", "data", "gpu");
@@ -54,8 +54,8 @@ public record NodeSettings(
     private static final String JOURNAL_ROLE = "journal=";
     private static final String FOLDER_ROLE = "folder=";
     /**
-     * The interval at which a non-control node retries its seed nodes. A node that may found the cluster waits longer
-     * for an answer; see {@code steel-node.conf}.
+     * The interval at which a non-control node retries its seed nodes. A node that may bootstrap the cluster waits
+     * longer for a reply; see {@code steel-node.conf}.
      */
     private static final String JOIN_RETRY_INTERVAL = "2s";
 
@@ -148,8 +148,8 @@ public record NodeSettings(
         }
         values.put(
                 "pekko.cluster.seed-nodes",
-                // The first seed may found the cluster, so it must be the same on all nodes regardless of configured
-                // order.
+                // The first seed may bootstrap the cluster, so it must be the same on all nodes regardless of
+                // configured order.
                 seeds.stream()
                         .sorted()
                         .map(seed -> "pekko://" + cluster.getString("name") + "@" + seed)

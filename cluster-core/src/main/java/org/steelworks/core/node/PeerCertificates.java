@@ -54,7 +54,7 @@ public final class PeerCertificates implements Extension {
         refresh();
     }
 
-    /** Returns the instance for a system, whose control link must use TLS. */
+    /** Returns the instance for an actor system. The system's control link must use TLS. */
     public static PeerCertificates of(ClassicActorSystemProvider system) {
         return ID.get(system.classicSystem());
     }
@@ -76,7 +76,7 @@ public final class PeerCertificates implements Extension {
                 address.getHost().orElse("") + ":" + address.getPort().orElse(0)));
     }
 
-    /** Why the peer of a session is refused, or empty. */
+    /** Returns the reason for rejecting a session's peer, or an empty string if the peer is accepted. */
     String refusal(SSLSession session) {
         return MachineCertificate.ofPeer(session).map(this::refusal).orElse("");
     }
@@ -85,7 +85,7 @@ public final class PeerCertificates implements Extension {
         return revoked.refusal(peer);
     }
 
-    /** Reads the revocations again, and closes the connections of machines that they newly cover. */
+    /** Reloads the revocation list. If it has changed, closes all connections to revoked machines. */
     void refresh() {
         List<SSLEngine> open;
         synchronized (this) {
@@ -109,7 +109,7 @@ public final class PeerCertificates implements Extension {
         try {
             engine.closeInbound();
         } catch (SSLException e) {
-            // The engine is closed, and reports that the peer did not close first.
+            // The engine is closed anyway. The exception only means that the peer did not close first.
             LOG.debug("Closed a connection of a revoked machine", e);
         }
     }
@@ -129,7 +129,7 @@ public final class PeerCertificates implements Extension {
         return names;
     }
 
-    /** Downs the members whose certificates are revoked. For control nodes. */
+    /** Marks cluster members with revoked certificates as down. Called on control nodes. */
     public void downRevoked() {
         refresh();
         Cluster cluster = Cluster.get(system);

@@ -12,8 +12,8 @@ import scala.jdk.javaapi.CollectionConverters;
 
 /**
  * Applies {@link ProtocolRule} when a node joins. Pekko runs the check first on the existing member and then on the
- * joining node. The member accepts a numbered mismatch, so that the joining node learns both versions and rejects the
- * join itself. Registered in {@code steel-node.conf}.
+ * joining node. If the joining node reports a different protocol version, the member's check still passes, so that the
+ * joining node receives both versions and rejects the join itself. Registered in {@code steel-node.conf}.
  */
 final class ProtocolCheck extends JoinConfigCompatChecker {
     /** An internal key set by {@link NodeSettings}. */

@@ -24,7 +24,10 @@ final class ProtocolRule {
                 : ReasonCode.PROTOCOL_DIFFERS.of(node, joining, member, cluster);
     }
 
-    /** The reason when a member has refused the node without naming its own protocol, as members of older versions do. */
+    /**
+     * Returns the reason to show when a member of an older release rejects the join without reporting its own protocol
+     * version.
+     */
     static Reason refusedByOlder(String joining, String node) {
         return ReasonCode.PROTOCOL_OLDER.of(node, joining);
     }

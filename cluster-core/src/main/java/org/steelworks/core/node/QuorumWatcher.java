@@ -10,9 +10,9 @@ import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.Subscribe;
 
 /**
- * Runs on control nodes and detects that too many of them were downed to leave a majority. {@link DowningRule} acts
- * only on broken links. A node whose peers were all downed has no links, so it would otherwise remain a cluster by
- * itself.
+ * Runs on control nodes and detects quorum loss after other control nodes are marked down. {@link DowningRule} acts
+ * only on broken links. A node whose peers are all down has no links, so it would otherwise continue as a single-node
+ * cluster.
  */
 final class QuorumWatcher {
     /** A node that was downed because it restarted rejoins within this time. */

@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The revoked machines. A revocation covers every certificate of a name that was issued up to a time, so it needs no serial
- * numbers, and a later certificate of the same name is valid.
+ * The certificate revocation list, as a map from machine name to revocation time. An entry revokes all certificates
+ * issued to that name up to that time, so no serial numbers are needed. Certificates issued later are valid.
  */
 public record Revocations(Map<String, Instant> times) {
     /** The file next to a node's key store, with one name and time per line. */
@@ -23,7 +23,7 @@ public record Revocations(Map<String, Instant> times) {
         times = Map.copyOf(times);
     }
 
-    /** Reads a file; none are revoked if it does not exist. */
+    /** Reads a revocation list. Returns an empty list if the file does not exist. */
     public static Revocations read(Path file) throws IOException {
         Map<String, Instant> times = new TreeMap<>();
         try {
@@ -54,7 +54,7 @@ public record Revocations(Map<String, Instant> times) {
         return new Revocations(all);
     }
 
-    /** Why the certificate is refused, or empty. */
+    /** Returns the reason for rejecting a certificate, or an empty string if it is not revoked. */
     public String refusal(MachineCertificate certificate) {
         Instant time = times.get(certificate.name());
         return time == null || certificate.issued().isAfter(time)

@@ -21,7 +21,10 @@ import scala.Option;
  * address, so the two then connect through local addresses.
  */
 public final class WorkerLink {
-    /** Where the workers of such a node listen: a loopback address that no node is likely to advertise. */
+    /**
+     * The address that workers listen on if {@code steel.node.bind} is set. It is a loopback address that no node is
+     * likely to advertise.
+     */
     static final String HOST = "127.77.0.1";
 
     private WorkerLink() {}

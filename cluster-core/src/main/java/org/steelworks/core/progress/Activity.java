@@ -9,7 +9,10 @@ public enum Activity {
     IDLE(ReasonCode.ACTIVITY_IDLE),
     /** Nothing runs on the device because the tokens of the step have not arrived. */
     WAITING_FOR_DATA(ReasonCode.ACTIVITY_WAITING_FOR_DATA),
-    /** The worker cannot continue until its part of a checkpoint is written. It watches that write itself. */
+    /**
+     * The worker is blocked until its part of a checkpoint is written. The worker itself monitors that write for
+     * stalls.
+     */
     SAVING(ReasonCode.ACTIVITY_SAVING),
     LOADING(ReasonCode.ACTIVITY_LOADING),
     /** Forward and backward passes, including rollouts and the reference model's pass. */
@@ -29,7 +32,7 @@ public enum Activity {
         return this != IDLE && this != WAITING_FOR_DATA && this != SAVING;
     }
 
-    /** Whether other workers have a reason to wait for this one. */
+    /** Returns whether the worker is busy computing or saving, so that other workers should keep waiting for it. */
     public boolean isWork() {
         return onDevice() || this == SAVING;
     }

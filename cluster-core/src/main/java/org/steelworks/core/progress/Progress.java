@@ -1,12 +1,12 @@
 package org.steelworks.core.progress;
 
 /**
- * A worker's progress counters. Only their changes have a meaning.
+ * A worker's progress counters, used for hang detection. Only changes matter, not absolute values.
  *
- * @param activity what the worker is doing now
- * @param done kernel calls finished, buckets read and device operations started or finished
- * @param cpuNs CPU time of the device thread; it advances inside a long kernel call
- * @param received pieces of weights, gradients and files that arrived from other workers or machines
+ * @param activity the worker's current activity
+ * @param done the count of finished kernel calls, bucket reads, and device operations started or finished
+ * @param cpuNs the CPU time of the device thread, which also advances during a long kernel call
+ * @param received the count of weight, gradient and file chunks received from other workers or machines
  */
 public record Progress(Activity activity, long done, long cpuNs, long received) {
     /** A worker that has done nothing yet. */

@@ -1,15 +1,15 @@
 package org.steelworks.core.progress;
 
 /**
- * How long an operation may go without progress before it counts as hung. The limit is a multiple of the longest measured interval
- * between two signs of progress. It doubles after each verdict, so an operation that is only slow completes on a later attempt. The
- * total duration of an operation is never limited. Not thread-safe.
+ * An adaptive timeout after which an operation without progress is considered hung. The timeout is a multiple of the
+ * longest measured interval between progress signals. It doubles each time it expires, so a slow operation can complete
+ * on a retry. The total duration of an operation is never limited. Not thread-safe.
  */
 public final class StallLimit {
-    /** The limit is this many times the longest measured interval. */
+    /** The ratio of the timeout to the longest measured interval. */
     public static final int FACTOR = 4;
 
-    /** Halves the weight of a measurement in about 35 completed operations. */
+    /** The decay factor per completed operation, which gives a half-life of about 35 operations. */
     private static final double DECAY = 0.98;
     /** Keeps the limit within a {@code long}. */
     private static final int MAX_DOUBLINGS = 16;
@@ -17,23 +17,27 @@ public final class StallLimit {
     private long longestNs;
     private int doublings;
 
-    /** Records an interval between two signs of progress. */
+    /** Records an interval between two progress signals. */
     public void measured(long intervalNs) {
         longestNs = Math.max(longestNs, intervalNs);
     }
 
-    /** An operation was declared hung. */
+    /** Doubles the timeout after an operation was declared hung. */
     public void exceeded() {
         doublings = Math.min(MAX_DOUBLINGS, doublings + 1);
     }
 
-    /** An operation completed. Earlier verdicts are forgotten, and old measurements count less. */
+    /** Records a completed operation, which resets the backoff and decays the longest measured interval. */
     public void completed() {
         doublings = 0;
         longestNs = (long) (longestNs * DECAY);
     }
 
-    /** @param floorNs the limit while all measured intervals are short */
+    /**
+     * Returns the current timeout.
+     *
+     * @param floorNs the minimum timeout
+     */
     public long limitNs(long floorNs) {
         return Math.max(floorNs, FACTOR * longestNs) << doublings;
     }

@@ -31,7 +31,7 @@ import org.steelworks.core.spec.RopeSpec;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.TrainSpec;
 
-/** Wire ids of the step protocol. */
+/** Assigns Kryo registration ids to the classes of the step protocol. */
 public final class ProtocolVocabulary implements KryoVocabulary {
     private static final int FIRST = 256;
 

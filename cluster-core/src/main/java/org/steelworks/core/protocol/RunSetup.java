@@ -116,7 +116,10 @@ public record RunSetup(
                 arithmetic);
     }
 
-    /** Returns a copy with the arithmetic of a chapter's fingerprint, or this setup if the fingerprint is null. */
+    /**
+     * Returns a copy with the {@link Arithmetic} settings recorded in the fingerprint, or this setup if the fingerprint
+     * is null.
+     */
     public RunSetup matching(Fingerprint fingerprint) {
         return fingerprint == null ? this : with(Arithmetic.of(fingerprint));
     }

@@ -33,8 +33,8 @@ public final class SlotProtocol {
     public record Expel(Member member, Reason reason) implements ToSlot {}
 
     /**
-     * Like Expel, unless the slot still receives the process's messages. In that case the network was at fault, and the
-     * process keeps its state.
+     * Like {@link Expel}, but has no effect if the slot still receives messages from the process. In that case the
+     * network was at fault, so the process keeps its state.
      */
     public record ExpelIfSilent(Member member, Reason reason) implements ToSlot {}
 
@@ -44,10 +44,10 @@ public final class SlotProtocol {
     /** A message from a slot. */
     public sealed interface FromSlot extends WireMessage {}
 
-    /** The slot serves the run. */
+    /** The claim succeeded. */
     public record Claimed(WorkerId worker, ActorRef<ToSlot> slot) implements FromSlot {}
 
-    /** The slot serves another run. */
+    /** The claim failed because the slot is assigned to another run. */
     public record Busy(WorkerId worker, ActorRef<ToSlot> slot, RunId run) implements FromSlot {}
 
     /**

@@ -64,8 +64,9 @@ public sealed interface StepNotice extends WireMessage {
     }
 
     /**
-     * The step cannot complete in this generation. {@code missing} has the indices of the members whose frames have not
-     * arrived.
+     * The step timed out and cannot complete in this generation.
+     *
+     * @param missing the indices of the members whose frames have not arrived
      */
     record Overdue(long generation, long step, List<Integer> missing) implements StepNotice {
         public Overdue {
@@ -79,10 +80,10 @@ public sealed interface StepNotice extends WireMessage {
     record Settled(long generation) implements StepNotice {}
 
     /**
-     * Reports the member's speed every few steps. It is needed only for straggler detection.
+     * Reports the member's speed every few steps, for straggler detection.
      *
      * @param step the last step measured
-     * @param leavesNs the shortest time for one step's leaves since the previous report
+     * @param leavesNs the minimum time spent computing one step's leaves since the previous report
      */
     record Computed(long generation, long step, long leavesNs) implements StepNotice {}
 

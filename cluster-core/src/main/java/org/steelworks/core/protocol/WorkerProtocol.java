@@ -43,10 +43,10 @@ public final class WorkerProtocol {
         }
     }
 
-    /** Ledger and metrics have all steps up to {@code step}. */
+    /** Acknowledges that all steps up to {@code step} are written to the ledger and the metrics. */
     public record Recorded(RunId run, long step) implements ToWorker {}
 
-    /** Save the state after {@code step} as a timed checkpoint. Sent until that step is decided. */
+    /** Requests a time-triggered checkpoint of the state after {@code step}. Resent until that step is decided. */
     public record Save(RunId run, long generation, long step) implements ToWorker {}
 
     /** The run is over for this worker. */
@@ -94,9 +94,9 @@ public final class WorkerProtocol {
     public record Refused(RunId run, Member member, Reason reason) implements FromMember {}
 
     /**
-     * The worker's control link works but its data plane does not, so it cannot take part until that is fixed. Just
-     * before Stopped, this is sent after only a short wait, and it then counts only if the generation ends because of a
-     * timeout.
+     * The worker's control link works but its data plane does not, so it cannot take part until that is fixed. A worker
+     * also sends this just before {@link Stopped}, after a shorter wait. That early report is used only if the
+     * generation ends with a timeout.
      */
     public record Unreached(RunId run, Member member, Reason reason) implements FromMember {}
 
@@ -132,7 +132,7 @@ public final class WorkerProtocol {
         }
     }
 
-    /** Generated answers, for display only. Nothing waits for this message, and it is not resent. */
+    /** Generated completions, for display only. Nothing waits for this message, and it is not resent. */
     public record Answered(RunId run, Member member, AnsweredPrompt prompt) implements FromMember {}
 
     /** The member failed to save its checkpoint part. */

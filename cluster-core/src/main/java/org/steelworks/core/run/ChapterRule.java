@@ -17,8 +17,8 @@ final class ChapterRule {
     /** How long to wait for a worker with the run's fingerprint if a new chapter was requested. */
     static final long REQUESTED_WAIT_NS = 2_000_000_000L;
     /**
-     * The wait under {@code cluster.other_machines: chapter} without a request. It is longer because a machine may be
-     * rebooting.
+     * The wait if no new chapter was requested but the recipe sets {@code cluster.other_machines: chapter}. It is
+     * longer because a machine may be rebooting.
      */
     static final long AUTOMATIC_WAIT_NS = 60_000_000_000L;
 

@@ -12,8 +12,9 @@ import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.machine.Doubt;
 
 /**
- * Tracks a run's current chapter and starts the next one: after replicas diverge, after a shard is found corrupt, or
- * when only workers with another fingerprint are left. Confined to the coordinator's thread.
+ * Tracks a run's current chapter (a span of bit-reproducible steps) and starts the next one. That happens after
+ * replicas diverge, after a shard is found corrupt, or when only workers with another fingerprint are left. Confined to
+ * the coordinator's thread.
  */
 final class Chapters {
     private final RunAssignment assignment;
@@ -65,8 +66,8 @@ final class Chapters {
     }
 
     /**
-     * Reconciles the two sources. The folder takes precedence because it may have been copied from elsewhere. The
-     * journal supplies the fingerprint until there is a checkpoint.
+     * Reconciles the chapter in the journal with the one in the run folder. The folder takes precedence because it may
+     * have been copied from elsewhere. The journal supplies the fingerprint until there is a checkpoint.
      */
     private Chapter reconcile(Chapter journalled, Chapter found) {
         boolean same = journalled.number() == found.number() && journalled.step() == found.step();
@@ -107,7 +108,10 @@ final class Chapters {
         return mismatchedWorkers;
     }
 
-    /** How a worker's fingerprint differs from the chapter's. The first worker of a run sets the fingerprint. */
+    /**
+     * Returns how a worker's fingerprint differs from the chapter's, or empty if the worker is acceptable. The first
+     * worker of a run sets the chapter's fingerprint.
+     */
     Optional<Reason> difference(Fingerprint offered, boolean hasRecordedSteps) {
         if (chapter.fingerprint() != null) {
             return chapter.fingerprint().mismatch(offered);
@@ -120,7 +124,7 @@ final class Chapters {
         return Optional.empty();
     }
 
-    /** Starts a chapter at the last trusted state. */
+    /** Rolls back to the last known-good state and starts a new chapter there. */
     void rollBack(Doubt doubt) {
         switchChapter(
                 ports.rollBack(chapter, doubt.trusted(), doubt.reason().english()),

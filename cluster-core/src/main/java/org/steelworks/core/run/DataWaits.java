@@ -7,7 +7,8 @@ import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.machine.RunNotice;
 
 /**
- * Tracks the longest wait of any member for each step's data, and reports when data loading slows the run. Does no I/O.
+ * Tracks the longest data loading stall of any member in each step, and reports when data loading slows the run. Does
+ * no I/O.
  */
 final class DataWaits {
     /** A window has at least this much step time and this many steps, so that one slow read raises no alert. */
@@ -32,7 +33,7 @@ final class DataWaits {
         this.events = events;
     }
 
-    /** Resets the statistics for a new generation, which may have another feed. */
+    /** Resets the statistics for a new generation, which may use another data loader. */
     void generation(long number) {
         generation = number;
         slow = false;

@@ -17,10 +17,10 @@ import org.steelworks.core.spec.TrainSpec;
 /**
  * The specification of the run that a coordinator manages.
  *
- * @param setup the workers' configuration, with the arithmetic of the run's first chapter
+ * @param setup the workers' configuration, with the numerics version of the run's first chapter
  * @param plan the settings for forming generations
  * @param workers the maximum number of workers to claim
- * @param fence the fencing number of the scheduler that starts the coordinator
+ * @param fence the fencing token of the scheduler that starts the coordinator
  * @param otherMachines the policy if only workers with another fingerprint are available
  * @param newChapter whether the user asked to continue on such workers. The request lasts until the next step is
  *     recorded
@@ -41,7 +41,7 @@ public record RunAssignment(
         return new RunAssignment(setup, plan, workers, fence, ClusterSpec.OtherMachines.WAIT, false);
     }
 
-    /** Returns a copy for a run that began with this arithmetic. */
+    /** Returns a copy for a run that began with this numerics version. */
     public RunAssignment begunWith(Arithmetic arithmetic) {
         return new RunAssignment(setup.with(arithmetic), plan, workers, fence, otherMachines, newChapter);
     }

@@ -57,13 +57,13 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
     /** Requests the run's status. The reply is deferred until the run's files are open. */
     public record GetStatus(ActorRef<RunStatus> replyTo) implements Command {}
 
-    /** A data change is durable in the run's files and must be assigned a step. */
+    /** A change to the training data is on disk and must be assigned the step at which it takes effect. */
     public record DataWait() implements Command {}
 
-    /** The feed has moved. {@code reason} gives its new location and the cause. */
+    /** The data loader has moved to another node. {@code reason} gives its new location and the cause. */
     public record FeedMoved(Reason reason) implements Command {}
 
-    /** A damaged shard is recorded in the run's files. */
+    /** A corrupt data shard has been recorded in the run's files. */
     public record ShardDamaged(Reason reason) implements Command {}
 
     private record Begin() implements Command {}

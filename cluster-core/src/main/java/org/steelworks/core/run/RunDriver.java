@@ -148,7 +148,7 @@ final class RunDriver implements CoordinatorPort {
                         : plan == null ? "waiting for workers" : plan.reason());
     }
 
-    /** Publishes changes to the feed, storage and parent. Called after each input. */
+    /** Publishes state changes to the data loader, storage and the parent actor. Called after each input. */
     void publishChanges() {
         GenerationPlan plan = machine.plan();
         boolean active = machine.phase() == CoordinatorMachine.Phase.FORMING
@@ -329,7 +329,7 @@ final class RunDriver implements CoordinatorPort {
         return result == null && !chapters.isSwitching();
     }
 
-    /** Handles a chapter that storage has begun. Refused slots are claimed again. */
+    /** Continues the run after storage has switched to a new chapter. Previously refused slots are claimed again. */
     void onChapter(Chapter next, Reason reason) {
         if (result != null) {
             return;
@@ -373,8 +373,8 @@ final class RunDriver implements CoordinatorPort {
     }
 
     /**
-     * Saves and fails the run, because a data error will not go away by itself. The run can be resumed once the data is
-     * fixed.
+     * Saves a checkpoint and fails the run, because a data loading error is not transient. The run can be resumed once
+     * the data is fixed.
      */
     void onFeedFailed(String reason) {
         if (result == null) {
@@ -383,8 +383,8 @@ final class RunDriver implements CoordinatorPort {
     }
 
     /**
-     * Fails the run, even at its last step. It saves first because it may not have read the shard, which storage
-     * determines later.
+     * Fails the run because of a corrupt shard, even at its last step. A checkpoint is saved first, because the run may
+     * not have read the shard. Storage determines that later.
      */
     void onShardDamaged(Reason reason) {
         if (result == null) {
@@ -405,7 +405,7 @@ final class RunDriver implements CoordinatorPort {
         }
     }
 
-    /** Handles a move of the feed to another node. Members receive its address with the next generation. */
+    /** Handles a move of the data loader to another node. Members receive its address with the next generation. */
     void onFeedMoved(Reason reason) {
         if (result == null) {
             event(feedNotice(reason));

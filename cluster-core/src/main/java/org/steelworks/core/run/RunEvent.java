@@ -6,9 +6,9 @@ import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.generation.GenerationPlan;
 
 /**
- * An event in a run's journal. Each carries the {@code fence} of the scheduler that started its writer. An event with a
- * lower fence than an earlier event is ignored. Fields may only be added, and their absence must have a defined
- * meaning.
+ * An event in a run's journal. Each carries the fencing token ({@code fence}) of the scheduler that started the
+ * coordinator. An event with a lower token than an earlier event is ignored. Fields may only be added, and their
+ * absence must have a defined meaning.
  */
 public sealed interface RunEvent {
     long fence();
@@ -28,7 +28,7 @@ public sealed interface RunEvent {
     /**
      * A generation was formed and may now be announced to its members.
      *
-     * @param feed the endpoint from which members request blocks, or null if the journal does not record it
+     * @param feed the data loader's endpoint, or null if the journal does not record it
      */
     record GenerationFormed(long fence, GenerationPlan plan, Endpoint feed) implements RunEvent {}
 

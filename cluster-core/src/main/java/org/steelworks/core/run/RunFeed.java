@@ -8,8 +8,8 @@ import org.steelworks.core.id.RunId;
 import org.steelworks.core.reason.Reason;
 
 /**
- * The data loader that sends blocks to a run's members. Called by the coordinator, and never blocks. The coordinator
- * receives {@link RunCoordinator.FeedMoved} after the endpoint or reason has changed.
+ * The data loader that sends token blocks to a run's members. Called by the coordinator, and non-blocking. The
+ * coordinator receives {@link RunCoordinator.FeedMoved} after the endpoint or reason has changed.
  */
 public interface RunFeed {
     /** Returns the endpoint to which members send their flow-control credits. */

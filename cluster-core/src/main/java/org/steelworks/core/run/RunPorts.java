@@ -19,7 +19,7 @@ import org.steelworks.core.run.machine.RunNotice;
 
 /**
  * The coordinator's interface to a run's storage. Methods are called in order on the coordinator's thread and never
- * block. A failed stage means that writes are no longer reliable, so the coordinator is restarted and reopens the
+ * block. If a returned future fails, writes are no longer reliable, so the coordinator is restarted and reopens the
  * files.
  */
 public interface RunPorts {
@@ -48,13 +48,13 @@ public interface RunPorts {
      * Describes applied data changes for the event log. A field is empty if there was no change of its kind.
      *
      * @param added describes the added shards
-     * @param mixed describes the new mixture weights
+     * @param mixed describes the new data mixture weights
      */
     record DataEffect(String added, String mixed) {}
 
     /**
-     * The base for a generation that has no state in memory, and why it was chosen. The base is null if the run cannot
-     * resume.
+     * The starting state (a checkpoint or the initial weights) for a generation that has no state in memory, and why it
+     * was chosen. {@code base} is null if the run cannot resume.
      */
     record FoundBase(Base base, Reason reason) {}
 
@@ -148,10 +148,10 @@ public interface RunPorts {
     void event(RunNotice notice);
 
     /**
-     * A member has written its part of a checkpoint, or has failed to. Parts of another step follow only after this one was published,
-     * has failed or was abandoned.
+     * Reports that a member has written its part of a checkpoint, or has failed to. Parts of another step follow only
+     * after this checkpoint was published, has failed or was abandoned.
      *
-     * @param timed whether the checkpoint must not evict the scheduled ones
+     * @param timed whether this is a time-triggered checkpoint, which must not evict the step-scheduled ones
      */
     void part(WorkerProtocol.PartReport part, boolean timed);
 

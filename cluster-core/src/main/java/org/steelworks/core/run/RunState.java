@@ -7,9 +7,9 @@ import org.steelworks.core.generation.GenerationPlan;
 /**
  * The state of a run, rebuilt from its journal.
  *
- * @param fence the highest fencing number seen
+ * @param fence the highest fencing token seen
  * @param plan the newest generation's plan, or null
- * @param feed the endpoint from which members request blocks, or null if unknown
+ * @param feed the data loader's endpoint, or null if unknown
  * @param chapter the current chapter, whose fingerprint is null until the first worker registers
  * @param ended how the run ended, or null if it is active or has been resumed
  */

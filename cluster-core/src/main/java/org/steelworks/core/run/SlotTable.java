@@ -214,7 +214,7 @@ final class SlotTable {
         }
         Slot previousSlot = find(member);
         if (previousSlot != null) {
-            // its node has a new actor system, and the old one may still be listed
+            // The member's node restarted its actor system, and the old slot actor may still be listed.
             previousSlot.member = null;
         }
         slot.member = member;

@@ -21,7 +21,7 @@ import org.steelworks.core.run.machine.RunNotice;
  * {@link CoordinatorMachine}. Confined to the coordinator's thread.
  */
 final class WorkerRoster {
-    /** If every slot refuses for this long, the run fails instead of waiting for others. */
+    /** If every slot stays refused for this long, the run fails instead of waiting for compatible workers. */
     private static final long REFUSED_NS = 5_000_000_000L;
 
     private final RunAssignment assignment;
@@ -90,7 +90,7 @@ final class WorkerRoster {
         for (ActorRef<ToSlot> slot : slots.surplus(limit, holders, now)) {
             Member member = slots.memberOf(slot);
             if (member != null && machine.isRegistered(member)) {
-                // it may hold the last copy of a bucket
+                // Drain the member first, because it may hold the last copy of a bucket.
                 machine.onLeaving(member, ReasonCode.SCALED_DOWN.of(), now);
             } else {
                 release(slot, "the run continues with fewer workers");
@@ -187,7 +187,7 @@ final class WorkerRoster {
                 Double.NaN));
     }
 
-    /** The refusals, once every slot has refused the run for {@link #REFUSED_NS}. */
+    /** Returns the refusal reasons once every slot has been refused for {@link #REFUSED_NS}, otherwise empty. */
     Optional<Reason> lastingRefusals() {
         boolean waits = machine.phase() == CoordinatorMachine.Phase.WAITING
                 && !chapters.isSwitching()
@@ -203,7 +203,7 @@ final class WorkerRoster {
         return Optional.empty();
     }
 
-    /** The run has ended: releases all slots and claims no more. */
+    /** Releases all slots and stops claiming new ones. Called when the run ends. */
     void close(String reason) {
         closed = true;
         slots.claims().forEach(slot -> release(slot, reason));

@@ -39,12 +39,12 @@ final class BucketVersions {
         return weights[bucket] == step;
     }
 
-    /** Step of a bucket's compute weights, or -1. */
+    /** Returns the step of a bucket's compute weights, or -1 if they are invalid. */
     long weights(int bucket) {
         return weights[bucket];
     }
 
-    /** Buckets with the state of a step. */
+    /** Returns the buckets whose optimizer state is at {@code step}. */
     BitSet statesOf(long step) {
         return of(state, step);
     }
@@ -66,7 +66,7 @@ final class BucketVersions {
         return expected;
     }
 
-    /** Buckets without the weights of a step. */
+    /** Returns the buckets whose compute weights are not at {@code step}. */
     BitSet withoutWeightsOf(long step) {
         BitSet without = of(weights, step);
         without.flip(0, weights.length);

@@ -6,7 +6,10 @@ import java.util.List;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.Generation;
 
-/** Brings a member's buckets to the base of a new generation: loads them from the checkpoint, or asks peers for them. */
+/**
+ * Synchronizes a member's weights and optimizer state to a new generation's starting step, by loading them from the
+ * checkpoint or requesting them from peers.
+ */
 final class CatchUp {
     private final MemberContext context;
     private final StepProgress progress;
@@ -22,7 +25,11 @@ final class CatchUp {
         this.port = port;
     }
 
-    /** @param startLoads whether to start loads too; requests to peers are repeated, loads are not */
+    /**
+     * Requests missing weights and optimizer state from peers.
+     *
+     * @param startLoads whether to also start local loads, which do not need to be retried
+     */
     void fetchMissing(long nowNs, boolean startLoads) {
         if (buckets.isDraining()) {
             return;
@@ -57,7 +64,10 @@ final class CatchUp {
         repair.onRequestSent(nowNs);
     }
 
-    /** A machine fetches only the buckets of a checkpoint that it holds. The other weights take the same route as after a step. */
+    /**
+     * Returns the checkpoint buckets that this machine does not download, because none of its members holds them. Their
+     * weights come from peers, as they do after an optimizer step.
+     */
     private BitSet notFetched() {
         if (context.plan().base().source() != Base.Source.CHECKPOINT) {
             return new BitSet();
@@ -77,7 +87,10 @@ final class CatchUp {
         }
     }
 
-    /** Whether all weights, and the state of all buckets that this member keeps, are those of the base. */
+    /**
+     * Whether all weights, and the optimizer state of all locally updated buckets, are at the generation's starting
+     * step.
+     */
     boolean isComplete() {
         return !buckets.isUpdating()
                 && !buckets.isLoading()

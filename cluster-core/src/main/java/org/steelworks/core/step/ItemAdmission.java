@@ -2,7 +2,7 @@ package org.steelworks.core.step;
 
 import org.steelworks.core.step.StepMachine.Phase;
 
-/** Decides which items from peers a member accepts, and lists those that it still waits for. */
+/** Decides which incoming items a member accepts from its peers, and lists the items that are still missing. */
 final class ItemAdmission {
     private final MemberContext context;
     private final StepProgress progress;
@@ -60,7 +60,8 @@ final class ItemAdmission {
 
     private boolean claimWeights(Item item, Phase phase) {
         int b = item.bucket();
-        // A prepared member has used these weights, and those of the next step may be arriving in their place.
+        // After sending Prepared, the member no longer needs these weights, and the next step's may be overwriting
+        // them.
         boolean lacks = phase == Phase.CATCHING_UP
                 ? !buckets.hasWeights(b, progress.decided())
                 : buckets.weights(b) < progress.decided() && !context.isPrepared();

@@ -2,14 +2,14 @@ package org.steelworks.core.step;
 
 /** The types of payload that members exchange on the data plane. */
 public enum ItemKind {
-    /** A subtree root of one bucket's gradient, to the bucket's primary. */
+    /** A bucket's partial gradient sum over a subtree of leaves, sent to the bucket's primary. */
     GRADIENT,
-    /** A reduced bucket, from the primary to the other holders. */
+    /** A bucket's fully reduced gradient, sent from the primary to the other replica holders. */
     REDUCED,
-    /** Compute weights of a bucket after a step, to members that do not hold it. */
+    /** A bucket's updated compute weights, sent to members that do not hold its optimizer state. */
     WEIGHTS,
-    /** Master weights and moments of a bucket at a step, to a holder that lacks them. */
+    /** A bucket's master weights and AdamW moments, sent to a replica holder that lacks them. */
     STATE,
-    /** The small frame that says a member is ready to decide a step. */
+    /** A {@link Prepared} message, which signals that a member is ready to decide a step. */
     PREPARED
 }

@@ -4,14 +4,14 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Sends a member's Prepared and its new weights to peers, and sends items again when a peer asks for them. */
+/** Sends a member's {@link Prepared} message and updated weights to peers, and serves their resend requests. */
 final class ItemSender {
     private final MemberContext context;
     private final StepProgress progress;
     private final BucketVersions buckets;
     private final StepPort port;
     private final DeferredRequests deferredRequests = new DeferredRequests();
-    /** Weights that the running update has already finished. */
+    /** The weights that the running optimizer step has already updated. */
     private final Set<Item> updated = new HashSet<>();
 
     private Prepared lastPrepared;
@@ -38,7 +38,7 @@ final class ItemSender {
         }
     }
 
-    /** The running update has finished one bucket. */
+    /** Sends a bucket's weights as soon as the optimizer has updated them. */
     void onUpdated(long step, int bucket) {
         updated.add(Item.weights(step, bucket));
         sendWeights(step, bucket);

@@ -7,7 +7,10 @@ import org.steelworks.core.generation.Member;
 import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.leaf.LeafTree;
 
-/** A member's position in its generation, and the two undecided steps of that generation. Each new plan replaces both. */
+/**
+ * Holds a member's generation plan, its index (rank), and the state of its current and next steps. Each new plan resets
+ * them.
+ */
 final class MemberContext {
     private final LateState late = new LateState();
     private GenerationPlan plan;
@@ -32,7 +35,7 @@ final class MemberContext {
         next = new StepState(current.step + 1, members());
     }
 
-    /** Null before the first generation. */
+    /** Returns the current plan, or null before the first generation. */
     GenerationPlan plan() {
         return plan;
     }
@@ -42,12 +45,12 @@ final class MemberContext {
         return exchange;
     }
 
-    /** State that this member receives while it already trains. */
+    /** Returns the fetcher of optimizer state that arrives in the background during training. */
     LateState late() {
         return late;
     }
 
-    /** -1 if the plan does not name this member. */
+    /** Returns this member's index, or -1 if it is not in the plan. */
     int index() {
         return index;
     }
@@ -76,7 +79,9 @@ final class MemberContext {
         return plan.generation().holds(index, bucket);
     }
 
-    /** Whether this member updates a bucket itself: it is a holder and does not wait for late state. */
+    /**
+     * Whether this member runs the optimizer on a bucket: it is a replica holder and has received the bucket's state.
+     */
     boolean keeps(int bucket) {
         return holds(bucket) && !late.lacks(bucket);
     }

@@ -8,8 +8,11 @@ import org.steelworks.core.generation.ValidationLosses;
 import org.steelworks.core.leaf.LeafTree;
 
 /**
- * A member's part in the gradient reduction of the current step. It routes the roots of its own subtrees, adds up roots as its machine's
- * relay, finishes the tree of each bucket whose primary it is, and forwards reduced buckets to their holders.
+ * Runs a member's part of the current step's gradient reduction. A root is a partial gradient sum over a subtree of
+ * leaves.
+ *
+ * <p>The member sends its own roots to their receivers. As a relay, it sums the roots of its machine. As a bucket's
+ * primary, it computes the final sum. It also forwards reduced gradients to the other replica holders.
  */
 final class Reductions {
     private final MemberContext context;
@@ -30,7 +33,7 @@ final class Reductions {
         stale = running;
     }
 
-    /** A reduction or a sum has ended on the device, with or without a result. */
+    /** Records that a reduction or partial sum has finished on the device, successfully or not. */
     void ended() {
         running--;
         stale = Math.min(stale, running);
@@ -104,7 +107,7 @@ final class Reductions {
         port.send(context.primary(bucket), item);
     }
 
-    /** This member has reduced a bucket as its primary. */
+    /** Records the squared norm and digest of a primary bucket's reduced gradient, and forwards the gradient. */
     void onReduced(int bucket, double square, Digest128 digest) {
         context.current().squares.put(bucket, square);
         context.current().digests.put(bucket, digest);
@@ -129,7 +132,7 @@ final class Reductions {
         return true;
     }
 
-    /** This member's Prepared for the current step. */
+    /** Builds this member's Prepared message for the current step. */
     Prepared buildPrepared(Digest128[] weightDigests, ValidationLosses validationLosses) {
         StepState state = context.current();
         int[] primaryBuckets = context.primaryBuckets();

@@ -10,7 +10,10 @@ final class SnapshotTracker {
     private boolean writing;
     private long requestedStep = -1;
 
-    /** Clears the timed checkpoint on entering a generation. The coordinator requests it again if it is still due. */
+    /**
+     * Clears the pending request for a time-based checkpoint when a generation starts. The coordinator repeats the
+     * request if it is still due.
+     */
     void generation() {
         requestedStep = -1;
     }

@@ -136,7 +136,7 @@ public final class StepMachine {
 
     // ---- inputs from the coordinator
 
-    /** Ends generation {@code number} and older ones at this member; idempotent. */
+    /** Stops this member's work in generation {@code number} and earlier. Idempotent. */
     public StopReport onStop(long number) {
         stoppedThrough = Math.max(stoppedThrough, number);
         if (phase != Phase.IDLE && generation() <= stoppedThrough && phase != Phase.STOPPED) {
@@ -189,7 +189,7 @@ public final class StepMachine {
         checkCaughtUp(nowNs);
     }
 
-    /** Ledger and metrics have all steps up to {@code step}. */
+    /** Called when the coordinator has written all steps through {@code step} to the ledger and metrics. */
     public void onRecorded(long step) {
         unrecorded.recorded(step);
     }
@@ -248,7 +248,7 @@ public final class StepMachine {
         return spec.snapshotDue().test(step) || snapshots.isRequested(step);
     }
 
-    /** Whether this member cannot continue, or the run cannot end, until the snapshot under way has ended. */
+    /** Whether this member is blocked until the running snapshot finishes. */
     private boolean waitsForSnapshot() {
         return snapshots.isWriting()
                 && switch (phase) {
@@ -366,7 +366,7 @@ public final class StepMachine {
         tryAddAll();
     }
 
-    /** The tokens of one leaf are in memory. */
+    /** Called when a leaf's tokens have arrived. */
     public void onBlock(long step, int leaf, long nowNs) {
         if ((phase == Phase.STEPPING || phase == Phase.CATCHING_UP) && blocks.add(step, leaf)) {
             tryCompute(nowNs);
@@ -392,14 +392,14 @@ public final class StepMachine {
         }
     }
 
-    /** One subtree root of this member's leaves is in its partial-sum memory. */
+    /** Called when a bucket's partial gradient sum over one subtree of this member's leaves is ready. */
     public void onRootReady(long generation, long step, int bucket, LeafTree.Node node) {
         if (isComputing(generation, step)) {
             reductions.onOwnRoot(bucket, node);
         }
     }
 
-    /** All leaves of this member are computed. */
+    /** Called when the forward and backward passes of all this member's leaves have finished. */
     public void onLeavesDone(long generation, long step, LeafSums leaves, long nowNs) {
         if (!isComputing(generation, step)) {
             return;
@@ -455,7 +455,7 @@ public final class StepMachine {
         }
         Prepared share = reductions.buildPrepared(digests.primaryDigests(), validation.losses());
         context.current().prepared[context.index()] = share;
-        // the step can be applied only to the held buckets, so other state from older generations is of no use
+        // Only held buckets will be updated, so drop other optimizer state left over from older generations.
         buckets.keepStateOf(context::holds);
         if (progress.decided() == context.plan().base().step()) {
             port.retainState(context.plan().generation().heldBy(context.index()));
@@ -521,10 +521,11 @@ public final class StepMachine {
     }
 
     /**
-     * Called when the update of {@code step} has finished for the requested buckets.
+     * Called when the optimizer update of {@code step} has finished for the requested buckets.
      *
-     * @param lost the buckets whose reduced gradient left their primary's memory before it was read. That primary is in
-     *     a newer generation without this member, so this generation is over and the next one restores the state
+     * @param lost the buckets whose primary released the reduced gradient before this member read it. That primary has
+     *     moved to a newer generation without this member, so this generation is over and the next one restores the
+     *     state
      */
     public void onApplied(long step, int[] updated, BitSet lost, long nowNs) {
         if (endWrite(nowNs)) {
@@ -667,7 +668,7 @@ public final class StepMachine {
             }
             reports.finished();
         } else if (phase == Phase.STOPPED && repair.due(nowNs)) {
-            // if the coordinator died after sending Stop, its successor believes that this generation still runs
+            // If the coordinator died after sending Stop, the new coordinator still treats this generation as running.
             repair.onRequestSent(nowNs);
             port.report(new StepNotice.Overdue(generation(), context.current().step, List.of()));
         }

@@ -51,7 +51,7 @@ final class StepProgress {
         return known ? unrecorded.lastOr(decided, decision).of(decision) : null;
     }
 
-    /** Whether the ledger has a digest of the weights after the last decided step. */
+    /** Whether a weights digest is due for the last decided step. */
     boolean isDigested(StepSpec spec) {
         return decided > 0 && decided % spec.weightsDigestEvery() == 0;
     }
@@ -70,15 +70,17 @@ final class StepProgress {
                 unrecorded.decisions());
     }
 
-    /** Buckets whose state this member has as of its decided step, once updates and loads under way are done. */
+    /**
+     * Returns the buckets whose optimizer state will be at the last decided step once pending updates and loads finish.
+     */
     BitSet held() {
         return decided < 0 ? new BitSet() : buckets.expectedStatesOf(decided);
     }
 
     /**
-     * Makes the plan's base the last decided step.
+     * Sets the last decided step to the plan's starting step.
      *
-     * @param outdated whether this member's state was trained on samples that the run no longer has
+     * @param outdated whether this member's state was trained on data that has since been replaced
      */
     void adoptBase(GenerationPlan plan, boolean outdated) {
         Base base = plan.base();

@@ -17,7 +17,7 @@ final class StepReports {
     private final WeightDigests digests;
     private final ValidationTracker validation;
     private final StepPort port;
-    /** The shortest time that the leaves of a step took since the last report. */
+    /** The minimum compute time per step since the last speed report. */
     private long leavesNs = Long.MAX_VALUE;
 
     private long stableSentNs;

@@ -11,7 +11,7 @@ import org.steelworks.core.leaf.LeafTree;
 /** A member's state for one undecided step. */
 final class StepState {
     final long step;
-    /** The local and received subtree roots of each bucket that this member gathers. */
+    /** The partial gradient sums (subtree roots) available for each bucket, whether computed locally or received. */
     final Map<Integer, Set<LeafTree.Node>> roots = new HashMap<>();
     /** The subtree roots that this member computed or summed, and can resend. */
     final Set<Item> ownRoots = new HashSet<>();

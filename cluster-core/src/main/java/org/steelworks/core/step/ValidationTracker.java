@@ -7,8 +7,8 @@ import org.steelworks.core.generation.ValidationLosses;
 import org.steelworks.core.leaf.LeafRange;
 
 /**
- * Tracks a member's share of the validation of the last decided step. Batch losses are cached until the weights change,
- * so a new generation does not recompute them. Not thread-safe.
+ * Tracks the validation batches assigned to a member for the last decided step. Batch losses are cached until the
+ * weights change, so a new generation does not recompute them. Not thread-safe.
  */
 final class ValidationTracker {
     private final Map<Integer, Double> lossByBatch = new HashMap<>();
@@ -17,7 +17,7 @@ final class ValidationTracker {
 
     private LeafRange running;
     private boolean skipped;
-    /** All batches of the share before this index have a cached loss. */
+    /** All assigned batches before this index have a cached loss. */
     private int next;
 
     /** Clears the cached losses because the weights have changed. */
@@ -26,7 +26,11 @@ final class ValidationTracker {
         assign(null);
     }
 
-    /** @param batches this member's share in the present generation, or null if no validation is due */
+    /**
+     * Sets this member's validation batches.
+     *
+     * @param batches the batches for the current generation, or null if no validation is due
+     */
     void assign(LeafRange batches) {
         share = batches;
         next = batches == null ? 0 : batches.from();
@@ -81,7 +85,7 @@ final class ValidationTracker {
         return running == null;
     }
 
-    /** This member's share, once nothing is outstanding. */
+    /** Returns the losses of the assigned batches. Call only when none is outstanding. */
     ValidationLosses losses() {
         if (share == null) {
             return ValidationLosses.NONE;

@@ -4,8 +4,9 @@ import java.nio.ByteBuffer;
 import org.steelworks.core.frame.FrameKey;
 
 /**
- * An item that a connection is receiving. The owner's thread gives it memory and may take that back. The connection's thread writes
- * only while it holds this object's monitor, so nothing is written after {@link #revoke} has returned.
+ * An item that is being received over TCP. The owner thread grants a destination buffer and may revoke it. The
+ * connection thread writes only while it holds this object's monitor, so nothing is written after {@link #revoke}
+ * returns.
  */
 final class Arrival {
     final FrameKey key;
@@ -14,7 +15,7 @@ final class Arrival {
     /** The item's bytes received in complete records. Accessed only on the connection's thread. */
     int received;
 
-    /** Null if the item is not wanted. */
+    /** The destination buffer, or null if the item is to be discarded. */
     private volatile ByteBuffer memory;
 
     Arrival(FrameKey key, int total) {
@@ -26,7 +27,7 @@ final class Arrival {
         memory = destination;
     }
 
-    /** Withdraws the granted memory and returns it. */
+    /** Revokes the destination buffer and returns it. */
     synchronized ByteBuffer revoke() {
         ByteBuffer granted = memory;
         memory = null;
@@ -37,7 +38,10 @@ final class Arrival {
         return memory != null;
     }
 
-    /** A view of a part of the item's memory, or null if the item is not wanted. Valid while the caller holds the monitor. */
+    /**
+     * Returns a slice of the destination buffer, or null if there is no buffer. Valid only while the caller holds the
+     * monitor.
+     */
     ByteBuffer part(int offset, int length) {
         ByteBuffer granted = memory;
         return granted == null ? null : granted.slice(granted.position() + offset, length);

@@ -11,8 +11,8 @@ import java.util.function.Predicate;
 import org.steelworks.core.frame.FrameKey;
 
 /**
- * The items that all incoming connections are receiving. An item has one writer at a time, even if two peers send it. Otherwise the
- * slower transfer could write into memory that already belongs to a later step.
+ * Tracks the transfers in progress on all incoming connections. An item has one writer at a time, even if two peers
+ * send it. Otherwise the slower transfer could overwrite a buffer that a later step has reused.
  */
 final class Arrivals {
     private final TcpSink sink;
@@ -40,7 +40,7 @@ final class Arrivals {
         connections.decrementAndGet();
     }
 
-    /** Asks the owner for memory, and then calls {@code answered} on the owner's thread. */
+    /** Requests a destination buffer from the sink, then runs {@code answered}. Both happen on the owner thread. */
     void offer(Arrival arrival, Runnable answered) {
         owner.execute(() -> {
             ByteBuffer memory = isReceiving(arrival.key) ? null : sink.destination(arrival.key, arrival.total);

@@ -10,11 +10,11 @@ import jdk.net.ExtendedSocketOptions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A socket on its {@link IoThread}. */
+/** A non-blocking TCP connection served by one {@link IoThread}. */
 abstract class Connection implements IoThread.Handler {
     /**
-     * A connection that is in the middle of an item and moves no byte for this long is closed. The item then travels over UDP, before
-     * the coordinator would give up the generation.
+     * A connection is closed if a transfer makes no progress for this long. This leaves time to resend the item over
+     * UDP before the coordinator aborts the generation.
      */
     static final int STALL_SECONDS = 2;
 
@@ -25,7 +25,7 @@ abstract class Connection implements IoThread.Handler {
 
     private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
 
-    /** Probes keep an idle connection's entry in a NAT router, and end a connection to a machine that lost its power. */
+    /** TCP keep-alive probes preserve an idle connection's NAT mapping and detect peers that have lost power. */
     private static final int KEEP_ALIVE_SECONDS = 20;
 
     final IoThread thread;
@@ -48,12 +48,12 @@ abstract class Connection implements IoThread.Handler {
         socket.setOption(StandardSocketOptions.SO_KEEPALIVE, true);
         socket.setOption(ExtendedSocketOptions.TCP_KEEPIDLE, KEEP_ALIVE_SECONDS);
         socket.setOption(ExtendedSocketOptions.TCP_KEEPINTERVAL, KEEP_ALIVE_SECONDS);
-        // Closing discards what has not been sent: the receiver requests what it still needs.
+        // Discard unsent data on close. The receiver requests missing items again.
         socket.setOption(StandardSocketOptions.SO_LINGER, 0);
         key = socket.register(thread.selector(), interest, this);
     }
 
-    /** Ends this handler, and leaves its socket open for another thread. */
+    /** Unregisters this handler without closing the socket, so that another thread can take it over. */
     final SocketChannel detach() {
         closed = true;
         key.cancel();
@@ -73,7 +73,7 @@ abstract class Connection implements IoThread.Handler {
         key.interestOps(interest);
     }
 
-    /** Reads what has arrived, and returns the number of bytes. */
+    /** Reads the available bytes without blocking, and returns their count. */
     final int read(ByteBuffer into) throws IOException {
         int bytes = channel.read(into);
         if (bytes < 0) {

@@ -4,7 +4,10 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import org.steelworks.core.frame.FrameKey;
 
-/** An item that is queued or not yet acknowledged. It refers to its owner's memory. */
+/**
+ * An outbound item (one bulk payload) that is queued or awaiting acknowledgement. It references the caller's buffer
+ * without copying it.
+ */
 final class Departure {
     final FrameKey key;
     final ByteBuffer bytes;
@@ -24,7 +27,7 @@ final class Departure {
         this.done = done;
     }
 
-    /** The owner may overwrite the memory as soon as this returns. */
+    /** Cancels the send. The caller may overwrite the buffer as soon as this returns. */
     void cancel() {
         cancelled = true;
         VarHandle.fullFence();

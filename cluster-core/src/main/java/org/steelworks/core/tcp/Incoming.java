@@ -7,9 +7,9 @@ import java.nio.channels.SocketChannel;
 import org.steelworks.core.frame.FrameKind;
 
 /**
- * The receiving end of an authenticated connection. At an item's first record, reading pauses until the owner's thread
- * supplies a destination buffer. Acknowledgements carry the total number of bytes read. Any invalid input closes the
- * connection.
+ * The receiving end of an authenticated connection. At an item's first record, reading pauses until the thread that
+ * owns the {@link TcpTransport} supplies a destination buffer. Acknowledgements carry the total number of bytes read.
+ * Any invalid input closes the connection.
  */
 final class Incoming extends Connection {
     /** A scratch buffer for discarded bodies. */
@@ -20,7 +20,10 @@ final class Incoming extends Connection {
     private final RecordSeal seal;
     private final ByteBuffer headerBytes = ByteBuffer.allocate(RecordHeader.LENGTH);
     private final ByteBuffer acknowledgement = ByteBuffer.allocate(Long.BYTES).limit(0);
-    /** The unfinished item of a step, and the unfinished optimizer state that it may have interrupted. */
+    /**
+     * The partially received items. Slot 0 holds step data, and slot 1 holds optimizer state, whose transfer step data
+     * can preempt.
+     */
     private final Arrival[] unfinished = new Arrival[2];
 
     private ByteBuffer sealedBody;
@@ -35,7 +38,7 @@ final class Incoming extends Connection {
     private long consumedAtTick;
     private int idleTicks;
 
-    /** @param seal null without encryption */
+    /** @param seal the record cipher, or null if encryption is off */
     Incoming(IoThread thread, Arrivals arrivals, RecordSeal seal) {
         super(thread);
         this.arrivals = arrivals;
@@ -83,7 +86,7 @@ final class Incoming extends Connection {
             return true;
         }
         if (previous != null) {
-            // the sender cancelled it
+            // The sender cancelled the previous item.
             arrivals.ended(previous, false);
         }
         unfinished[slot()] = new Arrival(header.key(), header.total());

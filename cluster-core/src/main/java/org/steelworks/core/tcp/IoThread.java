@@ -22,7 +22,7 @@ final class IoThread implements AutoCloseable {
     private static final long TICK_MS = 1000 / TICKS_PER_SECOND;
     private static final long CLOSE_MS = 5000;
 
-    /** The owner of a socket. An exception closes it. */
+    /** Handles the events of one socket. The handler is closed if it throws an {@link IOException}. */
     interface Handler {
         void onReady() throws IOException;
 

@@ -15,8 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A worker's TCP port. It has its own thread, so connections that have not authenticated never delay a transfer. Each of them holds a
- * socket and a few hundred bytes, for a limited time, and a new one displaces the oldest.
+ * Accepts and authenticates connections on a worker's TCP port. It has its own thread, so unauthenticated connections
+ * never delay a transfer. Each pending connection holds a socket and a few hundred bytes until it times out. At
+ * {@link #MAX_UNAUTHENTICATED} pending connections, the oldest is evicted.
  */
 final class Listener implements IoThread.Handler {
     static final int MAX_UNAUTHENTICATED = 256;
@@ -36,7 +37,7 @@ final class Listener implements IoThread.Handler {
 
     private boolean warned;
 
-    /** @param bound the open port, or null to open it as soon as that is possible */
+    /** @param bound the bound server socket, or null to retry binding on every tick */
     Listener(
             IoThread thread,
             InetSocketAddress address,
@@ -52,7 +53,7 @@ final class Listener implements IoThread.Handler {
         this.refused = refused;
     }
 
-    /** A restarted worker can bind its port while connections of its predecessor are still closing. */
+    /** Binds with SO_REUSEADDR, so a restarted worker can reuse its port while old connections are still closing. */
     static ServerSocketChannel bind(InetSocketAddress address) throws IOException {
         if (address.isUnresolved()) {
             throw new IOException("the name cannot be resolved");
@@ -100,7 +101,7 @@ final class Listener implements IoThread.Handler {
         }
     }
 
-    /** The next tick opens the port again. */
+    /** Closes the server socket. The next tick binds it again. */
     @Override
     public void close(String reason) {
         if (server == null && !warned) {
@@ -136,7 +137,7 @@ final class Listener implements IoThread.Handler {
             boolean accepted = handshake.accepts(request);
             writeWhole(handshake.answer(accepted));
             if (!accepted) {
-                // lets the refusal reach the sender
+                // Close gracefully so that the rejection reaches the sender.
                 channel().setOption(StandardSocketOptions.SO_LINGER, -1);
                 throw new IOException("the sender has another data key, or wants another worker");
             }

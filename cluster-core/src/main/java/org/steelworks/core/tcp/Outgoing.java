@@ -13,8 +13,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.steelworks.core.frame.FrameKind;
 
 /**
- * The sending end of a connection. Items leave in order, but a step's items overtake optimizer state between two records. An item is
- * done when the receiver has acknowledged its last byte. Acknowledgements are not authenticated: a forged one only causes a repair.
+ * The sending end of a connection. Items are sent in FIFO order, except that step data preempts optimizer state at
+ * record boundaries. An item is complete when the receiver has acknowledged its last byte. Acknowledgements are not
+ * authenticated, because a forged one only causes a retransmission.
  */
 final class Outgoing extends Connection {
     private static final int CONNECT_SECONDS = 3;
@@ -169,8 +170,8 @@ final class Outgoing extends Connection {
     }
 
     /**
-     * Makes the item's next record, and returns whether it is the last one. An unencrypted body is written from the
-     * owner's memory. If the item is cancelled and overwritten later, the body no longer matches its checksum.
+     * Builds the item's next record, and returns whether it is the last one. An unencrypted body is sent directly from
+     * the caller's buffer. If the item is later cancelled and overwritten, the receiver detects a checksum mismatch.
      */
     private boolean append(Departure item) {
         int total = item.bytes.capacity();

@@ -54,7 +54,7 @@ record RecordHeader(FrameKey key, int total, int offset, int length, int checksu
         return bytes.array();
     }
 
-    /** @throws IOException unless these are the bytes of a valid header with this number */
+    /** @throws IOException if the header is invalid or does not have the expected sequence number */
     static RecordHeader decode(byte[] header, long number, RecordSeal seal) throws IOException {
         ByteBuffer bytes = ByteBuffer.wrap(seal == null ? header : seal.openHeader(number, header))
                 .order(ByteOrder.LITTLE_ENDIAN);

@@ -12,8 +12,9 @@ import org.slf4j.LoggerFactory;
 import org.steelworks.core.frame.FrameKey;
 
 /**
- * The connections to one peer, each on its own thread. The link is open while all of them are. If one fails, the link drops its items
- * and connects again later; it never resends by itself. All methods are for the transport's owner, and none waits.
+ * A set of parallel connections to one peer, each on its own I/O thread. The link is open only while all connections
+ * are open. If one fails, the link drops its queued items and reconnects later. It never retransmits by itself. All
+ * methods are non-blocking and must be called on the thread that owns the {@link TcpTransport}.
  */
 public final class TcpLink implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TcpLink.class);
@@ -21,7 +22,10 @@ public final class TcpLink implements AutoCloseable {
     private static final long FIRST_RETRY_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long MAX_RETRY_NS = TimeUnit.SECONDS.toNanos(60);
 
-    /** A shorter outage is usually a peer that was killed, and the next generation does not include it. */
+    /**
+     * The minimum duration of a reported outage. A shorter one usually means that the peer was killed, and the next
+     * generation excludes that peer.
+     */
     private static final long OUTAGE_NS = TimeUnit.SECONDS.toNanos(3);
 
     /** Called when an item's memory may be reused. */
@@ -76,9 +80,10 @@ public final class TcpLink implements AutoCloseable {
     }
 
     /**
-     * Queues an item that the link does not {@link #has have}, while the link is open.
+     * Queues an item. The link must be open, and the item must not already be {@link #has in flight}.
      *
-     * @param bytes from position to limit; they must not change while the peer needs them, or until {@code done} is called
+     * @param bytes the payload, from position to limit. It must not change while the peer needs it, or until
+     *     {@code done} is called
      */
     public void send(FrameKey key, ByteBuffer bytes, Done done) {
         Lane emptiest = lanes.get(0);
@@ -108,7 +113,7 @@ public final class TcpLink implements AutoCloseable {
         }
     }
 
-    /** Connects again when that is due. */
+    /** Reconnects if the link is down and the retry delay has elapsed. */
     public void doWork(long nowNs) {
         if (lanes.isEmpty() && !closed && nowNs - retryAtNs >= 0) {
             connect();
@@ -127,7 +132,7 @@ public final class TcpLink implements AutoCloseable {
         long nowNs = transport.nowNs();
         if (isOpen()) {
             LOG.info("the TCP link to {} is lost: {}", address, reason);
-            // A link that fails soon after each start is tried less and less often.
+            // Reset the backoff only if the link stayed up for a long time.
             retryNs = nowNs - changedNs >= MAX_RETRY_NS ? FIRST_RETRY_NS : retryNs;
             changedNs = nowNs;
         }

@@ -9,14 +9,14 @@ import org.steelworks.core.frame.FrameKey;
  */
 public interface TcpSink {
     /**
-     * Returns the memory of an item, from the buffer's position on, or null if the item is not wanted. Another thread writes there
-     * until one of the other methods is called.
+     * Returns the buffer that receives an item, starting at its position, or null to discard the item. An I/O thread
+     * writes to the buffer until {@link #onComplete} or {@link #onAbandoned} is called.
      */
     ByteBuffer destination(FrameKey key, int totalLength);
 
-    /** Every byte has arrived and was verified. */
+    /** Called when the whole item has been received and verified. */
     void onComplete(FrameKey key, ByteBuffer memory);
 
-    /** The item will not be completed. The memory's content is undefined, and nothing more is written to it. */
+    /** Called when a transfer is aborted. The buffer's content is undefined, and nothing more is written to it. */
     void onAbandoned(FrameKey key, ByteBuffer memory);
 }

@@ -22,11 +22,11 @@ import org.slf4j.LoggerFactory;
 import org.steelworks.core.frame.FrameKey;
 
 /**
- * A worker's TCP port, its links to peers, and the threads that copy and encrypt for them. An item arrives whole and unchanged, or not
- * at all.
+ * A worker's TCP transport: its listening port, its links to peers and their I/O threads. Each item (one bulk payload)
+ * is delivered intact or not at all.
  *
- * <p>All methods are for one thread, the owner. It decides what is sent and accepted, and never touches a socket. When
- * {@link #doWork} has something to do, the owner is unparked.
+ * <p>Unless marked thread-safe, methods must be called on a single owner thread. That thread decides what to send and
+ * accept, and does no socket I/O. It is unparked when {@link #doWork} has events to process.
  */
 public final class TcpTransport implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TcpTransport.class);
@@ -123,7 +123,7 @@ public final class TcpTransport implements AutoCloseable {
         return new TcpLink(this, address, stream, (threads.size() - 1) / peers + 1);
     }
 
-    /** Calls the sink and the items' listeners, and returns the number of events. */
+    /** Runs the pending sink and send callbacks, and returns the number of events processed. */
     public int doWork() {
         owner = Thread.currentThread();
         int count = events.size();
@@ -138,7 +138,7 @@ public final class TcpTransport implements AutoCloseable {
         return arrivals.isReceiving(key);
     }
 
-    /** Gives up the partly received items that match. Waits at most for one record that is being written. */
+    /** Aborts the partially received items that match the filter. Blocks for at most one record write. */
     public void abandon(Predicate<FrameKey> filter) {
         arrivals.abandon(filter);
     }
@@ -148,7 +148,7 @@ public final class TcpTransport implements AutoCloseable {
         return arrivals.takeReads();
     }
 
-    /** Connections that ended without having authenticated, since the last call. */
+    /** Returns and resets the count of connections that closed without authenticating. */
     public long takeRefusals() {
         return refused.getAndSet(0);
     }

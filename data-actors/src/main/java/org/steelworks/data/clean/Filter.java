@@ -2,7 +2,7 @@ package org.steelworks.data.clean;
 
 /** An operator that computes one statistic of a text and keeps or drops the document by it. */
 public non-sealed interface Filter extends Operator {
-    /** The values that are kept. */
+    /** Returns the range that the statistic must lie in for a document to be kept. */
     StatisticRange range();
 
     /** The statistic of {@code text}. */
@@ -21,7 +21,9 @@ public non-sealed interface Filter extends Operator {
         return evaluate(text);
     }
 
-    /** The length below which text files are split for this filter, in characters. */
+    /**
+     * Returns this filter's document length limit in characters. Text files are split into documents below this limit.
+     */
     default int maxDocumentChars() {
         return Integer.MAX_VALUE;
     }

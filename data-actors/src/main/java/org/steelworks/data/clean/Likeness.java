@@ -4,7 +4,7 @@ import java.util.function.BiPredicate;
 
 /** The criterion by which two signatures of a {@link Deduplicator} match. */
 public sealed interface Likeness {
-    /** All longs are equal. */
+    /** The signatures are identical. */
     record Equal() implements Likeness {}
 
     /**
@@ -42,9 +42,10 @@ public sealed interface Likeness {
     record AnyPairEqual() implements Likeness {}
 
     /**
-     * The signatures share a key and pass a check. Only a document that is kept can make another one a duplicate.
+     * Signatures are candidates if they share a key, and match if they also pass a pairwise check. Matches are not
+     * transitive: a document is dropped only if it matches a kept document.
      *
-     * @param keys the number of longs after the first that are keys; only keys at the same position are compared
+     * @param keys the number of keys, which start at index 1 of the signature. Only keys at the same index are compared
      * @param check receives arrays that start with the two signatures
      */
     record Verified(int keys, BiPredicate<long[], long[]> check) implements Likeness {}

@@ -45,7 +45,7 @@ public record OperatorRecipe(String name, List<Operator> operators, List<ModelFi
                 .findFirst();
     }
 
-    /** The length below which text files are split for the filters, in characters. */
+    /** Returns the smallest {@link Filter#maxDocumentChars} of the recipe's filters. */
     public int maxDocumentChars() {
         return operators.stream()
                 .filter(Filter.class::isInstance)
@@ -64,10 +64,10 @@ public record OperatorRecipe(String name, List<Operator> operators, List<ModelFi
 
     /** The result of applying a recipe to a document. */
     public sealed interface Outcome permits Kept, Dropped {
-        /** The document as the last operator that ran left it. */
+        /** Returns the document after the last operator that ran. */
         Document document();
 
-        /** The statistics computed up to the end or the drop, by Data-Juicer's names, in the order computed. */
+        /** Returns the statistics computed for the document, keyed by their Data-Juicer names, in computation order. */
         Map<String, Double> stats();
 
         /** String-valued statistics, such as {@code lang}. */

@@ -10,7 +10,7 @@ final class BlockBuffers {
     private final int count;
     private final int bytes;
 
-    /** @throws OutOfMemoryError when the process has no direct memory for them */
+    /** @throws OutOfMemoryError if there is not enough direct memory for the buffers */
     BlockBuffers(int count, int bytes) {
         this.count = count;
         this.bytes = bytes;

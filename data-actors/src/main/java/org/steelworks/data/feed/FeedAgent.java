@@ -51,17 +51,17 @@ public final class FeedAgent implements AutoCloseable {
         return agent;
     }
 
-    /** Where workers send their requests. */
+    /** Returns the endpoint to which workers send their data requests. */
     public Endpoint endpoint() {
         return duty.plane().endpoint();
     }
 
     /**
-     * Starts serving a generation of a run. The order is ignored unless its generation is newer than the current one.
+     * Starts serving data to a generation of a run. Ignored unless that generation is newer than the current one.
      *
      * @param failed receives the reason if a shard was changed or removed, a member is unreachable, or the agent
-     *     stopped. It is called at most once per order, on the agent's thread. The run then gets no more data, and a
-     *     failed source is not read again.
+     *     stopped. It is called at most once, on the agent's thread. The run then gets no more data, and a failed
+     *     source is not read again.
      * @return false if the command queue is full, in which case nothing changes
      */
     public boolean serve(FeedOrder order, Consumer<String> failed) {

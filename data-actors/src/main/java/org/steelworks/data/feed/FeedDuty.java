@@ -34,7 +34,10 @@ final class FeedDuty implements Agent, ChunkSink {
     private static final int CREDIT_BYTES =
             new CreditFrame(new LeafRange(0, 0), 0, 0).encode().capacity();
 
-    /** The driver frees the port of a silent client within its {@code client-timeout}, 10 s unless set. */
+    /**
+     * Longer than the media driver's default {@code client-timeout} of 10 s, after which it frees an unresponsive
+     * client's port.
+     */
     private static final long REOPEN_TIMEOUT_NS = 12_000_000_000L;
 
     private static final long REOPEN_PAUSE_NS = 200_000_000L;

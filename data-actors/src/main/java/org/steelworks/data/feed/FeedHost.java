@@ -27,7 +27,7 @@ public final class FeedHost extends AbstractBehavior<FeedHost.Command> {
     /** The receptionist key of the hosts on nodes with the role {@code data}. */
     public static final ServiceKey<Command> KEY = ServiceKey.create(Command.class, "feed-hosts");
 
-    /** Far more runs than train at once. */
+    /** A safety limit, far above the expected number of concurrent runs. */
     static final int MAX_RUNS = 64;
 
     /** Workers keep training, and need data, while another control node takes over their run. */

@@ -6,7 +6,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.steelworks.core.id.RunId;
 
-/** The agent's bounded command queue. Commands are still answered after the agent stops. Thread-safe. */
+/**
+ * The feed agent's bounded command queue. After the agent stops, {@code Serve} commands fail and {@code Stop} commands
+ * complete immediately. Thread-safe.
+ */
 final class FeedInbox {
     sealed interface Command {}
 

@@ -9,7 +9,7 @@ import org.steelworks.data.plan.SampleRange;
 import org.steelworks.data.shard.BlockSource;
 
 /**
- * The recipients and data of one generation of a run.
+ * Specifies which data the feed serves to which workers, for one generation of a run.
  *
  * @param members the members in generation order. A request identifies its sender by an index into this list.
  * @param endpoints the members' endpoints, in the same order

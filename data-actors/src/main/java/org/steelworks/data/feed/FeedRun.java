@@ -15,8 +15,8 @@ import org.steelworks.data.feed.FeedCounters.Counter;
 import org.steelworks.data.feed.FeedMember.LeafRequest;
 
 /**
- * Serves one generation of a run. Members are served round-robin, and each is limited to its share of the buffers, so a
- * stalled member cannot block others. Not thread-safe.
+ * Serves token blocks to the workers of one generation of a run. Members are served round-robin, and each has a buffer
+ * quota, so a stalled member cannot block others. Not thread-safe.
  */
 final class FeedRun {
     private final FeedOrder order;
@@ -94,7 +94,7 @@ final class FeedRun {
         }
     }
 
-    /** The generation is over. Leaves that are still being read only give their buffers back. */
+    /** Ends this generation. Reads in progress release their buffers without sending. */
     void retire() {
         retired = true;
     }

@@ -21,7 +21,7 @@ final class LeafReader implements AutoCloseable {
     /** Short blocks are read in groups of up to this size, because a task costs more than a read from the page cache. */
     private static final int TASK_BYTES = 16 << 10;
 
-    /** It starts threads only while the others are busy, and ends idle ones. The runs' buffers bound its queue. */
+    /** Starts threads on demand and stops idle ones. The number of block buffers bounds its queue. */
     private final ForkJoinPool threads;
 
     private final Queue<Runnable> finished = new ConcurrentLinkedQueue<>();
@@ -39,10 +39,10 @@ final class LeafReader implements AutoCloseable {
     }
 
     /**
-     * Fills a buffer with the token ids of samples, 32 bits little-endian each, and sets its limit.
+     * Asynchronously reads the samples' token IDs into a buffer as little-endian int32, and sets its limit.
      *
-     * @param wanted asked on the reading threads; once it is false, the remaining reads are skipped
-     * @param done called by {@link #poll} with the failure or null, when no thread uses the buffer any more
+     * @param wanted checked on the reader threads; once it returns false, the remaining reads are skipped
+     * @param done called by {@link #poll} with the failure or null, once no thread is using the buffer
      */
     void read(
             BlockSource source,
@@ -71,7 +71,7 @@ final class LeafReader implements AutoCloseable {
                 });
     }
 
-    /** Reports the leaves that have been read, and returns their number. */
+    /** Runs the callbacks of completed reads and returns their count. */
     int poll() {
         int count = 0;
         for (Runnable report = finished.poll(); report != null; report = finished.poll()) {

@@ -15,7 +15,7 @@ final class ReadThrottle implements LongConsumer {
 
     @Override
     public void accept(long bytes) {
-        // a tiny shard costs a seek too, and time lost to a busy disk is not made up
+        // Charge at least one buffer per read to account for the seek. Slow reads earn no credit for a later burst.
         dueNs += Math.max(bytes, Sha256.BUFFER) * 1_000_000_000L / bytesPerSecond;
         long now = System.nanoTime();
         if (dueNs - now > 0) {

@@ -15,8 +15,8 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.steelworks.data.plan.FeedRule;
 
 /**
- * A proxy for one node that can feed a run. It has the node open the shards, forwards commands, and reports the node's
- * status. Requests are resent until they are answered.
+ * A proxy for one node that can serve a run's training data. It asks the node to open the shards, forwards commands,
+ * and reports the node's status. Requests are resent until they are answered.
  *
  * <p>This actor stops when the node terminates, and the node's supervisor stops after this actor does.
  */
@@ -24,7 +24,7 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
     /** The interval between pings to the supervisor. */
     static final Duration PING_INTERVAL = Duration.ofMillis(500);
 
-    /** After this much silence, another node may take over. It is well below the step timeout. */
+    /** The ping timeout after which another node may take over. It is well below the step timeout. */
     static final long SILENCE_TIMEOUT_NS = 3_000_000_000L;
 
     /** Unanswered requests are resent after this many pings. */
@@ -77,7 +77,7 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
     private final FeedHost.Feed feed;
     private final ActorRef<Event> parent;
     private final LongSupplier nanoClock;
-    /** All additions that the node should have open. */
+    /** All shards added to the run later, which the node must also open. */
     private final Set<ShardRequest.Added> added = new LinkedHashSet<>();
 
     private final Set<ShardRequest.Added> unanswered = new LinkedHashSet<>();

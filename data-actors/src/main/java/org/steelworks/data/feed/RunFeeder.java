@@ -75,9 +75,9 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
     public record Keep(ShardRequest.Added added, List<ListedShard> shards) implements Command {}
 
     /**
-     * Hash a shard again, one at a time. There is no answer unless it is intact.
+     * Verifies a shard's checksum again. Send one check at a time. The reply is sent only if the shard is intact.
      *
-     * @param nodes that check their copy too, if they still have it open; the node that feeds the run always does
+     * @param nodes additional nodes that verify their copy if they still have it open; the serving node always does
      */
     public record Check(String sha256, Set<String> nodes, long bytesPerSecond, ActorRef<Intact> replyTo)
             implements Command {}
@@ -115,7 +115,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
     /** Why the run currently has no feed. An empty reason means that the wait is over. */
     public record Waits(Reason reason) implements Report {}
 
-    /** No node can feed the run, and waiting will not help. */
+    /** No node can serve the run's data. The failure is permanent. */
     public record Failed(String reason) implements Report {}
 
     /** A node may have sent wrong blocks. No other node takes over, because the run must roll back. */
@@ -497,7 +497,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
         return this;
     }
 
-    // ---- the background check
+    // ---- background checksum verification
 
     private Behavior<Command> onCheck(Check check) {
         pendingCheck = check;

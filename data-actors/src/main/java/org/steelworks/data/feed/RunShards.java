@@ -121,7 +121,7 @@ public final class RunShards implements AutoCloseable {
             requireListingFits(concat(files.listed(), validation.listed()));
             DataLedger ledger = validation.begin().ledger();
             int batchCount = requested.batches(ledger.blocks());
-            // the first samples, mixed by the weights of the sets, in the order in which they were packed
+            // Validation uses the first samples in packing order, interleaved according to the mixture weights.
             FeedOrder.Validation batches = batchCount == 0
                     ? null
                     : new FeedOrder.Validation(
@@ -221,7 +221,7 @@ public final class RunShards implements AutoCloseable {
                 .flatMap(set -> set.members().stream());
     }
 
-    /** Hashes the files with this content again. See {@link ShardFile#verify}. */
+    /** Verifies the checksum of every shard file with this SHA-256. See {@link ShardFile#verify}. */
     void verify(String sha256, long bytesPerSecond) throws IOException {
         for (ShardSet.Member member : members()
                 .filter(candidate -> candidate.entry().sha256().equals(sha256))
@@ -230,12 +230,12 @@ public final class RunShards implements AutoCloseable {
         }
     }
 
-    /** Silent damage that was found since the shards were opened. */
+    /** Returns any corruption detected since the shards were opened. */
     Optional<ShardDamage> damage() {
         return members().flatMap(member -> member.shard().damage().stream()).findFirst();
     }
 
-    /** Silent damage that was found and repaired before they were opened. */
+    /** Returns the corruption that was detected and repaired before the shards were opened. */
     List<ShardDamage> repaired() {
         return members()
                 .flatMap(member -> member.shard().earlierDamage().stream())
@@ -287,7 +287,7 @@ public final class RunShards implements AutoCloseable {
     }
 
     /**
-     * Creates the order that serves a generation.
+     * Creates the feed agent's instructions for serving a generation.
      *
      * @param source the source for the generation's ledger
      */

@@ -117,14 +117,14 @@ public record ShardRequest(
         return new ShardSet.Expectation(sequenceLength + 1, padId, arrangement);
     }
 
-    /** The training and validation sets, as the recipe names them. */
+    /** Returns the paths of the training and validation sets from the recipe. */
     List<String> paths() {
         return Stream.concat(sets.stream(), validation == null ? Stream.empty() : validation.sets().stream())
                 .map(DataSpec.ShardSource::path)
                 .toList();
     }
 
-    /** Files and folders that the run began with. */
+    /** Returns the paths of the initial training sets, without later additions. */
     public List<Path> folders() {
         return sets.stream().map(source -> Path.of(source.path())).toList();
     }

@@ -74,7 +74,10 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
     /** Opens additional shards without yet adding them to the run. The reply is {@link Added} or {@link AddFailed}. */
     public record Add(ShardRequest.Added added) implements Command, WireMessage {}
 
-    /** Hash a shard again; answered with {@link Checked}, {@link Damaged} or {@link FeedFailed}. May be repeated. Numbers ascend. */
+    /**
+     * Verifies a shard's checksum again. The reply is {@link Checked}, {@link Damaged} or {@link FeedFailed}. Safe to
+     * resend. Each new check has a higher sequence number.
+     */
     public record Check(long number, String sha256, long bytesPerSecond) implements Command, WireMessage {}
 
     /** Answered with {@link Here}. */
@@ -136,7 +139,7 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
     /** The shards cannot be used; Open may be tried again. */
     public record OpenFailed(RunId run, String node, String reason) implements Answer {}
 
-    /** Further shards are open. */
+    /** The shards of an {@link Add} request are open. */
     public record Added(RunId run, ShardRequest.Added added, List<ListedShard> shards, List<PackedWith> packed)
             implements Answer {
         public Added {
@@ -145,7 +148,7 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
         }
     }
 
-    /** Further shards cannot be used. */
+    /** The shards of an {@link Add} request cannot be used. */
     public record AddFailed(RunId run, ShardRequest.Added added, String reason) implements Answer {}
 
     /** The supervisor is alive. {@code generation} is the newest one requested, or 0 if there is none. */
@@ -324,7 +327,7 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
         open.replyTo().tell(new Here(run(), serve == null ? 0 : serve.generation()));
     }
 
-    // ---- the background check
+    // ---- background checksum verification
 
     private Behavior<Command> onCheck(Check check) {
         if (state != State.OPEN) {
@@ -355,7 +358,7 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
         return this;
     }
 
-    // ---- further shards
+    // ---- adding shards
 
     private Behavior<Command> onAdd(Add add) {
         Answer known = answered.get(add.added());

@@ -4,9 +4,9 @@ import java.util.List;
 import org.steelworks.core.generation.DataPlace;
 
 /**
- * Shards added to a run.
+ * Data shards added to a run after it has started.
  *
- * @param set the 0-based index of the set that they join
+ * @param set the 0-based index of the dataset that they are appended to
  * @param paths the absolute paths of the files and folders, which may be edited if the shards move
  * @param shards the shards found there, in order. There is at least one.
  * @param place when the addition takes effect, or null while it is pending

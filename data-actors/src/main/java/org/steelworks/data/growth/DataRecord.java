@@ -10,10 +10,10 @@ import org.steelworks.core.ledger.Mixture;
 import org.steelworks.core.ledger.MixtureRule;
 
 /**
- * A run's initial shards and the history of changes to its data. Together with the recipe's weights and the batch size,
- * it determines the data ledger. Immutable.
+ * A run's initial shards and the history of changes to its data. Together with the recipe's mixture weights and the
+ * batch size, it determines the data ledger. Immutable.
  *
- * @param first the initial shards of each set
+ * @param first the initial shards of each dataset
  * @param changes the scheduled changes in order, followed by the pending ones
  */
 public record DataRecord(List<List<ListedShard>> first, List<DataChange> changes) {
@@ -85,12 +85,11 @@ public record DataRecord(List<List<ListedShard>> first, List<DataChange> changes
     }
 
     /**
-     * Returns the record of a fork. It keeps the parent's later changes, so that an unmodified fork reproduces its
-     * parent.
+     * Returns the data history of a forked run. It keeps the parent's later changes, so that an unmodified fork
+     * reproduces its parent.
      *
-     * @param step the last step that both share
-     * @param weights new weights for all sets after that step, replacing the parent's later weights. Empty to keep
-     *     those.
+     * @param step the last step that the fork shares with its parent
+     * @param weights new mixture weights for all datasets after that step, or empty to keep the parent's
      */
     public DataRecord forked(long step, List<Double> weights) {
         List<DataChange> kept = new ArrayList<>();
@@ -149,7 +148,7 @@ public record DataRecord(List<List<ListedShard>> first, List<DataChange> changes
     /**
      * Returns the run's initial ledger.
      *
-     * @param weights the recipe's weights
+     * @param weights the recipe's mixture weights
      */
     public DataLedger firstLedger(List<Double> weights) {
         List<AppendRule.Candidate> candidates = new ArrayList<>();
@@ -163,7 +162,7 @@ public record DataRecord(List<List<ListedShard>> first, List<DataChange> changes
     /**
      * Returns the ledger with all scheduled changes applied.
      *
-     * @param weights the recipe's weights
+     * @param weights the recipe's mixture weights
      * @param globalBatch the number of samples per step
      * @throws IllegalArgumentException if a change is invalid
      */

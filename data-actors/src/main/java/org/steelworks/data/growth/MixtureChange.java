@@ -5,9 +5,10 @@ import org.steelworks.core.generation.DataPlace;
 import org.steelworks.core.ledger.Mixture;
 
 /**
- * A change of a run's mixture weights.
+ * A change of a run's data mixture weights.
  *
- * @param weights the weights of all sets in order, as the user gave them. A set with weight 0 is not sampled.
+ * @param weights the sampling weights of all datasets in order, as the user gave them. A dataset with weight 0 is not
+ *     sampled.
  * @param place when the change takes effect, or null while it is pending
  */
 public record MixtureChange(List<Double> weights, DataPlace place) implements DataChange {

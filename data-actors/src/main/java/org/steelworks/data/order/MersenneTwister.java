@@ -10,14 +10,14 @@ public final class MersenneTwister {
 
     private MersenneTwister() {}
 
-    /** {@code init_genrand}: as NumPy's {@code RandomState(seed)}. */
+    /** Seeds with {@code init_genrand}, like NumPy's {@code RandomState(seed)}. */
     public static MersenneTwister ofSeed(int seed) {
         MersenneTwister twister = new MersenneTwister();
         twister.seed(seed);
         return twister;
     }
 
-    /** {@code init_by_array}: as Python's {@code random.Random}. */
+    /** Seeds with {@code init_by_array}, like Python's {@code random.Random}. */
     static MersenneTwister ofArray(int... key) {
         MersenneTwister twister = new MersenneTwister();
         twister.seedByArray(key);

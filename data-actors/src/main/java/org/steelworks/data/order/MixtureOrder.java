@@ -10,17 +10,17 @@ import org.steelworks.core.ledger.DataLedger;
 import org.steelworks.core.ledger.Mixture;
 import org.steelworks.core.ledger.MixtureSchedule;
 
-/** Interleaves several sets. Each sample of the run is the next sample of the set that the mixture selects. */
+/** Interleaves several datasets. Each global sample is the next sample of the dataset that the mixture selects. */
 final class MixtureOrder implements SampleOrder {
     private final List<SampleOrder> orders;
     private final MixtureSchedule schedule;
     private final LongFunction<Mixture.Draw> draws;
-    /** The ledger-wide index of each set's first block. */
+    /** The global index of each dataset's first block. */
     private final long[] firstBlock;
 
     /**
-     * @param orders the order of each of the ledger's sets
-     * @param draws a thread-safe map from a run's sample to a set and an index within that set
+     * @param orders the sample order of each dataset in the ledger
+     * @param draws a thread-safe map from a global sample index to a dataset and an index within that dataset
      */
     MixtureOrder(DataLedger ledger, List<SampleOrder> orders, LongFunction<Mixture.Draw> draws) {
         this.orders = orders;
@@ -45,7 +45,7 @@ final class MixtureOrder implements SampleOrder {
     @Override
     public LongStream samplesOf(Set<Long> blocks, long first, long end) {
         if (orders.get(0) instanceof OriginalOrder) {
-            // Steel-LLM's order selects sets at random instead of by the schedule.
+            // Steel-LLM's order selects datasets at random instead of by the schedule.
             return SampleOrder.super.samplesOf(blocks, first, end);
         }
         return IntStream.range(0, orders.size()).boxed().flatMapToLong(set -> {
@@ -57,7 +57,7 @@ final class MixtureOrder implements SampleOrder {
         });
     }
 
-    /** The run's sample, below {@code end}, that has this index within its set. */
+    /** Converts a sample index within a dataset to the global sample index, by binary search below {@code end}. */
     private long sampleOf(int set, long index, long end) {
         long low = 0;
         long high = end - 1;

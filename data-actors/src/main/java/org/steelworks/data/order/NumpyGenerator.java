@@ -54,7 +54,7 @@ final class NumpyGenerator {
         return Long.rotateRight(stateHigh ^ stateLow, (int) (stateHigh >>> 58));
     }
 
-    /** A value of 0 … max by masked rejection. */
+    /** Draws a uniform integer in [0, max] by masked rejection sampling. */
     private int below(int max) {
         int mask = -1 >>> Integer.numberOfLeadingZeros(max);
         int value = next32() & mask;

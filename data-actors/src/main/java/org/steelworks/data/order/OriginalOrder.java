@@ -6,7 +6,7 @@ import org.steelworks.core.ledger.Segment;
 import org.steelworks.core.ledger.SetLedger;
 
 /**
- * Reproduces Steel-LLM's sample order within one set, for a world size of 1. Each epoch is the next
+ * Reproduces Steel-LLM's sample order within one dataset, for a world size of 1. Each epoch is the next
  * {@code permutation(blocks)} of one {@code default_rng(seed)}. Added blocks are permuted and appended to the current
  * epoch, and then all unread blocks are shuffled in place.
  */

@@ -29,7 +29,7 @@ public final class PythonRandom {
     }
 
     /**
-     * {@code sample(range(n), count)}: different numbers below {@code n} in the order of their draws.
+     * Samples without replacement, like {@code sample(range(n), count)}.
      *
      * @param count at most {@code n}
      */
@@ -76,7 +76,7 @@ public final class PythonRandom {
         return (high * (double) (1 << 26) + low) * 0x1p-53;
     }
 
-    /** A value of 0 … n-1 by rejection. */
+    /** Draws a uniform integer in [0, n) by rejection sampling. */
     private int below(int n) {
         int bits = Integer.SIZE - Integer.numberOfLeadingZeros(n);
         int value = twister.next32() >>> (Integer.SIZE - bits);

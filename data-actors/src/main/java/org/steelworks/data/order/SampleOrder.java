@@ -12,12 +12,12 @@ import org.steelworks.core.ledger.SetLedger;
 import org.steelworks.core.spec.DataSpec;
 
 /**
- * Maps a run's sample index to a block. The mapping depends only on the order, the seed and the data ledger, not on the
- * number of workers or on earlier calls. Thread-safe.
+ * The sampler: maps a run's global sample index to a block of tokens. The mapping depends only on {@code data.order},
+ * the seed and the data ledger, not on the number of workers or on earlier calls. Thread-safe.
  *
- * <p>Blocks are numbered across the ledger ({@link org.steelworks.core.ledger.BlockTable}). With several sets, each
- * sample is the next one from the set that the mixture selects. Each set has its own order, and starts a new epoch
- * (pass) when it is exhausted, so the sequence is infinite.
+ * <p>Blocks are numbered across the ledger ({@link org.steelworks.core.ledger.BlockTable}). With several datasets
+ * (sets), each sample is the next one from the dataset that the mixture selects. Each dataset has its own order, and
+ * starts a new epoch (pass) when it is exhausted, so the sequence is infinite.
  */
 public sealed interface SampleOrder permits SegmentOrder, OriginalOrder, MixtureOrder {
 
@@ -83,7 +83,7 @@ public sealed interface SampleOrder permits SegmentOrder, OriginalOrder, Mixture
         return orders.size() == 1 ? orders.get(0) : new MixtureOrder(ledger, orders, draws);
     }
 
-    /** The order that {@code data.order} names. */
+    /** Creates the order selected by {@code data.order}. */
     static SampleOrder of(DataSpec.Order order, long seed, DataLedger ledger) {
         return switch (order) {
             case PERMUTED -> permuted(seed, ledger);

@@ -8,12 +8,13 @@ import org.steelworks.core.ledger.Segment;
 import org.steelworks.core.ledger.SetLedger;
 
 /**
- * The sample order of one set, by ledger segment. A segment's first pass covers its own blocks and the unread blocks of
- * the interrupted pass. Later passes cover all blocks up to and including the segment.
+ * The sample order of one dataset that can grow during a run. Each addition of data starts a new ledger segment. A
+ * segment's first epoch covers its new blocks and the unread blocks of the interrupted epoch. Later epochs cover all
+ * blocks up to and including the segment.
  */
 final class SegmentOrder implements SampleOrder {
 
-    /** Maps position i of a pass to one of n elements. */
+    /** Maps position i of an epoch to one of n elements. */
     interface PassOrder {
         long elementAt(long n, long key, long pass, long i);
     }
@@ -25,7 +26,7 @@ final class SegmentOrder implements SampleOrder {
     private final PassOrder passOrder;
     private final PassOrder inverse;
 
-    /** @param inverse gives the position of an element in a pass */
+    /** @param inverse maps an element to its position in an epoch */
     SegmentOrder(SetLedger set, PassOrder passOrder, PassOrder inverse) {
         this.inverse = inverse;
         this.segments = set.segments();
@@ -87,7 +88,10 @@ final class SegmentOrder implements SampleOrder {
         return found.build();
     }
 
-    /** The inverse of {@link #blockOf(int, long)}, for the samples from {@code first} to before {@code end}. */
+    /**
+     * Reports the samples in {@code [first, end)} that map to a block. This is the inverse of {@link #blockOf(int,
+     * long)}.
+     */
     private void find(int segment, long block, long first, long end, LongConsumer found) {
         Segment current = segments.get(segment);
         long start = current.firstSample();

@@ -5,7 +5,10 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Callable;
 
-/** The batches of a list of files, in order. A pool works a bounded number of batches ahead. Not thread-safe. */
+/**
+ * Reads tokenized batches from a list of files, in order. A thread pool prefetches a bounded number of batches. Not
+ * thread-safe.
+ */
 final class BatchReader implements Closeable {
     private final List<InputFiles.Input> files;
     private final InputPosition from;
@@ -15,7 +18,7 @@ final class BatchReader implements Closeable {
     private int nextToDetect;
     private int nextToReturn;
     private FileTasks current;
-    /** Reported after the batches that precede it. */
+    /** A prefetch error, which is thrown only after the earlier batches have been returned. */
     private IOException failure;
 
     BatchReader(List<InputFiles.Input> files, InputPosition from, RowEncoder encoder, int parallelism) {

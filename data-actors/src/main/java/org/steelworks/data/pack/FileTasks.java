@@ -20,8 +20,9 @@ import org.steelworks.data.read.record.RecordSource;
 import org.steelworks.text.encoding.Encoding;
 
 /**
- * Divides one file into tasks that each give a {@link PackBatch}. A task reads its own bytes if the file has plain UTF-8
- * lines, or is a page or an office document. Other files are split into records on the caller's thread. Not thread-safe.
+ * Splits one file into tasks that each produce a {@link PackBatch}. For uncompressed UTF-8 line files, HTML pages and
+ * office documents, the task does the reading. Other files are split into records on the caller's thread. Not
+ * thread-safe.
  */
 final class FileTasks implements Closeable {
     static final int BATCH_BYTES = 1 << 17;
@@ -31,7 +32,7 @@ final class FileTasks implements Closeable {
 
     private final InputFiles.Input file;
     private final RowEncoder encoder;
-    /** Null if the format is unknown; {@link #notRead} then says why. */
+    /** Null if the format is unknown, in which case {@link #notRead} holds the reason. */
     private PackInput input;
 
     private String notRead;
@@ -84,7 +85,10 @@ final class FileTasks implements Closeable {
         return streamed(skip);
     }
 
-    /** Lines end at LF, CR or CR LF, as in {@link LineSource}. */
+    /**
+     * Returns the offset of the first line that starts after {@code from}, or {@link #FILE_END}. Lines end at LF, CR or
+     * CR LF, as in {@link LineSource}.
+     */
     private long lineStartAfter(long from) throws IOException {
         if (channel == null) {
             channel = FileChannel.open(file.path());
@@ -185,7 +189,7 @@ final class FileTasks implements Closeable {
         return new PackBatch(rows, 0, blankLines, file.bytes(), PackBatch.Boundary.FILE);
     }
 
-    /** Tasks that were handed out remain valid. */
+    /** Closes the file. Tasks already returned by {@link #next} remain valid. */
     @Override
     public void close() throws IOException {
         if (channel != null) {

@@ -86,7 +86,8 @@ record InputFiles(List<Input> files, List<String> notes) {
                 files.add(file);
             }
         }
-        // The results of steel prepare are named after inputs that the user chose.
+        // Do not filter held-out splits from "steel prepare" output, whose files are named after inputs that the user
+        // chose.
         boolean prepared = Files.exists(root.resolve("report.json"));
         List<Path> kept = prepared ? files : DatasetFolder.withoutHeldOut(root, files, skipped);
         skipped.summarize().stream().filter(note -> !notes.contains(note)).forEach(notes::add);
@@ -97,7 +98,7 @@ record InputFiles(List<Input> files, List<String> notes) {
         return files.stream().mapToLong(Input::bytes).sum();
     }
 
-    /** Python's order of strings. */
+    /** Compares strings by code point, as Python does. */
     private static int byCodePoint(String a, String b) {
         return Arrays.compare(a.codePoints().toArray(), b.codePoints().toArray());
     }

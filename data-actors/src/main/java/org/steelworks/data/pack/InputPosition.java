@@ -17,7 +17,7 @@ record InputPosition(int file, long offset, long lines, long records) {
         return new InputPosition(file, offset, lines, records + more);
     }
 
-    /** The end of a batch that starts here. */
+    /** Returns the position after a batch that starts at this position. */
     InputPosition after(PackBatch batch) {
         return switch (batch.boundary()) {
             case NONE -> plus(batch.rows().size());

@@ -8,11 +8,14 @@ import java.util.TreeMap;
 import org.steelworks.core.digest.Sha256;
 
 /**
- * For each input, a digest of the names, sizes and times of all inputs up to it. A shard does not depend on later
- * inputs, so repairing or removing a damaged file keeps the shards before it.
+ * Detects changed inputs when packing resumes. For each input file, it stores a cumulative digest of the names, sizes
+ * and timestamps of all files up to that one. A shard does not depend on later inputs, so repairing or removing a
+ * corrupt file does not invalidate earlier shards.
  */
 final class InputStamps {
-    /** By process and file. The extra last digest of a process stands for the end of its files. */
+    /**
+     * Indexed by packing process, then by file. Each process has one extra digest for the position after its last file.
+     */
     private final List<List<String>> digests = new ArrayList<>();
 
     InputStamps(PackPlan plan) throws IOException {

@@ -35,6 +35,10 @@ record PackBatch(List<Row> rows, long lines, long blankLines, long end, Boundary
         }
     }
 
-    /** @param stops whether Steel-LLM's packing process ends here */
+    /**
+     * A record that could not be packed.
+     *
+     * @param stops whether Steel-LLM's packing process would abort at this record
+     */
     record Rejected(long number, String reason, String excerpt, boolean stops) implements Row {}
 }

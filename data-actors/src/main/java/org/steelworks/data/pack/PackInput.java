@@ -68,7 +68,7 @@ record PackInput(InputFiles.Input file, FormatScan.Detection found) {
                 file.path(), file.name(), found.container(), found.format().columns(TextField.TEXT), reading);
     }
 
-    /** The next record, or null. Damage that loses an unknown number of records is an error. */
+    /** Returns the next record, or null at the end. Throws if corruption makes the rest of the file unreadable. */
     static RawLine next(RecordSource records) throws IOException {
         RawLine line = records.next();
         if (line != null && line.last() && !line.problem().isEmpty()) {

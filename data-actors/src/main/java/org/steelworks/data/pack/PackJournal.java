@@ -36,11 +36,11 @@ final class PackJournal implements Closeable {
     /**
      * One line of the journal.
      *
-     * @param options a digest of everything but the inputs that affects the output
-     * @param inputs see {@link InputStamps}
-     * @param outputs a digest of the sizes and times of the shards' files
-     * @param shards the shards sealed since the previous line
-     * @param remainder how the last tokens were handled if the process has ended, otherwise empty
+     * @param options a digest of all settings that affect the output, excluding the input files
+     * @param inputs the digest of the input files, from {@link InputStamps}
+     * @param outputs a digest of the sizes and modification times of the shards' files
+     * @param shards the shards completed since the previous line
+     * @param remainder a note on how the leftover tokens were handled if the packing process has ended, otherwise empty
      */
     record Entry(
             String options,
@@ -84,7 +84,7 @@ final class PackJournal implements Closeable {
         }
     }
 
-    /** Reads the lines that are still valid, and removes the others. Returns why any were removed. */
+    /** Loads the valid prefix of the journal and truncates the rest. Returns the reason if an entry was invalid. */
     Optional<String> recover() throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(Math.toIntExact(file.size()));
         Disk.read(file, bytes, 0);
@@ -140,7 +140,10 @@ final class PackJournal implements Closeable {
                 .toList();
     }
 
-    /** Starts to record shards. Their source files must be closed, and the quarantine flushed. */
+    /**
+     * Hashes and syncs finished shards in the background, and queues their journal entry. Their source files must be
+     * closed, and the quarantine file flushed.
+     */
     void add(List<ShardWriter.Sealed> sealed, ResumePoint point, String remainder) throws IOException {
         sealing.submit(() -> {
             List<ShardIndex.Shard> shards = new ArrayList<>();
@@ -159,7 +162,7 @@ final class PackJournal implements Closeable {
         appendReady();
     }
 
-    /** Appends the lines that are ready. Waits only if the disk has fallen behind. */
+    /** Appends the entries whose background work has finished. Blocks only if the queue is full. */
     void appendReady() throws IOException {
         while (sealing.hasResult() || sealing.isFull()) {
             appendNext();
@@ -211,7 +214,7 @@ final class PackJournal implements Closeable {
                 .sum();
     }
 
-    /** One sentence for each process that has ended. */
+    /** Returns the note on leftover tokens of each finished packing process. */
     List<String> remainders() {
         return entries.stream()
                 .map(Entry::remainder)
@@ -219,7 +222,7 @@ final class PackJournal implements Closeable {
                 .toList();
     }
 
-    /** The files that the recorded work consists of. */
+    /** Returns the output files that the journal's entries cover. */
     Set<Path> files() {
         Set<Path> files = new HashSet<>(files(shards()));
         if (point().rejected() > 0) {

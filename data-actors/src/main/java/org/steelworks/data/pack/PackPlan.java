@@ -5,10 +5,13 @@ import java.util.List;
 import org.steelworks.data.order.PythonRandom;
 import org.steelworks.data.shard.format.RemainderRule;
 
-/** Which files go into which series of shards. The corrected rules have one process, and Steel-LLM's have several. */
+/**
+ * Assigns input files to packing processes, each of which writes its own series of shards. Steelworks' own rules use
+ * one process. The Steel-LLM compatibility rules reproduce its split across several processes.
+ */
 record PackPlan(List<Share> shares, RemainderRule remainder) {
 
-    /** The files of one process, and the start of its shards' names. */
+    /** The input files of one packing process, and the name prefix of its shards. */
     record Share(String prefix, List<InputFiles.Input> files) {}
 
     static PackPlan of(List<InputFiles.Input> sorted, PackRules rules) {

@@ -10,7 +10,10 @@ import org.steelworks.data.shard.SourceWriter;
 import org.steelworks.data.shard.format.Packer;
 import org.steelworks.data.shard.format.RemainderRule;
 
-/** The ordered writer. It packs the files of one process of a {@link PackPlan} into one series of shards. */
+/**
+ * Packs one partition of a {@link PackPlan} into a series of shards, in input order. A partition is called a process
+ * because it corresponds to one of Steel-LLM's packing processes.
+ */
 final class PackProcess {
 
     /** State shared by all processes of a packing job. */
@@ -22,12 +25,15 @@ final class PackProcess {
     private final ShardWriter writer;
     private final SourceWriter sources;
     private final Packer packer;
-    /** Steel-LLM encodes rows in groups, and loses a whole group at an error. The corrected rules have groups of one. */
+    /**
+     * The pending documents. Steel-LLM tokenizes rows in groups and drops the whole group on an error. Under the
+     * corrected rules, the group size is 1.
+     */
     private final List<PackBatch.Document> group = new ArrayList<>();
 
     /** The start of the batch that is being written. */
     private InputPosition position;
-    /** The state before the group's first row. */
+    /** The resume point just before the pending group's first row. */
     private ResumePoint point;
 
     private String stopReason = "";

@@ -23,7 +23,10 @@ import org.steelworks.text.tokens.Tokenizer;
  * shard.
  */
 public final class PackRun {
-    /** Raise this when the same inputs give other tokens or batches, so that an unfinished packing starts again. */
+    /**
+     * Increment this if the same inputs would produce different tokens or batches, so that an interrupted job restarts
+     * instead of resuming.
+     */
     private static final int RULES_VERSION = 1;
 
     private final PackSpec spec;
@@ -50,7 +53,7 @@ public final class PackRun {
                 pad());
     }
 
-    /** Packs without notices. */
+    /** Packs the inputs and discards notices. */
     public static PackReport run(PackSpec spec, Consumer<PackProgress> listener) throws IOException {
         return run(spec, listener, notice -> {});
     }
@@ -182,7 +185,7 @@ public final class PackRun {
         return tokenizer.special().eos().orElseThrow(() -> missingSpecialToken("eos_token", "ends each document"));
     }
 
-    /** Llama's and Mistral's tokenizers name no pad token. */
+    /** Returns the pad token ID, or the EOS ID if the tokenizer has none, as with Llama and Mistral. */
     private int pad() throws InvalidTokenizer {
         return tokenizer.special().pad().orElse(eos());
     }

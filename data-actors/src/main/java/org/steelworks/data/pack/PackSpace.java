@@ -8,11 +8,17 @@ import org.steelworks.data.shard.format.TokenType;
 
 /** Estimates the size of the shards from a sample of the inputs, and compares it with the free disk space. */
 record PackSpace(PackSpec spec, InputFiles inputs, RowEncoder encoder, TokenType type) {
-    /** Even compressed text stays below this. If that many tokens fit, no sample is needed. */
+    /**
+     * An upper bound on tokens per input byte, even for compressed text. Sampling is skipped if this worst case fits on
+     * disk.
+     */
     private static final int MAX_TOKENS_PER_BYTE = 8;
 
     private static final int SAMPLES = 8;
-    /** Several times what the readers of compressed files and tables read ahead. */
+    /**
+     * The number of bytes sampled per file. It is several times the read-ahead of the compressed-file and table
+     * readers.
+     */
     private static final long SAMPLE_BYTES = 4 << 20;
 
     /**
@@ -46,7 +52,7 @@ record PackSpace(PackSpec spec, InputFiles inputs, RowEncoder encoder, TokenType
         return (padded ? Math.ceil(tokens / spec.shardTokens()) * spec.shardTokens() : tokens) * type.bytes();
     }
 
-    /** The mean over the files that hold evenly spaced bytes of the input. */
+    /** Estimates tokens per byte by averaging over the files found at evenly spaced byte offsets of the input. */
     private double tokensPerByte() throws IOException {
         double spacing = (double) inputs.bytes() / SAMPLES;
         double sum = 0;

@@ -53,7 +53,7 @@ public record PackSpec(
         return (long) blockLength * (blocksPerShard == FIT ? chosen : blocksPerShard);
     }
 
-    /** Whether text that fits one shard gets a shard that is just long enough. */
+    /** Returns whether the shard is shrunk to fit if all the text fits in a single shard. */
     boolean cutsSingleShard() {
         return blocksPerShard == FIT && rules instanceof PackRules.Corrected;
     }

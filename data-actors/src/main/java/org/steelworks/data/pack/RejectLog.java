@@ -27,7 +27,7 @@ final class RejectLog implements AutoCloseable {
     private long count;
     private long bytes;
 
-    /** Continues from a point, and removes the rows after it. */
+    /** Opens the log at a resume point, truncating any rows written after it. */
     RejectLog(Path folder, ResumePoint from) throws IOException {
         this.file = folder.resolve(ShardFolder.QUARANTINE);
         this.count = from.rejected();

@@ -5,9 +5,9 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
 /**
- * Decides which node feeds a run. The current node is kept while it works. Otherwise another node with the shards is
- * chosen. The coordinator's node is the last resort, and opens the shards only if no data node has them. A pure
- * function.
+ * Decides which node runs the feed (the data loader) of a run. The current node is kept while it works. Otherwise
+ * another node with the shards is chosen. The coordinator's node is the last resort, and opens the shards only if no
+ * data node has them. A pure function.
  */
 public final class FeedRule {
     /** A node's status with respect to a run's shards. */

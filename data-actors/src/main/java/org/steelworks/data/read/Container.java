@@ -107,7 +107,7 @@ public enum Container {
         return this == TABLE || (this == LINES && !RawFile.isCompressed(name));
     }
 
-    /** Whether all records of a file are parts of one document, cut because it is long. */
+    /** Returns whether the file is a single document, which is split into several records if it is too long. */
     public boolean isOneDocument() {
         return this == WHOLE || this == HTML || this == OFFICE;
     }

@@ -47,7 +47,7 @@ final class DocumentSource implements RecordSource {
         this.maxChars = maxChars;
     }
 
-    /** Also reports these pages or chapters, which are missing from the text. */
+    /** Adds error records for pages or chapters whose text could not be extracted. Returns this source. */
     DocumentSource withLosses(List<String> losses) {
         losses.forEach(loss -> damaged.add(new Damaged(0, new byte[0], loss)));
         return this;

@@ -63,8 +63,8 @@ final class GzipMembers extends BlockStream {
                 damage = e;
             } catch (ZipException e) {
                 damage = e;
-                // Corrupt data yields wrong bytes before it is noticed. Only the file's single member is worth that
-                // risk.
+                // Corrupt data can produce wrong bytes before it is detected. Discard the buffered output, unless the
+                // member is being streamed or is the file's only one.
                 size = streaming || (memberOffset == 0 && !hasAnotherMember()) ? size : 0;
             }
         }
@@ -215,7 +215,10 @@ final class GzipMembers extends BlockStream {
         return number;
     }
 
-    /** Reads until the input has that many unread bytes. It keeps the beginning of a small member. */
+    /**
+     * Buffers at least {@code bytes} unread bytes, and returns false if the input ends first. A small member stays
+     * buffered from its start, so that it can be rescanned.
+     */
     private boolean available(int bytes) throws IOException {
         while (limit - position < bytes) {
             if (limit == input.length) {

@@ -71,7 +71,7 @@ public final class LineSource implements RecordSource {
         return blank;
     }
 
-    /** One line; null at the end of the stream or for a blank line. */
+    /** Reads one line. Returns null at the end of the input or for a skipped blank line. */
     private RawLine readLine() throws IOException {
         ByteArrayOutputStream line = new ByteArrayOutputStream(1024);
         long length = 0;

@@ -155,7 +155,10 @@ public record OpenRecords(RecordSource records, LongSupplier bytesRead) {
         }
     }
 
-    /** Pages and crawls are decoded later, and everything else becomes UTF-8 here. */
+    /**
+     * Returns the decompressed content, transcoded to UTF-8. HTML and WARC content is not transcoded, because each page
+     * is decoded separately later.
+     */
     private static InputStream content(
             String name, RawFile.CountingStream raw, Container container, ReadOptions reading) {
         boolean lines = container == Container.LINES

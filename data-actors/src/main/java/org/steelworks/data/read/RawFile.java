@@ -139,7 +139,10 @@ public final class RawFile {
         return maxBytes;
     }
 
-    /** The library's stream discards the bytes of a read that reaches damage. This one delivers them first. */
+    /**
+     * Returns the bytes decoded before corrupt data, and throws on the next read. The superclass would discard those
+     * bytes.
+     */
     private static final class Bzip2Streams extends BZip2CompressorInputStream {
         private IOException damage;
 

@@ -8,7 +8,10 @@ import shaded.parquet.org.apache.thrift.TException;
 import shaded.parquet.org.apache.thrift.protocol.TCompactProtocol;
 import shaded.parquet.org.apache.thrift.transport.TIOStreamTransport;
 
-/** Decodes Parquet's footers and page headers. The library's own methods allocate any length that a file declares. */
+/**
+ * Decodes Parquet footers and page headers with bounded allocations. The Parquet library's own methods would allocate
+ * any length that a corrupt file declares.
+ */
 final class TableMetadata {
     private TableMetadata() {}
 

@@ -14,7 +14,7 @@ record WantedColumns(List<String> names) {
         return names.isEmpty() || names.contains(column) || names.contains(NormalizedKeys.normalize(column));
     }
 
-    /** @throws DamagedInput if the table has none of them */
+    /** @throws DamagedInput if the table has none of the selected columns */
     void check(List<String> columns) throws DamagedInput {
         if (!names.isEmpty() && columns.stream().noneMatch(this::has)) {
             throw new DamagedInput("the table has none of the columns " + names + " but " + columns);

@@ -22,9 +22,9 @@ import org.steelworks.data.read.record.RecordSource;
 import org.steelworks.text.encoding.Encoding;
 
 /**
- * The texts of a WARC file: the extracted texts of Common Crawl's WET files, and the main content of crawled pages.
- * Requests and metadata are not documents. After a damaged record, reading continues at the next record header. Not
- * thread-safe.
+ * Reads documents from a WARC file: the extracted text in Common Crawl's WET files, or the main content of crawled
+ * pages. Request and metadata records are skipped. After a corrupt record, reading resumes at the next record header.
+ * Not thread-safe.
  */
 final class WarcSource implements RecordSource {
     private static final byte[] MAGIC = "WARC/".getBytes(StandardCharsets.US_ASCII);
@@ -45,9 +45,9 @@ final class WarcSource implements RecordSource {
     /** Adapts the stream for jwarc. It records I/O failures, to distinguish them from malformed records. */
     private final class Input implements ReadableByteChannel {
         private IOException failure;
-        /** Whether a read by jwarc did not return, which leaves stale bytes in the buffer. */
+        /** Whether jwarc's last read threw an exception, which leaves stale bytes in the buffer. */
         private boolean interrupted;
-        /** Bytes that may still be read. It bounds the memory for headers. */
+        /** The remaining read budget in bytes, which bounds the memory used for headers. */
         private long allowed;
 
         @Override
@@ -134,7 +134,7 @@ final class WarcSource implements RecordSource {
             return null;
         }
         input.allowed = HEADER_BYTES;
-        // One reader per record leaves the bytes between records to this class.
+        // Use a new reader for each record, so that this class can validate the bytes between records.
         WarcReader reader = new WarcReader(input, buffer);
         reader.setLenient(true);
         WarcRecord record = reader.next().orElseThrow(IOException::new);
@@ -230,7 +230,10 @@ final class WarcSource implements RecordSource {
         return new RawLine(records, documents++, excerpt, problem, last);
     }
 
-    /** Moves to the next header. Other text before it is an error, unless one has just been reported. */
+    /**
+     * Advances to the next record header, and returns false at the end of the file. Unexpected bytes before the header
+     * are an error, except while resynchronizing after a corrupt record.
+     */
     private boolean seekRecord() throws IOException {
         boolean lineStart = true;
         while (has(1)) {

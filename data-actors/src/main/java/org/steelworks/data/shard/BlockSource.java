@@ -62,9 +62,9 @@ public final class BlockSource {
     }
 
     /**
-     * Copies the ids of a sample to {@code into[offset …]}.
+     * Copies a sample's token IDs to {@code into}, starting at {@code offset}.
      *
-     * @throws InvalidShard when the shard was changed or removed meanwhile, or holds ids that the model does not have
+     * @throws InvalidShard if the shard was changed or removed, or contains IDs outside the model's vocabulary
      */
     public void read(long sample, int[] into, int offset) throws IOException {
         System.arraycopy(read(List.of(address(sample))), 0, into, offset, blockLength);
@@ -77,7 +77,7 @@ public final class BlockSource {
                 .toList();
     }
 
-    /** The ids of blocks, one block after another. Each shard is opened once. */
+    /** Returns the concatenated token IDs of the blocks. Each shard is opened once. */
     public int[] read(List<BlockAddress> blocks) throws IOException {
         Map<Integer, List<ShardFile.Read>> byShard = new HashMap<>();
         for (int i = 0; i < blocks.size(); i++) {

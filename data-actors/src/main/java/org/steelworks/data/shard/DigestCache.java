@@ -10,14 +10,18 @@ import org.steelworks.core.digest.Sha256;
 import org.steelworks.core.io.Futures;
 
 /**
- * Remembers what was computed from a file's content, for as long as its size, times and inode stay the same. It writes nothing beside
- * the files. An instance reads the entries of a folder once, so use one instance for one task. Thread-safe.
+ * A persistent cache of values computed from file contents, such as SHA-256 digests. An entry is valid while the file's
+ * {@link FileStamp} (size, times and inode) is unchanged. Nothing is written to the data folders. An instance loads
+ * each folder's entries only once, so create one per task. Thread-safe.
  */
 public final class DigestCache {
     private static final String STAMP = "stamp";
     private static final String SHA256 = "sha256";
 
-    /** The content has changed under this stamp, so the stamp proves nothing until the digest is this one again. */
+    /**
+     * The key for the correct digest of a silently corrupted file. Nothing is cached for that stamp until the file has
+     * this digest again.
+     */
     private static final String EXPECTED = "expected";
 
     private final Path root;
@@ -48,7 +52,7 @@ public final class DigestCache {
         log(file).put(file, Map.of(STAMP, FileStamp.of(file).key(), SHA256, sha256));
     }
 
-    /** Records that a file has lost its content without a change of its stamp. */
+    /** Records silent corruption: the file's content changed but its stamp did not. */
     void damaged(Path file, FileStamp stamp, ShardDamage damage) throws IOException {
         log(file).put(file, Map.of(STAMP, stamp.key(), EXPECTED, damage.sha256(), DigestLog.DAMAGE, damage.id()));
     }
@@ -104,7 +108,7 @@ public final class DigestCache {
             return facts.containsKey(SHA256);
         }
 
-        /** The last silent damage that was found under this path, even if the file has been restored since. */
+        /** Returns the last silent corruption detected at this path, even if the file has since been restored. */
         Optional<ShardDamage> damage() {
             return Optional.ofNullable(damage).map(id -> ShardDamage.of(file, id));
         }
@@ -113,7 +117,10 @@ public final class DigestCache {
             return fact(SHA256, () -> FileDigest.sha256(file, progress));
         }
 
-        /** A stored value, or else the computed one. It may depend only on the key and the file's content. */
+        /**
+         * Returns the cached value, computing it if absent. The value must depend only on the key and the file's
+         * content.
+         */
         String fact(String key, Futures.Blocking<String> compute) throws IOException {
             String value = facts.get(key);
             if (value == null) {
@@ -125,7 +132,7 @@ public final class DigestCache {
             return value;
         }
 
-        /** Stores what was computed, unless the file may have changed meanwhile. */
+        /** Persists newly computed values, unless the file may have changed during the computation. */
         void save() throws IOException {
             String expected = facts.get(EXPECTED);
             boolean intact = expected == null || expected.equals(facts.get(SHA256));

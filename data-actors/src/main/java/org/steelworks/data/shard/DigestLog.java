@@ -19,11 +19,12 @@ import org.slf4j.LoggerFactory;
 import org.steelworks.core.io.Disk;
 
 /**
- * The cache file of one folder. Each line has a checksum, a file's name and its facts as {@code key=value}. The last line of a name
- * counts. Processes append without a lock: a line that is torn or lost only causes a file to be hashed again. Thread-safe.
+ * The append-only file that stores the {@link DigestCache} entries of one folder. Each line has a checksum, a file name
+ * and the cached values as {@code key=value}. The last line for a name wins. Processes append without locking, because
+ * a partial or lost line only causes a file to be hashed again. Thread-safe.
  */
 final class DigestLog {
-    /** The one fact that outlives a change of the file. */
+    /** The key of the corruption record, the only value that is retained when the file changes. */
     static final String DAMAGE = "damage";
 
     private static final Logger LOG = LoggerFactory.getLogger(DigestLog.class);
@@ -122,7 +123,7 @@ final class DigestLog {
         return URLEncoder.encode(target.getFileName().toString(), StandardCharsets.UTF_8);
     }
 
-    /** It starts with the line break, so that a torn line before it does not spoil it. */
+    /** Formats an entry. The leading newline isolates it from a partially written previous line. */
     private static String line(String name, Map<String, String> facts) {
         StringBuilder text = new StringBuilder(name);
         facts.forEach((key, value) -> text.append(' ').append(key).append('=').append(value));

@@ -18,7 +18,7 @@ record FileStamp(long bytes, long modifiedNs, long changedNs, long inode) {
     /** Linux takes file times from a clock that ticks at least every 10 ms. */
     private static final long TICK_MS = 20;
 
-    /** The same for file systems that store whole seconds. */
+    /** The timestamp granularity assumed for file systems that store whole seconds. */
     private static final long COARSE_TICK_MS = 2000;
 
     /** @throws NoSuchFileException unless the path leads to a regular file */
@@ -40,7 +40,7 @@ record FileStamp(long bytes, long modifiedNs, long changedNs, long inode) {
         return Math.abs(nowMs - changedNs / 1_000_000) > tickMs;
     }
 
-    /** Whether at most the change time differs, as it does after chmod or a new hard link. */
+    /** Returns whether the stamps are equal except for ctime, which chmod or a new hard link also changes. */
     boolean looksLike(FileStamp other) {
         return bytes == other.bytes && modifiedNs == other.modifiedNs && inode == other.inode;
     }

@@ -24,7 +24,7 @@ public final class HashProgress {
         return state;
     }
 
-    /** For the job's status; empty if there is nothing to download or hash. */
+    /** Describes the progress for the job's status. Returns an empty reason if there is nothing to download or hash. */
     public synchronized Reason describe(String node) {
         return !download.isEmpty() || state.totalBytes() == 0
                 ? download

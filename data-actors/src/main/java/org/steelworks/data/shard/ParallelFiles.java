@@ -10,7 +10,7 @@ import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import org.steelworks.core.io.Daemons;
 
-/** Works on many files with several threads. */
+/** Runs one task per file on a thread pool. */
 final class ParallelFiles {
     private static final int THREADS =
             Math.max(2, Math.min(32, Runtime.getRuntime().availableProcessors()));

@@ -57,7 +57,7 @@ public final class SampleFinder implements AutoCloseable {
     @SuppressWarnings("ArrayRecordComponent")
     public record Found(long number, Path shard, long block, int[] numbers, List<SourceFile.Source> sources) {}
 
-    /** @param roots the files and folders of the run's shards, with those that were added */
+    /** @param roots the files and folders that contain the run's shards, including shards added during the run */
     public SampleFinder(DataRecord record, DataLedger ledger, SampleOrder order, int blockLength, List<Path> roots) {
         this.table = new BlockTable(ledger);
         this.entries = table.shards();
@@ -69,18 +69,21 @@ public final class SampleFinder implements AutoCloseable {
                 .forEach(shard -> names.put(shard.entry().sha256(), shard.name()));
     }
 
-    /** Sets where a shard comes from if the roots lack it. */
+    /** Sets the fetcher that downloads shards missing from the roots. */
     public SampleFinder fetching(Fetcher source) {
         fetcher = source;
         return this;
     }
 
-    /** The number of a sample's block among all blocks of the run. */
+    /** Returns the global index of a sample's block. */
     public long blockOf(long sample) {
         return order.blockOf(sample);
     }
 
-    /** The samples from {@code first} to before {@code end} that are one of these blocks, ascending. */
+    /**
+     * Returns the indexes of the samples in [{@code first}, {@code end}) that map to one of these blocks, in ascending
+     * order.
+     */
     public List<Long> samplesOf(Set<Long> blocks, long first, long end) {
         long reach = Math.max(SEARCHED_SAMPLES, SEARCHED_EPOCHS * table.blocks());
         return order.samplesOf(blocks, first, Math.min(end, first + reach))
@@ -137,7 +140,7 @@ public final class SampleFinder implements AutoCloseable {
     private Path localFile(String sha256) throws IOException {
         String name = names.get(sha256);
         List<Path> candidates = files().getOrDefault(name.substring(name.lastIndexOf('/') + 1), List.of());
-        // many sets have files of the same name, and the wrong ones need not be hashed
+        // Datasets often share file names. Try the best path match first to avoid hashing the others.
         List<Path> likeliestFirst = candidates.stream()
                 .sorted(Comparator.comparing(file -> !file.endsWith(name)))
                 .toList();
@@ -150,7 +153,7 @@ public final class SampleFinder implements AutoCloseable {
                 + roots + ": restore the file with sha256 " + sha256);
     }
 
-    /** By file name. */
+    /** Returns the files under the roots, grouped by file name. */
     private Map<String, List<Path>> files() throws IOException {
         if (files == null) {
             files = new HashMap<>();

@@ -15,7 +15,7 @@ import org.steelworks.data.shard.format.InvalidShard;
  * is null, nothing is downloaded.
  */
 public record ShardCopies(List<Copy> copies, Remote remote) {
-    /** No copies: all paths are shared ones. */
+    /** No local copies. All paths are used unchanged. */
     public static final ShardCopies NONE = new ShardCopies(List.of());
 
     /**
@@ -37,7 +37,9 @@ public record ShardCopies(List<Copy> copies, Remote remote) {
 
     /** Maintains the node's local copies of shards that are stored in S3. */
     public interface Remote {
-        /** Whether the copies are as complete as they were after their last download. Uses no network. */
+        /**
+         * Returns whether the local copies still have everything from their last download. Does not access the network.
+         */
         boolean areComplete(List<S3Url> urls) throws IOException;
 
         /** Brings the copies up to date. */

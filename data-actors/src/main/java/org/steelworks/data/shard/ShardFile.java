@@ -35,7 +35,7 @@ public final class ShardFile implements AutoCloseable {
 
     private record Identity(String sha256, DigestCache cache, Optional<ShardDamage> earlierDamage) {}
 
-    /** A block, and the index of the array at which its token ids go. */
+    /** A block to read, and the offset in the destination array for its token IDs. */
     record Read(long block, int offset) {}
 
     private ShardFile(Path file, FileStamp stamp, ShardHeader header, int blockLength, Identity identity)
@@ -62,7 +62,10 @@ public final class ShardFile implements AutoCloseable {
         }
     }
 
-    /** Opens a shard and identifies its content. It reads only what the cache lacks. The caller saves the entry. */
+    /**
+     * Opens a shard and determines its SHA-256, reading the file only for values that are not cached. The caller must
+     * save the cache entry.
+     */
     static ShardFile open(DigestCache.Entry entry, int blockLength, LongConsumer hashed) throws IOException {
         Path file = entry.file();
         TokenType type = TokenType.valueOf(
@@ -106,12 +109,12 @@ public final class ShardFile implements AutoCloseable {
         return identity.sha256();
     }
 
-    /** The damage that {@link #verify} found, if any. */
+    /** Returns the corruption that {@link #verify} detected, if any. */
     public Optional<ShardDamage> damage() {
         return Optional.ofNullable(damage);
     }
 
-    /** Damage that any run on this machine found in this shard before it was restored. */
+    /** Returns corruption that an earlier run on this machine detected in this shard, before the file was restored. */
     public Optional<ShardDamage> earlierDamage() {
         return identity.earlierDamage().filter(earlier -> earlier.sha256().equals(sha256()));
     }
@@ -154,7 +157,7 @@ public final class ShardFile implements AutoCloseable {
         header.type().get(bytes, 0, into, read.offset(), blockLength);
     }
 
-    /** The number of blocks up to the last one that holds anything but {@code padId}. */
+    /** Returns the number of blocks, excluding trailing blocks that contain only {@code padId}. */
     public long blocksBeforePadding(int padId) throws IOException {
         return unchanged(() -> {
             try (FileChannel channel = FileChannel.open(file)) {
@@ -172,10 +175,11 @@ public final class ShardFile implements AutoCloseable {
     }
 
     /**
-     * Hashes the file again, whatever the cache says.
+     * Rehashes the file, bypassing the digest cache.
      *
-     * @param hashed gets the length of each piece that was read, and may slow the reading down
-     * @throws InvalidShard when the file has changed; if its size and times do not show that, {@link #damage} is set
+     * @param hashed receives the size of each chunk read, and may block to throttle reading
+     * @throws InvalidShard if the file has changed. If its size and timestamps are unchanged, {@link #damage} is also
+     *     set.
      */
     public void verify(LongConsumer hashed) throws IOException {
         if (damage == null
@@ -198,7 +202,9 @@ public final class ShardFile implements AutoCloseable {
         }
     }
 
-    /** Looks at the stamp after the read, so that nothing is returned that a concurrent write has changed. */
+    /**
+     * Runs a read and then checks the file's size and timestamps, so that concurrently modified data is never returned.
+     */
     private <T> T unchanged(Futures.Blocking<T> read) throws IOException {
         while (true) {
             FileStamp before = stamp;
@@ -229,7 +235,10 @@ public final class ShardFile implements AutoCloseable {
         }
     }
 
-    /** Only the content tells a chmod from a write whose modification time was set back. */
+    /**
+     * Accepts new file metadata if the content is unchanged. Only the hash can distinguish a chmod from a write whose
+     * modification time was reset.
+     */
     private synchronized void acceptNewStamp() throws IOException {
         FileStamp now = FileStamp.of(file);
         if (!now.looksLike(stamp)) {
@@ -254,7 +263,7 @@ public final class ShardFile implements AutoCloseable {
         }
     }
 
-    /** Ends a verification in progress, and refuses further reads. */
+    /** Aborts any verification in progress. Later reads throw. */
     @Override
     public void close() {
         closed = true;

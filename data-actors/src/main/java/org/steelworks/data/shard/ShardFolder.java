@@ -50,7 +50,10 @@ public final class ShardFolder {
         return folder;
     }
 
-    /** Refuses a complete folder, and changes no file. Call {@link #recover} and {@link #keepOnly} before writing. */
+    /**
+     * Opens the folder without modifying any file. Throws if it already has an index. Call {@link #recover} and
+     * {@link #keepOnly} before writing.
+     */
     public static ShardFolder open(Path out, Path tokenizer) throws IOException {
         Files.createDirectories(out);
         ShardFolder folder = new ShardFolder(out, tokenizer);
@@ -62,7 +65,7 @@ public final class ShardFolder {
         return folder;
     }
 
-    /** Undoes an interrupted publication. Refuses a folder with other shards, or with another tokenizer. */
+    /** Rolls back an interrupted publication. Throws if the folder contains other shards or another tokenizer. */
     public void recover() throws IOException {
         undoPublication();
         List<Path> shards = Disk.list(out, file -> file.toString().endsWith(".bin"));
@@ -86,12 +89,12 @@ public final class ShardFolder {
         }
     }
 
-    /** Where the writer may record its progress. This file is not published. */
+    /** Returns the path of the writer's progress journal, which is not published. */
     public Path journal() {
         return staging.resolve(JOURNAL);
     }
 
-    /** The paths of a shard and of its source file. */
+    /** Returns the paths of a shard and of its provenance sidecar ({@link SourceFile}). */
     public static List<Path> files(Path folder, ShardIndex.Shard shard) {
         Path file = folder.resolve(shard.file());
         return List.of(file, SourceFile.of(file));
@@ -141,10 +144,10 @@ public final class ShardFolder {
         try {
             ShardIndex.read(staging).shards().forEach(shard -> published.addAll(files(out, shard)));
         } catch (InvalidShard e) {
-            // A torn index was never synced, so no renaming had begun and nothing of ours is in the folder.
+            // A partially written index was never synced, so no file has been moved to the output folder yet.
             return;
         }
-        // Copied, not moved: the file may belong to steel prepare if this packing rejected nothing.
+        // Copy instead of moving. If this job rejected no rows, the file may have been written by steel prepare.
         if (Files.exists(out.resolve(QUARANTINE)) && !Files.exists(staging.resolve(QUARANTINE))) {
             Files.copy(out.resolve(QUARANTINE), staging.resolve(QUARANTINE));
         }

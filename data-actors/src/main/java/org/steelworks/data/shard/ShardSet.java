@@ -50,10 +50,12 @@ public final class ShardSet implements AutoCloseable {
     }
 
     /**
-     * Opens shards, and hashes those that the {@link DigestCache} does not know.
+     * Opens shards and hashes any that are not in the {@link DigestCache}.
      *
-     * @param roots shard files, folders with an index, or folders whose {@code .bin} files lie in them or one level below
-     * @throws InvalidShard when a shard is missing, changed, damaged, or of another block length; the message names it
+     * @param roots shard files, indexed folders, or folders that contain {@code .bin} files directly or in immediate
+     *     subfolders
+     * @throws InvalidShard if a shard is missing, changed or corrupt, or has the wrong block length. The message names
+     *     the shard.
      */
     public static ShardSet open(List<Path> roots, Expectation expectation) throws IOException {
         return open(roots, expectation, new HashProgress());
@@ -93,9 +95,9 @@ public final class ShardSet implements AutoCloseable {
     }
 
     /**
-     * The shard with this content.
+     * Returns the shard with this entry's content hash.
      *
-     * @throws InvalidShard when the set holds none
+     * @throws InvalidShard if the set has no such shard
      */
     public Member find(ShardEntry entry) throws InvalidShard {
         Member member = byHash.get(entry.sha256());

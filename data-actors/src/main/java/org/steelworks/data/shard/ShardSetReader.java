@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 import org.steelworks.core.ledger.ShardEntry;
 import org.steelworks.data.shard.format.InvalidShard;
 
-/** Finds and identifies the shards of a {@link ShardSet}. Those that the cache does not know are hashed in parallel. */
+/** Finds and opens the shards of a {@link ShardSet}. Shards without a cached digest are hashed in parallel. */
 final class ShardSetReader {
     private static final String ENDING = ".bin";
 
@@ -20,7 +20,7 @@ final class ShardSetReader {
     private final HashProgress progress;
     private final List<Found> found = new ArrayList<>();
 
-    /** @param originalIdentity empty unless shards are arranged by it */
+    /** @param originalIdentity the MD5 by which Steel-LLM sorts shards, or empty if that order is not used */
     private record Found(ShardFile shard, long samples, String originalIdentity) {}
 
     ShardSetReader(ShardSet.Expectation expectation, DigestCache cache, HashProgress progress) {

@@ -94,9 +94,9 @@ public final class ShardWriter implements Packer.Shards, AutoCloseable {
     }
 
     /**
-     * A writer of the source files of these shards.
+     * Creates a writer for the provenance sidecars of these shards.
      *
-     * @param end the token that ends a document
+     * @param end the EOS token ID
      */
     public SourceWriter sources(int end) {
         return new SourceWriter(number -> folder.resolve(name((int) number)), format.elements(), end, current);
@@ -120,12 +120,12 @@ public final class ShardWriter implements Packer.Shards, AutoCloseable {
         return String.format(Locale.ROOT, "%s_%010d.bin", prefix, number);
     }
 
-    /** The error for a failure to write the current shard. */
+    /** Creates the exception for a failed write to the current shard. */
     public UncheckedIOException failed(IOException e) {
         return new UncheckedIOException(unwritable(folder.resolve(name(current)), e));
     }
 
-    /** The error for a failure to write any file of a packing. */
+    /** Creates the exception for a failed write to any output file of a packing job. */
     public static IOException unwritable(Path path, IOException e) {
         return new IOException(
                 path + ": cannot be written (" + e.getMessage()

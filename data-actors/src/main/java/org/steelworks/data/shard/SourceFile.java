@@ -14,13 +14,16 @@ import java.util.zip.GZIPInputStream;
 import org.steelworks.data.shard.format.InvalidShard;
 
 /**
- * The file beside a shard that says which record each of its tokens came from. It holds JSON lines, compressed with gzip:
- * <ul>
- * <li>{@code {"end":ID}}: the token that ends a document;
- * <li>{@code {"file":NAME}}: the input file of the entries that follow;
- * <li>{@code [TOKENS,RECORD,COUNT]}: an entry. Its first token and its first record are given as differences from the entry before.
- *     It has {@code COUNT} consecutive records and extends to the next entry. If there are several, the end token separates them.
- * </ul>
+ * A shard's provenance sidecar, which maps token positions to input records. It is gzipped JSONL with three kinds of
+ * lines.
+ *
+ * <p>{@code {"end":ID}} gives the EOS token ID.
+ *
+ * <p>{@code {"file":NAME}} gives the input file of the entries that follow.
+ *
+ * <p>{@code [TOKENS,RECORD,COUNT]} is an entry. Its first token position and first record number are delta-encoded
+ * against the previous entry. It covers {@code COUNT} consecutive records, separated by EOS tokens, and extends to the
+ * next entry.
  */
 public final class SourceFile {
 
@@ -31,12 +34,15 @@ public final class SourceFile {
 
     private SourceFile() {}
 
-    /** The file that belongs to a shard. */
+    /** Returns the path of a shard's sidecar. */
     static Path of(Path shard) {
         return shard.resolveSibling(shard.getFileName().toString().replaceFirst("\\.bin$", "") + ".sources");
     }
 
-    /** The records that have tokens in a block, in order; empty if the shard has no such file. */
+    /**
+     * Returns the input records that contributed tokens to a block, in order. Returns an empty list if the shard has no
+     * sidecar.
+     */
     public static List<Source> sources(ShardFile shard, long block) throws IOException {
         Path file = of(shard.file());
         if (!Files.isRegularFile(file)) {

@@ -36,9 +36,9 @@ public final class SourceWriter implements Closeable {
     private boolean shareable;
 
     /**
-     * @param shards the file of each shard, by its number
-     * @param end the token that ends a document
-     * @param firstShard the shards before it have their files already
+     * @param shards maps a shard index to the shard's path
+     * @param end the EOS token ID
+     * @param firstShard the first shard to write a sidecar for. Earlier shards already have one.
      */
     SourceWriter(LongFunction<Path> shards, long shardTokens, int end, long firstShard) {
         this.firstShard = firstShard;
@@ -47,7 +47,7 @@ public final class SourceWriter implements Closeable {
         this.end = end;
     }
 
-    /** Whether a document's last token, and no other, is the end token. */
+    /** Returns whether the document ends with EOS and contains no other EOS token. */
     public static boolean isDelimited(int[] tokens, int end) {
         int firstEnd = 0;
         while (firstEnd < tokens.length && tokens[firstEnd] != end) {
@@ -56,7 +56,7 @@ public final class SourceWriter implements Closeable {
         return firstEnd == tokens.length - 1;
     }
 
-    /** Adds an example of the row that holds this position. */
+    /** Records the source of a fine-tuning example in the row that contains this token position. */
     void add(SourceFile.Source source, long position) throws IOException {
         add(source, position, 1, false);
     }
@@ -112,7 +112,7 @@ public final class SourceWriter implements Closeable {
         }
     }
 
-    /** Completes the last file. Call it after the last shard is sealed: a shard that was dropped gets no file. */
+    /** Closes the last sidecar, and deletes it if its shard was discarded. Call this after the last shard is sealed. */
     public void finish() throws IOException {
         close();
         if (shard >= 0 && !Files.exists(shards.apply(shard))) {

@@ -34,7 +34,7 @@ final class TokenOutput implements AutoCloseable {
         this.type = type;
     }
 
-    /** Continues in another file. The one before must be flushed. */
+    /** Switches to another file, starting at byte offset {@code from}. The previous file must be flushed first. */
     void begin(FileChannel next, long from) {
         file = next;
         position = from;
@@ -54,7 +54,7 @@ final class TokenOutput implements AutoCloseable {
         }
     }
 
-    /** Waits until the file has all tokens. */
+    /** Blocks until all buffered tokens are written. */
     void flush() throws IOException {
         submit();
         while (!writing.isEmpty()) {

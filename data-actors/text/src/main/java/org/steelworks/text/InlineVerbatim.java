@@ -32,7 +32,7 @@ final class InlineVerbatim {
     private final String text;
     private final char[] chars;
     private final BitSet found;
-    /** Where each closer was last found; the length of the text if there is no further one. */
+    /** The cached position of each closing delimiter's next occurrence, or the text length if there is none. */
     private final int[] next = new int[CLOSERS];
 
     InlineVerbatim(String text, char[] chars, BitSet found) {

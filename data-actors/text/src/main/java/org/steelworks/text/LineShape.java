@@ -31,7 +31,10 @@ final class LineShape {
             "ssh ",
             "sudo ");
 
-    /** Values of {@link #columns}. Rows of commas and of numbers add their number of cells. */
+    /**
+     * The row types that {@link #columns} encodes. For comma-separated and numeric rows, the comma or word count is
+     * added to the constant.
+     */
     private static final int SEPARATED = 1;
 
     private static final int COMMAS = 1 << 28;
@@ -227,7 +230,10 @@ final class LineShape {
         return false;
     }
 
-    /** How the line divides into cells, or 0. Neighbouring lines with the same value are rows of a table. */
+    /**
+     * Returns a signature of the line's column layout, or 0 if it does not look like a table row. Adjacent lines with
+     * the same signature form a table.
+     */
     int columns() {
         if (separated || gaps >= 2) {
             return letters > 0 ? SEPARATED : 0;

@@ -1,11 +1,12 @@
 package org.steelworks.text;
 
 /**
- * Iterates over the links in one text, for {@link LinkScanner}. Not thread-safe.
+ * Iterates over the URLs in one text, for {@link LinkScanner}. Not thread-safe.
  *
- * <p>A unit is one plain character or one parenthesized group. A chain is the longest sequence of units after a link's
- * head. The link ends after the last unit that is a valid closing unit and is not the first. Chains and character runs
- * are cached, because adjacent start positions share them.
+ * <p>A URL is a prefix (a scheme, {@code www.} or a host and slash) followed by a body. The body is a sequence of
+ * units, each one plain character or one parenthesized group. The longest such sequence is called a chain. The URL ends
+ * after the chain's last unit that is not trailing punctuation, provided that it is not the first unit. Chains and
+ * character runs are cached, because adjacent start positions share them.
  */
 final class LinkSearch {
     private static final String NOT_CLOSING = "`!()[]{};:'\".,<>?\u00AB\u00BB\u201C\u201D\u2018\u2019";
@@ -15,7 +16,7 @@ final class LinkSearch {
     private int start;
     private int end;
 
-    /** The index found by {@link #findAnchor}. No remaining link head can end before it. */
+    /** The index found by {@link #findAnchor}. No remaining URL prefix can end before it. */
     private int anchor = -1;
 
     private int wordRunEnd;
@@ -49,8 +50,8 @@ final class LinkSearch {
     }
 
     /**
-     * Finds the next anchor, of which every link head contains one: a colon with a valid following character,
-     * {@code www}, or a letter and a slash.
+     * Finds the next anchor: a colon with a valid following character, {@code www}, or a letter and a slash. Every URL
+     * prefix contains an anchor.
      */
     private boolean findAnchor(int from) {
         for (int i = from; i < length; i++) {
@@ -71,8 +72,8 @@ final class LinkSearch {
     }
 
     /**
-     * Scans back from the anchor over valid head characters, and returns the earliest possible start that is not before
-     * {@code minStart}.
+     * Scans back from the anchor over valid prefix characters, and returns the earliest possible start that is not
+     * before {@code minStart}.
      */
     private int firstStart(int minStart) {
         int first = anchor;
@@ -126,7 +127,7 @@ final class LinkSearch {
         return true;
     }
 
-    /** {@code [a-z][\w-]+:(?:/{1,3}|[a-z0-9%])} then body and closing. */
+    /** Matches a URL with the prefix {@code [a-z][\w-]+:(?:/{1,3}|[a-z0-9%])}. Returns its end, or -1. */
     private int matchScheme(int at) {
         if (!isLetter(text[at])) {
             return -1;
@@ -162,7 +163,7 @@ final class LinkSearch {
         return -1;
     }
 
-    /** {@code www\d{0,3}[.]} then body and closing. */
+    /** Matches a URL with the prefix {@code www\d{0,3}[.]}. Returns its end, or -1. */
     private int matchWww(int at) {
         int dot = at + 3;
         if (dot >= length) {
@@ -184,8 +185,8 @@ final class LinkSearch {
     }
 
     /**
-     * {@code [a-z0-9.\-]+[.][a-z]{2,4}/} then body and closing. The slash must follow the whole run of host characters,
-     * and the dot must be the last dot of that run.
+     * Matches a URL with the prefix {@code [a-z0-9.\-]+[.][a-z]{2,4}/}. Returns its end, or -1. The slash must follow
+     * the whole run of host characters, and the dot must be the last dot of that run.
      */
     private int matchHost(int at) {
         if (hostRunEnd <= at) {

@@ -89,7 +89,10 @@ public final class MacroExpansion {
         return at >= 0 && at < text.length() && text.charAt(at) == c ? at + 1 : -1;
     }
 
-    /** End of a backslash and at least one letter or digit; -1 if there is none. */
+    /**
+     * Returns the end of the macro name at {@code start} (a backslash and at least one letter or digit), or -1 if there
+     * is none.
+     */
     private static int nameEnd(String text, int start) {
         int first = skipChar(text, start, '\\');
         int end = first;

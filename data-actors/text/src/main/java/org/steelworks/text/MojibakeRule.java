@@ -100,7 +100,7 @@ final class MojibakeRule {
         return (classes & BOX) != 0 ? bad | KAOMOJI | END : bad;
     }
 
-    /** The rules that need a third character, or the one before. */
+    /** Applies the rules that also depend on the previous character or on the character after the pair. */
     private static boolean isBadInContext(String text, int from, int to, int i, int classes) {
         int nextClasses = MojibakeClasses.of(text.charAt(i + 1));
         int before = i > from ? text.charAt(i - 1) : NOTHING;
@@ -207,7 +207,7 @@ final class MojibakeRule {
         return (MojibakeClasses.of(second) & SCRIPT_SECOND) != 0 || in(second, extra);
     }
 
-    /** Four fixed letters, any character but a line feed, then a Latin letter or a space. */
+    /** Matches five specific Cyrillic letters, any character but a line feed, and then a Latin letter or a space. */
     private static boolean isDoubleCyrillic(String text, int to, int i) {
         if (!text.startsWith("\u0413\u045E\u0412\u0402\u0412", i) || i + 5 >= to || text.charAt(i + 5) == '\n') {
             return false;

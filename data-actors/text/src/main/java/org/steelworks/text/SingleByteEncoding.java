@@ -79,7 +79,7 @@ enum SingleByteEncoding {
         return upperHalf;
     }
 
-    /** The bits of the encodings that have every character of {@code text}. */
+    /** Returns a bit mask of the encodings that can encode every character of {@code text}. */
     static int encodings(String text) {
         int mask = (1 << ALL.length) - 1;
         for (int i = 0; i < text.length() && mask != NONE; i++) {

@@ -1,6 +1,6 @@
 package org.steelworks.text;
 
-/** Strict UTF-8 that also takes CESU-8 surrogate pairs and C0 80 for NUL, the two variants found in the wild. */
+/** A strict UTF-8 decoder that also accepts two common variants: CESU-8 surrogate pairs, and C0 80 for NUL. */
 final class Utf8Variants {
     private static final int MALFORMED = -1;
 

@@ -3,9 +3,10 @@ package org.steelworks.text;
 import java.util.BitSet;
 
 /**
- * Finds the code, formulas and tables of a text: what Markdown or LaTeX marks as such, and unmarked lines that look like
- * them. A text that consists mostly of code lines is a source file, comments included. In an HTML page only the marked
- * parts count, because its indentation and scripts belong to the markup. Time is linear in the text.
+ * Finds the code, formulas and tables in a text, whether marked up in Markdown or LaTeX or detected heuristically from
+ * line shapes. A text that is mostly code is treated as a source file and selected entirely, including comments. In an
+ * HTML page only explicitly marked regions count, because indentation and scripts are part of the markup. Runs in
+ * linear time.
  */
 public final class Verbatim {
     /**
@@ -21,11 +22,11 @@ public final class Verbatim {
     private final InlineVerbatim inline;
     private final boolean page;
 
-    /** The indented lines since the last line that was not indented. */
+    /** The start offset of the current block of indented lines, or -1 outside a block. */
     private int blockFrom = -1;
 
     private int blockEnd;
-    /** Lines of that block that are not sentences, minus those that are. */
+    /** The number of non-prose lines in the current block, minus the number of prose lines. */
     private int blockBalance;
 
     private boolean blockFollowsText;
@@ -91,7 +92,10 @@ public final class Verbatim {
         return lineFeed < 0 ? chars.length : lineFeed;
     }
 
-    /** Tildes directly below a line underline a heading, unless a language follows them. */
+    /**
+     * Returns whether the line opens a code fence. A row of tildes directly below text is a heading underline instead,
+     * unless a language name follows it.
+     */
     private boolean opensFence(LineShape line, LineShape before) {
         return line.fence() > 0 && (chars[line.start] == '`' || before == null || !line.isRule());
     }
@@ -151,7 +155,10 @@ public final class Verbatim {
         blockBalance += !code && (markup || line.isSentence()) ? -1 : 1;
     }
 
-    /** A star or a hash sign starts a comment below code, and a list item or a heading elsewhere. */
+    /**
+     * Returns whether the line is a comment in code. A leading star or hash counts only after a code line, because
+     * elsewhere it starts a list item or heading.
+     */
     private boolean continuesComment(LineShape line, LineShape before) {
         if (before == null) {
             return false;

@@ -19,10 +19,10 @@ interface Backend extends AutoCloseable {
     /** Computes the next-token cross-entropy of a block. */
     MicroBatchLoss loss(int[] block, int ignoreIndex, BooleanSupplier cancelled);
 
-    /** The likelihood of each continuation, which does not depend on the others. */
+    /** Computes the log-likelihood of each continuation. Each result is independent of the other continuations. */
     List<Likelihood> likelihoods(List<Continuation> continuations, BooleanSupplier cancelled);
 
-    /** The properties of the device that results depend on, besides weights and arguments. */
+    /** Returns the device properties that affect numerical results. */
     Map<String, String> facts();
 
     /** The digest of all weights. */

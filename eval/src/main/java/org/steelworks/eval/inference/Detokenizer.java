@@ -56,7 +56,10 @@ public final class Detokenizer {
         return text;
     }
 
-    /** Whether a chat prompt leaves the space before the answer to the model. */
+    /**
+     * Whether the prompt ends in {@code Assistant:} without a trailing space, so that the model's output starts with
+     * one.
+     */
     public static boolean spacePrecedesAnswer(Tokenizer tokenizer, int[] prompt) {
         int[] last = Arrays.copyOfRange(prompt, Math.max(0, prompt.length - PLAIN_OPENING.length()), prompt.length);
         return tokenizer.decode(last, false).endsWith(PLAIN_OPENING);

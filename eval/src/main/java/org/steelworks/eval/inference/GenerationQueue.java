@@ -15,12 +15,12 @@ import org.steelworks.gpu.generate.Generator;
 import org.steelworks.gpu.model.ComputeCancelled;
 
 /**
- * Generates one caller's completions in batches, blocking that caller. Completions finish in any order, and none
- * depends on the others or on the memory limit. A sequence that outgrows its reserved memory restarts when there is
- * enough for its maximum length. Not thread-safe.
+ * Runs continuous batching for a single caller, which blocks during generation. Completions finish in any order. Their
+ * content is independent of the other sequences and of the memory limit. A sequence that exceeds its KV cache
+ * reservation is preempted, and restarts once there is memory for its maximum length. Not thread-safe.
  */
 public final class GenerationQueue implements AutoCloseable {
-    /** Gets a completion on the caller's thread, and may add further prompts. */
+    /** Receives a completion on the caller's thread. It may queue more prompts. */
     @FunctionalInterface
     public interface Receiver {
         void accept(Completion completion) throws IOException;
@@ -138,7 +138,7 @@ public final class GenerationQueue implements AutoCloseable {
         waiting.add(new Attempt(job, limits.initialTokens(prompt.length, settings.maxNewTokens())));
     }
 
-    /** Generates until a row is free. */
+    /** Generates until a batch slot is free. */
     public void awaitFreeRow() throws IOException {
         generateWhile(() -> waiting.size() + active.size() >= limits.rows());
     }
@@ -148,7 +148,10 @@ public final class GenerationQueue implements AutoCloseable {
         generateWhile(() -> true);
     }
 
-    /** Generates while the condition holds and work is left. A failure is thrown once the other open sequences are delivered. */
+    /**
+     * Generates while the condition holds and work remains. After a failure, the other active sequences are finished
+     * and delivered before it is thrown.
+     */
     public void generateWhile(BooleanSupplier condition) throws IOException {
         while (failure == null && waiting.size() + active.size() > 0 && condition.getAsBoolean()) {
             advance();

@@ -6,7 +6,10 @@ import org.steelworks.gpu.plan.GpuBudget;
 import org.steelworks.gpu.plan.InferenceFit;
 import org.steelworks.gpu.tensor.DeviceMissingException;
 
-/** How a model divides the GPU memory that was free when it was loaded. Pure. */
+/**
+ * Splits the GPU memory that was free at load time between the model, the active KV caches and the prefix cache. Has no
+ * side effects.
+ */
 public final class GpuMemoryPlan {
     /** A model is loaded only if a sequence of this length also fits. */
     private static final int MIN_POSITIONS = 64;
@@ -26,7 +29,11 @@ public final class GpuMemoryPlan {
         this.oneRow = size.onGpu(1);
     }
 
-    /** @throws DeviceMissingException when the GPU cannot compute the model, or cannot hold it */
+    /**
+     * Creates a plan.
+     *
+     * @throws DeviceMissingException if the GPU does not support the model or has too little memory
+     */
     static GpuMemoryPlan require(String name, ModelSize size, GpuBudget gpu) {
         refusal(name, size, gpu, 1, MIN_POSITIONS).ifPresent(reason -> {
             throw new DeviceMissingException(reason);
@@ -56,7 +63,11 @@ public final class GpuMemoryPlan {
         return Math.max(0, fit.cacheBudget(gpu.usableBytes()) - prefixBytes());
     }
 
-    /** @throws DeviceMissingException when a sequence cannot fit even alone */
+    /**
+     * Checks that a sequence of this length fits.
+     *
+     * @throws DeviceMissingException if it does not fit even at batch size 1
+     */
     void requireSequence(int positions) {
         oneRow.sequenceRefusal(gpu, positions).ifPresent(requirement -> {
             throw new DeviceMissingException(

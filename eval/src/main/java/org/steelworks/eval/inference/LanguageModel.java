@@ -134,7 +134,7 @@ public final class LanguageModel implements AutoCloseable {
                         : trainedPrompt.map(TrainedPrompt::generation).orElse(null));
     }
 
-    /** The end tokens from the model's generation settings. Llama 3 has several. */
+    /** Returns the EOS token IDs from the model's generation config. Llama 3 has several. */
     List<Integer> endTokens() {
         return endTokens;
     }
@@ -320,7 +320,7 @@ public final class LanguageModel implements AutoCloseable {
         return backend.digest();
     }
 
-    /** The properties of the device that results depend on, besides weights and arguments. See {@link DeviceFacts}. */
+    /** Returns the device properties that affect numerical results. See {@link DeviceFacts}. */
     public Map<String, String> deviceFacts() {
         return onDevice("facts", backend::facts);
     }
@@ -339,7 +339,7 @@ public final class LanguageModel implements AutoCloseable {
         checkLength(block.length - 1);
         return onDevice("loss", () -> {
             if (gpu != null) {
-                // a whole block is one pass, which may need the memory of the prefix cache
+                // The whole block runs in one forward pass, which may need the prefix cache's memory.
                 decoder.clear();
             }
             return backend.loss(block, ignoreIndex, cancelled);
@@ -414,7 +414,10 @@ public final class LanguageModel implements AutoCloseable {
         });
     }
 
-    /** Refuses a sequence that cannot fit the GPU, and empties the prefix cache for one that needs its memory. Device thread only. */
+    /**
+     * Throws if a sequence cannot fit on the GPU, and evicts the prefix cache if the sequence needs its memory. Device
+     * thread only.
+     */
     private void ensureCapacity(int positions) {
         if (gpu != null && size.cacheBytes(positions) > gpu.activeBytes(1)) {
             gpu.requireSequence(positions);

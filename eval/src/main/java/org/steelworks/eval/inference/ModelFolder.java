@@ -170,7 +170,10 @@ public final class ModelFolder implements Closeable {
         return opened;
     }
 
-    /** A checkpoint whose weights are verified as they are read. It stays readable if its run deletes it. */
+    /**
+     * Opens a checkpoint whose checksums are verified as the weights are read. It stays readable even if its run
+     * deletes it.
+     */
     public static ModelFolder openVerifying(CheckpointLocation.Found found) throws IOException {
         return hasLora(found)
                 ? of(found, AdaptedModel.of(found.checkpoint()), List.of())
@@ -198,7 +201,10 @@ public final class ModelFolder implements Closeable {
         return HubName.ofSnapshot(folder).map(HubName::toString).orElse(fallback);
     }
 
-    /** A run keeps its tokenizer in {@code tokenizer}; the path may be the run, its checkpoints, or one of them. */
+    /**
+     * Returns the possible locations of the run's {@code tokenizer} folder. The given path may be the run folder, its
+     * checkpoints folder or a single checkpoint.
+     */
     private static List<Path> tokenizerCandidates(Path folder) {
         return Stream.iterate(folder, f -> f != null, Path::getParent)
                 .limit(3)
@@ -211,7 +217,7 @@ public final class ModelFolder implements Closeable {
         return name;
     }
 
-    /** Where the weights come from, for the card of an exported model. */
+    /** Describes the provenance of the weights, for an export's model card. */
     public String origin() {
         return source instanceof AdaptedModel adapted && adapted.hasOtherBase()
                 ? origin + ", with another base than in training"

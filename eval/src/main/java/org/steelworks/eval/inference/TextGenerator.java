@@ -76,7 +76,7 @@ public record TextGenerator(LanguageModel model) {
         return generateWith(Detokenizer.continuing(model.tokenizer()), ids, settings, onText, cancelled);
     }
 
-    /** The tokens that end an answer in a chat: the {@link #defaultStops}, and the end of a message. */
+    /** Returns the stop tokens for chat: the {@link #defaultStops} and the template's end-of-turn token. */
     public Set<Integer> chatStops() throws IOException {
         Set<Integer> stops = new LinkedHashSet<>(defaultStops());
         model.chat().endToken().ifPresent(stops::add);
@@ -113,7 +113,7 @@ public record TextGenerator(LanguageModel model) {
         return new Result(result.promptIds(), result.ids(), text.toString(), result.end());
     }
 
-    /** Continues token ids. */
+    /** Generates a completion for an already tokenized prompt. */
     public Result write(int[] prompt, Settings settings, Consumer<String> onText, BooleanSupplier cancelled)
             throws IOException {
         Generator.TokenListener listener =

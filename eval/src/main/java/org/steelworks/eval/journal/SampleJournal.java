@@ -96,7 +96,7 @@ public final class SampleJournal implements Closeable {
         return done.containsKey(new Key(task, sample));
     }
 
-    /** Records a sample; it survives the end of this process. */
+    /** Appends a sample to the journal file, so that it survives a process exit. */
     public void add(String task, ObjectNode sample) throws IOException {
         ObjectNode entry = JsonNodeFactory.instance.objectNode();
         entry.put("task", task).set("sample", sample);

@@ -85,7 +85,7 @@ public record ResultFiles(Path results) {
         }
     }
 
-    /** The file with a line for each question of a task; it may be missing. */
+    /** Returns the path of a task's per-sample JSONL file, which may not exist. */
     public Path samples(String task) {
         String time = name().substring(RESULTS.length(), name().length() - EXTENSION.length());
         return results.resolveSibling("samples_" + task + "_" + time + ".jsonl");

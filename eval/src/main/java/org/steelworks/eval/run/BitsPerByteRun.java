@@ -21,8 +21,8 @@ import org.steelworks.eval.task.EvalTask;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
- * Bits per UTF-8 byte of documents, in the rolling windows of lm-eval. Each window is a sample, so a long document can be
- * resumed and shared among processes.
+ * Computes bits per UTF-8 byte over documents, using lm-eval's rolling windows. Each window is a separate sample, so a
+ * long document can be resumed midway and split across processes.
  */
 final class BitsPerByteRun implements LikelihoodRun {
     private static final String LOG_LIKELIHOOD = "loglikelihood";

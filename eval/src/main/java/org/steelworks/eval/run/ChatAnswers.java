@@ -23,7 +23,10 @@ import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.chat.ChatRequest;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** Generates free-form answers to chat prompts with greedy decoding, and records them in sample lines. */
+/**
+ * Generates free-form answers to chat prompts with greedy decoding. Records each answer in the sample's JSON line for
+ * the samples file.
+ */
 final class ChatAnswers {
     private static final String ACCURACY = "acc";
     private static final String NO_ANSWER = "no_answer";
@@ -32,8 +35,8 @@ final class ChatAnswers {
 
     private static final ChatMessage SYSTEM = new ChatMessage("system", "You are a helpful assistant.");
     /**
-     * Prompts are truncated to leave the answer the context length divided by this number, or its token limit if that
-     * is smaller.
+     * Long prompts are truncated to reserve {@code min(maxAnswerTokens, context length / ANSWER_SPACE_DIVISOR)} tokens
+     * for the answer.
      */
     private static final int ANSWER_SPACE_DIVISOR = 4;
 
@@ -111,9 +114,13 @@ final class ChatAnswers {
         return model.isFineTuned() ? List.of(user) : List.of(SYSTEM, user);
     }
 
-    /** Queues a question. {@code sink} gets the line once the answer and its settings are in it. */
+    /**
+     * Queues a prompt for generation. When it completes, the response and generation settings are added to
+     * {@code line}, which is passed to {@code sink}.
+     */
     void enqueue(Question question, ObjectNode line, GenerationQueue queue, SampleSink sink) throws IOException {
-        // A KV cache may be allocated in advance, so room for reasoning is added only once reasoning has started.
+        // The KV cache may be preallocated, so the token budget includes reasoning only once the model is known to
+        // reason.
         generate(question, question.opensReasoning, line, queue, sink);
     }
 
@@ -155,7 +162,7 @@ final class ChatAnswers {
     }
 
     /**
-     * Adds a verdict to a sample line.
+     * Adds the extracted answer and its correctness to a sample line.
      *
      * @param rule the rule that extracted the answer
      * @param found whether an answer was extracted
@@ -176,8 +183,8 @@ final class ChatAnswers {
     }
 
     /**
-     * Computes the fractions of responses that had no answer or were cut off. Adds the accuracy and its standard error
-     * if reference answers exist.
+     * Computes the fractions of responses that had no answer or hit the token limit. Adds the accuracy and its standard
+     * error if reference answers exist.
      */
     private static Map<String, Double> metrics(List<ObjectNode> samples) {
         Map<String, Double> metrics = new LinkedHashMap<>();

@@ -19,7 +19,7 @@ record ChatProblemRun(
     /** A prompt, with the {@code doc} and {@code target} of its line in the samples file. */
     record Problem(ObjectNode doc, String target, ChatAnswers.Question question) {}
 
-    /** Adds the verdict to a line that has the problem and the model's answer. */
+    /** Grades a sample line that contains the problem and the model's response, and adds the result to it. */
     interface Grader {
         void grade(ObjectNode line) throws IOException;
     }

@@ -38,7 +38,10 @@ final class ClozeRun implements LikelihoodRun {
     private final List<List<ClozeQuestion>> examples;
     private final int[] firstPrompt;
 
-    /** @throws IOException also if an option alone is longer than the model's context */
+    /**
+     * @throws IOException if an option cannot be scored, for example because it alone exceeds the model's context
+     *     length
+     */
     ClozeRun(ClozeBenchmark benchmark, ClozeFiles data, LanguageModel model, EvalSpec spec, PromptMappers mappers)
             throws IOException {
         this.benchmark = benchmark;

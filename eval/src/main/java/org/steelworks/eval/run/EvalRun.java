@@ -51,8 +51,8 @@ import org.steelworks.eval.task.reward.ExampleReward;
  */
 public final class EvalRun {
     /**
-     * With libtorch on a CPU, a larger batch would change the last bits, so answers would differ from stored
-     * evaluations.
+     * The generation batch size for libtorch on a CPU. A larger batch would change floating-point rounding, so answers
+     * would differ from stored evaluations.
      */
     private static final int TORCH_CPU_ROWS = 1;
 
@@ -172,7 +172,7 @@ public final class EvalRun {
         }
     }
 
-    /** Makes the runs of a task once the model is loaded. */
+    /** Creates a task's runs once the model is loaded. */
     private interface Opener {
         List<TaskRun> open(LanguageModel model) throws IOException;
     }
@@ -214,8 +214,8 @@ public final class EvalRun {
     }
 
     /**
-     * Returns the data path of a task that accepts arbitrary files. Next to benchmarks, it needs its own folder, or it
-     * would read their files too.
+     * Returns the data path of a task that accepts arbitrary files. If benchmarks are evaluated too, the task needs its
+     * own subfolder, or it would also read their files.
      */
     private Path customDataPath(EvalTask task) throws NoSuchFileException {
         Path data = spec.data(task);

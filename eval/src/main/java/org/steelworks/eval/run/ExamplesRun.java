@@ -25,7 +25,10 @@ import org.steelworks.eval.task.reward.ExactMatch;
 import org.steelworks.eval.task.reward.ExampleReward;
 import org.steelworks.text.chat.ChatMessage;
 
-/** Evaluates user-supplied examples. The model generates the last answer of each, and a reward function scores it. */
+/**
+ * Evaluates user-supplied examples. The model generates the final assistant turn of each, and a reward function scores
+ * it.
+ */
 final class ExamplesRun implements TaskRun {
     private static final String ACCURACY = "acc";
     private static final String REWARD = "reward";
@@ -41,7 +44,7 @@ final class ExamplesRun implements TaskRun {
     private final ExampleReward reward;
     private final List<ChatAnswers.Question> prompts = new ArrayList<>();
 
-    /** @throws IOException also if a prompt is invalid or too long for the model */
+    /** @throws IOException if, for example, a prompt is invalid or too long for the model */
     ExamplesRun(CustomExamples data, LanguageModel model, ExampleReward reward, PromptMappers mappers)
             throws IOException {
         this.data = data;

@@ -26,7 +26,7 @@ final class HumanEvalRun {
     /**
      * Reads the problems and builds all prompts.
      *
-     * @throws IOException also if the sandbox is unavailable or the reference solutions fail
+     * @throws IOException if the data is unusable, the sandbox is unavailable or the reference solutions fail
      */
     static TaskRun open(Path data, LanguageModel model, EvalSpec spec, PromptMappers mappers, SkippedFiles skipped)
             throws IOException {

@@ -56,7 +56,7 @@ final class LetterChoiceRun implements LikelihoodRun {
     /**
      * Prepares a subject.
      *
-     * @throws IOException also if a prompt exceeds the context length even when fully truncated
+     * @throws IOException if, for example, a prompt exceeds the context length even when fully truncated
      */
     static LetterChoiceRun open(
             LetterTask task,

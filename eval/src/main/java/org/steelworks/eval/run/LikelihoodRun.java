@@ -13,7 +13,7 @@ interface LikelihoodRun extends TaskRun {
     @Override
     default void start(long sample, GenerationQueue queue, BooleanSupplier cancelled, SampleSink sink)
             throws IOException {
-        // the answers of an earlier task may still hold the device's memory
+        // Generations from an earlier task may still hold device memory.
         queue.finish();
         sink.accept(compute(sample, cancelled));
     }

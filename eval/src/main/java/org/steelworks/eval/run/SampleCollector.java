@@ -12,7 +12,10 @@ import org.steelworks.eval.inference.GenerationQueue;
 import org.steelworks.eval.journal.SampleJournal;
 import org.steelworks.gpu.model.ComputeCancelled;
 
-/** Computes the samples that a journal lacks, and journals each as soon as it ends. A batch can span several tasks. */
+/**
+ * Evaluates the samples that are not yet in the resume journal, and appends each result to it on completion. A batch
+ * can span several tasks.
+ */
 final class SampleCollector {
     private final List<TaskRun> runs;
     private final SampleJournal journal;
@@ -29,7 +32,7 @@ final class SampleCollector {
         this.total = runs.stream().mapToLong(TaskRun::samples).sum();
     }
 
-    /** The lines of each task, in the order of its data. */
+    /** Returns each task's per-sample result records, in dataset order. */
     Map<TaskRun, List<ObjectNode>> collect(GenerationQueue queue) throws IOException {
         Map<TaskRun, List<ObjectNode>> samples = new LinkedHashMap<>();
         try {

@@ -8,7 +8,7 @@ import org.steelworks.core.digest.Sha256;
 import org.steelworks.eval.score.SampleMean;
 import org.steelworks.eval.task.answer.ChoiceItem;
 
-/** Builds the fields common to the lines of all samples files, in lm-eval's format. */
+/** Builds the fields common to all per-sample result records, in the JSONL format of lm-eval's samples files. */
 final class SampleLine {
     private SampleLine() {}
 

@@ -3,7 +3,7 @@ package org.steelworks.eval.run;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 
-/** Receives a line of a samples file, on the evaluating thread. */
+/** Receives one sample's result record, on the evaluating thread. */
 @FunctionalInterface
 interface SampleSink {
     void accept(ObjectNode line) throws IOException;

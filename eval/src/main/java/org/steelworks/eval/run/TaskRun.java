@@ -24,10 +24,13 @@ interface TaskRun extends AutoCloseable {
     /** A hash of the model's input for a sample. */
     String promptHash(long sample) throws IOException;
 
-    /** Starts a sample. {@code sink} gets its line with the metrics, at the latest when the queue has finished. */
+    /**
+     * Starts evaluating a sample. {@code sink} receives the result record, including its metrics, by the time the queue
+     * has finished.
+     */
     void start(long sample, GenerationQueue queue, BooleanSupplier cancelled, SampleSink sink) throws IOException;
 
-    /** The score, given the lines of all samples in order. */
+    /** Aggregates the ordered result records of all samples into the task's score. */
     TaskScore score(List<ObjectNode> samples);
 
     /** An optional one-sentence note about the samples for the user. */

@@ -19,7 +19,11 @@ import org.steelworks.text.chat.NormalizedKeys;
 
 /** Finds and reads benchmark files with the general data readers. A bad row is an error and is never skipped. */
 final class BenchmarkRows {
-    /** A row, and its file and number for messages. */
+    /**
+     * A benchmark row.
+     *
+     * @param where its file and row number, for error messages
+     */
     record Row(String where, JsonNode fields) {
         /** Returns a field by its normalized name, or empty if it is missing. */
         String text(String name) {
@@ -57,8 +61,8 @@ final class BenchmarkRows {
     }
 
     /**
-     * Finds the authors' published file, optionally gzipped, or else the split in the hub's layout. Returns an empty
-     * list if neither exists.
+     * Finds the benchmark authors' original file, optionally gzipped, or else the split in the Hugging Face Hub layout.
+     * Returns an empty list if neither exists.
      */
     static List<Path> find(Path published, String config, String split, SkippedFiles notes) throws IOException {
         List<Path> files = plainOrGzipped(published);
@@ -79,8 +83,8 @@ final class BenchmarkRows {
     }
 
     /**
-     * The files of a split directly in a folder, or in a subfolder named after the split. Only the first by name
-     * and its other shards are taken, so that a copy or a variant does not double the questions.
+     * Returns a split's files, found directly in the folder or in a subfolder named after the split. Only the first
+     * match by name and its sibling shards are used, so that a copy or variant does not duplicate the questions.
      */
     static List<Path> ofSplit(Path folder, String split, SkippedFiles notes) throws IOException {
         if (!Files.isDirectory(folder)) {
@@ -112,7 +116,10 @@ final class BenchmarkRows {
         return file.toString().replaceAll("-[0-9a-f]{16}\\b", "").replaceAll("[0-9]+", "");
     }
 
-    /** The split in the subfolder that the hub uses for this data set, or in {@code data}, or in the folder itself. */
+    /**
+     * Returns a split's files from the first location that has any: the Hugging Face {@code config} subfolder,
+     * {@code data}, or the folder itself.
+     */
     static List<Path> ofSplit(Path folder, String config, String split, SkippedFiles notes) throws IOException {
         for (Path candidate : List.of(folder.resolve(config), folder.resolve("data"), folder)) {
             List<Path> files = ofSplit(candidate, split, notes);
@@ -123,7 +130,10 @@ final class BenchmarkRows {
         return List.of();
     }
 
-    /** Whether an unused field is worth reporting. A row number is not. */
+    /**
+     * Whether a value has content worth a warning if its field is unused. Purely numeric values, such as row numbers,
+     * do not.
+     */
     static boolean hasText(JsonNode value) {
         return value.isContainerNode()
                 ? !value.isEmpty()

@@ -14,15 +14,16 @@ import org.steelworks.data.read.sheet.TableLayout;
 import org.steelworks.text.chat.NormalizedKeys;
 
 /**
- * The roles of a multiple-choice row's fields, found by name. All components hold field names as the file spells them.
+ * Identifies the question, option and answer columns of a multiple-choice row by their names. Column names keep the
+ * file's spelling.
  *
- * @param question null if there is none
- * @param passages texts that the question refers to
- * @param list the field with all options; null if each option has its own
- * @param options by index from 0; more than four if the file has more
- * @param countsFromOne whether the options' names are numbered from 1
- * @param answer null if there is none
- * @param unused all other fields
+ * @param question the question column, or null
+ * @param passages the columns with context passages
+ * @param list the column that lists all options, or null if each option has its own column
+ * @param options the option columns by 0-based index, possibly more than four
+ * @param countsFromOne whether the option columns are numbered from 1
+ * @param answer the answer column, or null
+ * @param unused all other columns
  */
 record ChoiceColumns(
         String question,
@@ -88,7 +89,7 @@ record ChoiceColumns(
                         || LISTS.contains(name)
                         || OPTION.matcher(name).matches())
                 .count();
-        // A row without a header may have the option "stem" and the answer "B".
+        // Two matches are not enough: a data row could contain the option "stem" and the answer "B".
         boolean hasMore = known > 2 || names.stream().anyMatch(name -> ANSWERS.contains(name) || LISTS.contains(name));
         boolean isHeader = (hasMore && QUESTIONS.stream().anyMatch(names::contains))
                 || (known > 4 && ANSWERS.stream().anyMatch(names::contains));
@@ -128,7 +129,7 @@ record ChoiceColumns(
                 .filter(remaining::containsKey)
                 .toList();
         if (list == null && options.isEmpty() && between.size() == 4) {
-            // Exactly four columns without a role follow the question, up to the answer.
+            // Fallback: exactly four unrecognized columns between the question and the answer are taken as the options.
             between.forEach(name -> options.put(options.size(), remaining.remove(name)));
         }
         if (copy != null) {

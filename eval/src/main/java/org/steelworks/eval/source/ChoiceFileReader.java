@@ -21,7 +21,10 @@ import org.steelworks.eval.source.BenchmarkRows.Row;
 import org.steelworks.eval.task.answer.ChoiceItem;
 import org.steelworks.text.chat.NormalizedKeys;
 
-/** Turns rows into questions with four options. A passage goes before its question. A fifth option is refused. */
+/**
+ * Parses rows into four-option questions. Any passage is prepended to its question. Rows with more than four options
+ * are rejected.
+ */
 final class ChoiceFileReader {
     private static final int OPTIONS = ChoiceItem.LETTERS.size();
     private static final Pattern LETTER = Pattern.compile("\\(?([a-z])[.)]?");

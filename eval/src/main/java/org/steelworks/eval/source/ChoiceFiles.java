@@ -21,11 +21,12 @@ import org.steelworks.eval.task.EvalTask;
  *
  * <ol>
  *   <li>a file per subject: {@code val/law_val.csv}, {@code test/arts.csv}, or such files in one folder;
- *   <li>a folder per subject, as on the hub: {@code anatomy/test-00000-of-00001.parquet};
- *   <li>all subjects in one table with a column for the subject: {@code all/test-00000-of-00001.parquet}.
+ *   <li>a folder per subject, as on the Hugging Face Hub: {@code anatomy/test-00000-of-00001.parquet};
+ *   <li>all subjects in one table with a subject column: {@code all/test-00000-of-00001.parquet}.
  * </ol>
  *
- * @param byColumn whether it is the last layout. The only key then names the rows that have no subject
+ * @param byColumn whether the single-table layout is used. If so, {@code subjects} has one key, which is the default
+ *     subject for rows without one.
  */
 record ChoiceFiles(Map<String, List<Path>> subjects, boolean byColumn) {
     static final String FEW_SHOT_SPLIT = "dev";
@@ -64,7 +65,7 @@ record ChoiceFiles(Map<String, List<Path>> subjects, boolean byColumn) {
             String name = file.getFileName().toString();
             String stem = name.substring(
                     0, name.length() - BenchmarkRows.extension(file).length());
-            // Settings and results are JSON files too.
+            // Skip JSON files that may hold settings or results rather than questions.
             boolean excluded = name.equals("prompts.json")
                     || (!hasSplitFolder && name.endsWith(".json") && !stem.endsWith("_" + split));
             if (excluded || SHARD.matcher(name).matches()) {

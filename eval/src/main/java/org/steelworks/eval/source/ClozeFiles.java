@@ -14,10 +14,10 @@ import org.steelworks.eval.task.ClozeBenchmark;
 import org.steelworks.eval.task.ClozeQuestion;
 
 /**
- * The questions of a {@link ClozeBenchmark}, read from the authors' files or the hub's.
+ * The questions of a {@link ClozeBenchmark}, read from the authors' original files or the Hugging Face Hub version.
  *
  * @param file the first source file of the questions
- * @param pool the train split, or empty for a zero-shot evaluation
+ * @param pool the train split from which few-shot examples are drawn, or empty for a zero-shot evaluation
  */
 public record ClozeFiles(Path file, String split, List<ClozeQuestion> questions, List<ClozeQuestion> pool) {
     /**
@@ -83,7 +83,7 @@ public record ClozeFiles(Path file, String split, List<ClozeQuestion> questions,
                 + ".jsonl";
     }
 
-    /** The folders that unpacking an archive or cloning a repository makes, the most specific first. */
+    /** Returns the folders in which an unpacked archive or cloned repository may hold the data, most specific first. */
     private static List<Path> candidateFolders(ClozeBenchmark benchmark, Path folder) {
         List<String> outer =
                 switch (benchmark) {
@@ -138,7 +138,7 @@ public record ClozeFiles(Path file, String split, List<ClozeQuestion> questions,
         if (!Files.isRegularFile(file)) {
             return List.of();
         }
-        // Labels are ASCII, so this also reads UTF-16 and byte order marks.
+        // Labels are ASCII, so stripping NUL and non-ASCII bytes also handles UTF-16 and byte order marks.
         List<String> labels = Files.readString(file, StandardCharsets.ISO_8859_1)
                 .replaceAll("[^\\x01-\\x7f]", "")
                 .lines()

@@ -9,7 +9,7 @@ import org.steelworks.eval.task.ClozeBenchmark;
 import org.steelworks.eval.task.ClozeQuestion;
 import org.steelworks.text.chat.NormalizedKeys;
 
-/** Converts a row to a question. Accepts both the benchmark's published layout and the hub's. */
+/** Converts a row to a question. Accepts both the benchmark's original layout and the Hugging Face Hub layout. */
 record ClozeRow(ClozeBenchmark benchmark, BenchmarkRows.Row row) {
     /** The columns by which a table's header is found. */
     static final List<String> COLUMNS = List.of(
@@ -60,7 +60,10 @@ record ClozeRow(ClozeBenchmark benchmark, BenchmarkRows.Row row) {
         };
     }
 
-    /** AI2 publishes a question with a stem and a list of options. The hub has a list of texts and a list of labels. */
+    /**
+     * Parses an ARC or OpenBookQA row. AI2's original layout nests a stem and a list of options under {@code question}.
+     * The Hugging Face layout has parallel lists of texts and labels.
+     */
     private ClozeQuestion labelled() throws InvalidTaskData {
         NormalizedKeys keys = NormalizedKeys.of(row.fields());
         String name = keys.hasAny(List.of("question_stem")) ? "question_stem" : "question";
@@ -86,7 +89,7 @@ record ClozeRow(ClozeBenchmark benchmark, BenchmarkRows.Row row) {
                 : choices.path(name);
     }
 
-    /** A cell of a CSV file or workbook holds lists and objects as text. */
+    /** Parses a list or object that a CSV or spreadsheet cell stores as text. Returns other values unchanged. */
     private static JsonNode nested(JsonNode value) {
         JsonNode parsed = value.isTextual() ? CellLiteral.parse(value.textValue()) : null;
         return parsed == null ? value : parsed;
@@ -123,7 +126,7 @@ record ClozeRow(ClozeBenchmark benchmark, BenchmarkRows.Row row) {
 
     private String text(String name) throws InvalidTaskData {
         JsonNode value = field(name);
-        // Published options may be odd, and lm-eval scores them as they are.
+        // Allow blank PIQA options (sol1, sol2), because lm-eval scores them as they are.
         if (!value.isValueNode() || (value.asText().isBlank() && !name.startsWith("sol"))) {
             throw invalid("its " + name + " is empty or not a text");
         }

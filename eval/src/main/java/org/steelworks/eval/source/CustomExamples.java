@@ -110,7 +110,10 @@ public record CustomExamples(List<Question> questions, long available) {
         return Optional.of(new Question(where, prompt.talk().messages(), prompt.fields()));
     }
 
-    /** The reference of a preference pair is its chosen answer, as in SFT. */
+    /**
+     * Parses a row into a prompt and a reference answer. For a preference pair, the reference is the chosen answer, as
+     * in SFT.
+     */
     private static Example.Prompt prompt(JsonNode row) {
         if (!NormalizedKeys.of(row).hasAny(List.of("chosen"))) {
             return (Example.Prompt) PROMPTS.read(RowValue.of(row));

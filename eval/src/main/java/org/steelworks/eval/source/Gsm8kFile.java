@@ -14,7 +14,9 @@ import org.steelworks.data.read.input.SkippedFiles;
 import org.steelworks.eval.task.answer.NumberAnswer;
 import org.steelworks.text.chat.NormalizedKeys;
 
-/** The files of GSM8K: rows with a question, and an answer whose last line is its number. */
+/**
+ * Reads GSM8K. Each row has a question and a worked answer whose last line gives the numeric result after {@code ####}.
+ */
 public final class Gsm8kFile {
     private static final String RESULT = "####";
 

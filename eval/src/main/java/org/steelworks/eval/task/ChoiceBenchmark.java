@@ -60,7 +60,7 @@ public enum ChoiceBenchmark {
         return maxAnswerTokens;
     }
 
-    /** Groups of subjects with a score of their own, in the order in which they are shown. */
+    /** Returns the subject categories that get an aggregate score, in display order. */
     public List<String> categories() {
         return categories;
     }

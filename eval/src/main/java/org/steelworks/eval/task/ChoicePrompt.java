@@ -6,8 +6,8 @@ import java.util.function.ToIntFunction;
 import org.steelworks.eval.task.answer.ChoiceItem;
 
 /**
- * Builds the letter-likelihood prompts of one subject from a header that names the subject, few-shot examples and the
- * question.
+ * Builds one subject's prompts for scoring by the likelihood of each answer letter. A prompt consists of a header that
+ * names the subject, few-shot examples and the question.
  *
  * <p>If a prompt is too long, the longest examples are dropped first, with equally long ones dropped together. If the
  * header and question alone are too long, the header is dropped too.

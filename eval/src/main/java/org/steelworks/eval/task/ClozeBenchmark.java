@@ -64,7 +64,7 @@ public enum ClozeBenchmark {
                 gold);
     }
 
-    /** A question of WinoGrande, whose sentence has an underscore for the gap. */
+    /** Builds a WinoGrande question. An underscore marks the blank in the sentence. */
     public static ClozeQuestion gap(String sentence, List<String> options, int gold) {
         int gap = sentence.indexOf('_');
         return new ClozeQuestion(
@@ -85,9 +85,9 @@ public enum ClozeBenchmark {
     }
 
     /**
-     * The few-shot examples of each question, as lm-eval draws them with its default seed.
+     * Samples the few-shot examples of each question, matching lm-eval with its default seed.
      *
-     * @param pool has more than {@code count} distinct examples, unless that is 0
+     * @param pool the candidates. If {@code count} is positive, there must be more than {@code count} distinct ones.
      */
     public List<List<ClozeQuestion>> examples(List<ClozeQuestion> questions, List<ClozeQuestion> pool, int count) {
         PythonRandom random = new PythonRandom(FEW_SHOT_SEED);

@@ -7,11 +7,11 @@ import java.util.stream.Collectors;
 public enum EvalTask {
     /** Chinese multiple choice over 67 subjects. */
     CMMLU("cmmlu"),
-    /** Chinese multiple choice over 52 subjects, in a chat. */
+    /** Chinese multiple choice over 52 subjects, in chat mode. */
     CEVAL("ceval"),
-    /** English multiple choice over 57 subjects, in a chat. */
+    /** English multiple choice over 57 subjects, in chat mode. */
     MMLU("mmlu"),
-    /** Word problems with a number for an answer, in a chat. */
+    /** Math word problems with numeric answers, in chat mode. */
     GSM8K("gsm8k"),
     /** Python functions that are generated in chat mode and then tested. */
     HUMANEVAL("humaneval"),
@@ -25,13 +25,13 @@ public enum EvalTask {
     ARC_CHALLENGE("arc_challenge"),
     /** Physical common sense. */
     PIQA("piqa"),
-    /** Which of two words fills a gap. */
+    /** Fill-in-the-blank with two options. */
     WINOGRANDE("winogrande"),
     /** Elementary science facts, applied. */
     OPENBOOKQA("openbookqa"),
     /** Bits per byte of any text. */
     BITS_PER_BYTE("bpb"),
-    /** The user's own questions with answers, in a chat. */
+    /** User-supplied questions with reference answers, in chat mode. */
     EXAMPLES("examples");
 
     private final String key;

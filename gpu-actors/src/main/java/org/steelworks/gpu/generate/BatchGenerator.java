@@ -96,7 +96,7 @@ public final class BatchGenerator<S> implements AutoCloseable {
         return true;
     }
 
-    /** Returns the number of tokens that were computed. */
+    /** Prefills the next chunk of a sequence and returns the number of tokens processed. */
     private int prefill(Active<S> active) {
         try {
             List<S> others = Stream.concat(decoding.stream(), prefilling.stream())

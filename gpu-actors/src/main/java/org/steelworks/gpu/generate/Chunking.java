@@ -10,7 +10,10 @@ import org.steelworks.gpu.tensor.Placement;
  * @param narrow the chunk size for the remainder
  */
 record Chunking(int wide, int narrow) {
-    /** On a GPU, a pass costs the same kernel launches for any number of tokens. */
+    /**
+     * Uses a single chunk size on a GPU, because the kernel launch overhead of a forward pass does not depend on the
+     * token count.
+     */
     static Chunking of(Placement placement) {
         return placement == Placement.CUDA
                 ? new Chunking(DecodingPlan.GPU_CHUNK, DecodingPlan.GPU_CHUNK)

@@ -20,7 +20,7 @@ public record Completion(List<Token> tokens, FinishReason finishReason) {
 
     /** Why a completion ended. */
     public enum FinishReason {
-        /** The model generated a stop token or completed the text that its filter allows. */
+        /** The model generated a stop token, or constrained decoding produced a complete output. */
         STOP_TOKEN,
         /** The requested number of tokens was generated. */
         LENGTH,

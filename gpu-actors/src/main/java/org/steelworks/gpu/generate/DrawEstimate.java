@@ -3,15 +3,18 @@ package org.steelworks.gpu.generate;
 import java.util.stream.LongStream;
 
 /**
- * Predicts the token that the exact arithmetic of {@link SamplingRule} draws, without sorting and without {@link StrictMath}.
+ * A fast path for {@link SamplingRule} that samples the same token without a full sort or {@link StrictMath}.
  *
- * <p>Top-p and the draw each compare a partial sum of weights, as a share of their total, with a threshold. The total is at
- * least 1. The estimated share is within 2 × {@link FastExp#ERROR} of the true one, plus rounding. Rounding and the weights
- * that count as 0 move the estimated and the exact share by less than 2^-51 per token each. A decision is accepted only if
- * the sums before and after the token are further than that margin from the threshold, so the exact arithmetic must agree.
+ * <p>Top-p and sampling each compare a cumulative probability with a threshold. That probability is a partial sum of
+ * unnormalized softmax weights divided by their total, which is at least 1. The estimate is within 2 ×
+ * {@link FastExp#ERROR} of the true value, plus rounding. Rounding and flushing tiny weights to zero shift the
+ * estimated and the exact value by less than 2^-51 per token each.
+ *
+ * <p>A result is accepted only if the cumulative sums before and after the token are both outside this error margin
+ * around the threshold. The exact computation must then agree.
  */
 final class DrawEstimate {
-    /** A threshold lies within the margin: only the exact arithmetic can decide. */
+    /** Returned if a threshold lies within the error margin. The caller must fall back to the exact computation. */
     static final int UNDECIDED = -1;
 
     private static final int BLOCK = 256;
@@ -30,7 +33,10 @@ final class DrawEstimate {
         this.margin = 4 * FastExp.ERROR + scaled.length * 0x1.0p-49;
     }
 
-    /** The index of the drawn token, or {@link #UNDECIDED}. {@code largest} is the largest of the logits, and finite. */
+    /**
+     * Returns the index of the sampled token, or {@link #UNDECIDED}. {@code largest} is the maximum logit and must be
+     * finite.
+     */
     static int choose(float[] scaled, float largest, Sampling sampling, double uniform) {
         DrawEstimate estimate = new DrawEstimate(scaled, largest);
         if (sampling.topP() < 1 && !estimate.dropTail(sampling.topP())) {
@@ -40,7 +46,10 @@ final class DrawEstimate {
         return estimate.draw(uniform);
     }
 
-    /** Finds the least likely token that top-p keeps. Only the tokens that share its table cell are sorted. */
+    /**
+     * Finds the top-p cutoff, sorting only the tokens in the cutoff's {@link FastExp} table cell. Returns false if the
+     * cutoff is within the error margin.
+     */
     private boolean dropTail(double topP) {
         double[] masses = new double[FastExp.CELLS];
         for (float logit : scaled) {

@@ -3,16 +3,16 @@ package org.steelworks.gpu.generate;
 import java.util.stream.IntStream;
 
 /**
- * The exponential function for softmax weights, from a table and a cubic polynomial. It uses only IEEE additions and
- * multiplications, so its bits are the same on every JDK and CPU.
+ * A fast exponential for softmax weights, using a lookup table and a cubic polynomial. It uses only IEEE additions and
+ * multiplications, so results are bit-identical on every JDK and CPU.
  */
 final class FastExp {
-    /** Weights at a greater distance count as 0. Each is below 5e-18. */
+    /** Logits more than this far below the maximum get a weight of 0. Their true weight is below 5e-18. */
     static final double MAX_DISTANCE = 40;
 
     private static final int STEPS = 64;
 
-    /** The number of table cells: a power of two above {@code REACH * STEPS}. */
+    /** The number of table cells: a power of two above {@code MAX_DISTANCE * STEPS}. */
     static final int CELLS = 4096;
 
     /** Adding this rounds a small number to an integer in the low bits of the sum, which is faster than a cast. */

@@ -83,7 +83,7 @@ public final class Generator {
 
     private final Decoder<?> decoder;
 
-    /** The decoder's prefix cache serves later prompts, so the caller clears it at the end. */
+    /** The decoder's prefix cache is reused across prompts. The caller must clear it when done. */
     public Generator(Decoder<?> decoder) {
         this.decoder = decoder;
     }

@@ -37,7 +37,8 @@ public final class SamplingRule {
         }
         int id = pick(masked, sampling, uniform(sampling.seed(), generated));
         if (!allowed.get(id)) {
-            // logits that are not finite, or that overflow at a tiny temperature, have no distribution
+            // Fall back to argmax. Non-finite logits, or logits that overflow at a tiny temperature, do not define a
+            // distribution.
             id = largest(masked);
         }
         return allowed.get(id) ? id : allowed.nextSetBit(0);
@@ -67,7 +68,9 @@ public final class SamplingRule {
         return estimated != DrawEstimate.UNDECIDED ? estimated : choose(softmax(scaled, largest, sampling), uniform);
     }
 
-    /** Probability of every token; exactly 0 for those left out. The temperature must not be 0. */
+    /**
+     * Returns the probability of every token, which is exactly 0 for filtered tokens. The temperature must not be 0.
+     */
     static double[] probabilities(float[] logits, int[] context, Sampling sampling) {
         float[] scaled = scaled(adjusted(logits, context, sampling, 0), sampling.temperature());
         int[] ids = atLeast(
@@ -81,7 +84,7 @@ public final class SamplingRule {
         return all;
     }
 
-    /** Copies the logits only if something changes them. */
+    /** Applies the repetition penalty and logit adjustments to a copy. Returns the input array if there are none. */
     private static float[] adjusted(float[] logits, int[] context, Sampling sampling, int generated) {
         double penalty = sampling.repetitionPenalty();
         if (penalty == 1 && sampling.adjustments().equals(Adjustments.NONE)) {
@@ -184,7 +187,10 @@ public final class SamplingRule {
         return weights;
     }
 
-    /** Drops, from the least likely on, tokens whose cumulative probability is at most 1 - topP; one always stays. */
+    /**
+     * Applies top-p by zeroing the least likely tokens whose cumulative probability is at most 1 - topP. Always keeps
+     * at least one token.
+     */
     private static void dropTail(float[] scaled, double[] weights, double topP) {
         long[] order = new long[scaled.length];
         double total = 0;
@@ -207,18 +213,18 @@ public final class SamplingRule {
         }
     }
 
-    /** How far a logit may lie below the largest under min-p; infinite for 0. */
+    /** Returns the maximum distance below the top logit that min-p allows. It is infinite if {@code minP} is 0. */
     static double maxDistance(double minP) {
         return -StrictMath.log(minP);
     }
 
-    /** Orders tokens by logit, and equal logits by index. The low half is the index. */
+    /** Returns a sort key that orders tokens by logit, then by index. The low 32 bits hold the index. */
     static long rank(float logit, int index) {
         int bits = Float.floatToIntBits(logit);
         return (long) (bits ^ (bits >> 31 & Integer.MAX_VALUE)) << 32 | index;
     }
 
-    /** The first token at which the sum of probabilities passes {@code uniform}. */
+    /** Returns the first token whose cumulative probability exceeds {@code uniform}. */
     static int choose(double[] probabilities, double uniform) {
         double sum = 0;
         int last = 0;

@@ -8,9 +8,9 @@ import org.steelworks.gpu.model.KvCache;
 import org.steelworks.gpu.tensor.DeviceTensor;
 
 /**
- * A prompt with its KV cache and prefill progress. Chunk boundaries depend only on the prompt length. A chunk's bits
- * therefore depend only on its size and the tokens up to its end, so another prompt with the same prefix and boundaries
- * can reuse it. Device thread only.
+ * A prompt with its KV cache and prefill progress. Chunk boundaries depend only on the prompt length. A chunk's results
+ * are bit-identical given its size and the tokens up to its end, so another prompt with the same prefix and boundaries
+ * can reuse them. Device thread only.
  */
 final class SequenceState implements AutoCloseable {
     final KvCache cache;

@@ -15,7 +15,8 @@ import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.tensor.DeviceTensor;
 
 /**
- * Generation with libtorch. The bits of a sequence depend on the batch size and on its chunks, so both are fixed. Device thread only.
+ * A decoder backed by libtorch. Floating-point results depend on the batch size and the prefill chunk sizes, so both
+ * are fixed for reproducibility. Device thread only.
  */
 public final class TorchDecoder implements Decoder<SequenceState> {
     private final SteelDecoder decoder;

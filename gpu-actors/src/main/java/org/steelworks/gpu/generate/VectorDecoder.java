@@ -10,7 +10,10 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.gpu.vector.PagedCache;
 import org.steelworks.gpu.vector.VectorModel;
 
-/** Generation with the CPU decoder. Any prefix of any sequence can be reused, because no bit depends on how tokens are grouped. */
+/**
+ * A decoder backed by the CPU inference model. Any cached prefix can be reused, because results are bit-identical for
+ * any batching or chunking.
+ */
 public final class VectorDecoder implements Decoder<VectorDecoder.Sequence> {
     /** The number of prompt tokens prefilled between two decoding steps of the other sequences. */
     private static final int CHUNK = 128;

@@ -53,7 +53,7 @@ public final class DeviceFacts {
         if (library.memory().placement() == Placement.CUDA) {
             items.put("cuda", CudaUtils.getCudaVersionString());
             items.put("cuda.capability", CudaUtils.getComputeCapability(0));
-            // cuBLAS promises equal bits only for one version, architecture and number of multiprocessors
+            // cuBLAS guarantees bitwise reproducibility only for the same version, GPU architecture and SM count.
             items.put("cuda.device", CudaDriver.deviceName());
             items.put("cuda.multiprocessors", Integer.toString(CudaDriver.multiprocessors()));
             items.put("cuda.cublas", CudaDriver.cublasVersion());

@@ -55,7 +55,7 @@ public final class DeviceThread implements AutoCloseable {
         return device;
     }
 
-    /** Starts a thread for the CPU decoder, which saves libtorch's memory and start-up time. */
+    /** Starts the thread without loading libtorch. The CPU decoder uses this to save memory and start-up time. */
     public static DeviceThread startWithoutLibtorch(int queueCapacity) {
         DeviceThread device = new DeviceThread(queueCapacity);
         device.thread.start();

@@ -6,7 +6,10 @@ import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.gpu.tensor.DeviceTensor;
 
-/** Copies of tensors in Java arrays. DJL's own copy from a GPU is not used, because it leaks heap. Device thread only. */
+/**
+ * Copies device tensors to Java arrays. DJL's own device-to-host copy is not used, because it leaks heap memory. Device
+ * thread only.
+ */
 public final class HostCopy {
     private HostCopy() {}
 

@@ -16,7 +16,7 @@ import org.steelworks.gpu.tensor.DeviceMemory;
 import org.steelworks.gpu.tensor.DeviceTensor;
 import org.steelworks.gpu.tensor.TensorScope;
 
-/** One method of the kernel module. Device thread only. */
+/** One method of the TorchScript kernel module. Device thread only. */
 public final class Kernel {
     private final String name;
     private final Thread owner;
@@ -58,12 +58,12 @@ public final class Kernel {
         return memory.adopt((PtNDArray) results.get(0));
     }
 
-    /** Calls the kernel for its effect on its arguments. */
+    /** Calls an in-place kernel and discards its result. */
     public void run(DeviceTensor... arguments) {
         invoke(List.of(), arguments).close();
     }
 
-    /** @param list a last argument, unless it is empty */
+    /** @param list passed as a trailing {@code List[Tensor]} argument, or omitted if empty */
     private NDList invoke(List<DeviceTensor> list, DeviceTensor... arguments) {
         if (Thread.currentThread() != owner) {
             throw new IllegalStateException("kernel " + name + " was called on thread "

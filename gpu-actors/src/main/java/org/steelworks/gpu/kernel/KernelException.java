@@ -3,8 +3,8 @@ package org.steelworks.gpu.kernel;
 import java.io.Serial;
 
 /**
- * A kernel call failed in libtorch. What it wrote to is undefined. Other calls still work, unless the cause is a fatal
- * {@link org.steelworks.gpu.tensor.DeviceFault}.
+ * A kernel call failed in libtorch. The contents of its output tensors are undefined. Other calls still work, unless
+ * the cause is a fatal {@link org.steelworks.gpu.tensor.DeviceFault}.
  */
 public final class KernelException extends RuntimeException {
     @Serial

@@ -102,7 +102,7 @@ public final class KernelLibrary implements AutoCloseable {
         }
     }
 
-    /** The kernel of that name; a wrong name fails at its first call. */
+    /** Returns the named kernel. An unknown name is detected only when the kernel is called. */
     public Kernel kernel(String name) {
         return kernels.computeIfAbsent(name, n -> new Kernel(n, memory, module));
     }

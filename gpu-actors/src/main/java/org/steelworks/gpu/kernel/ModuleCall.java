@@ -7,8 +7,8 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
 
 /**
- * Calls a method of a TorchScript module with autograd on. DJL's public call for that keeps its arguments, and so their
- * tensors, forever when the method fails. This class uses the package-private native function below that call.
+ * Calls a method of a TorchScript module with autograd enabled. DJL's public API leaks the argument tensors if the
+ * method fails, so this class calls the underlying package-private native function directly.
  */
 final class ModuleCall {
     private static final MethodHandle RUN;

@@ -24,7 +24,17 @@ final class DecoderLayer implements Layer {
      */
     record PositionInfo(DeviceTensor cos, DeviceTensor sin, DeviceTensor segments) {}
 
-    /** The activations that attention saves for its backward pass. */
+    /**
+     * The activations that attention saves for its backward pass.
+     *
+     * @param h1 the layer input plus the attention output
+     * @param y the post-attention RMSNorm of {@code h1}
+     * @param r the reciprocal RMS of the layer input
+     * @param heads the query, key and value heads
+     * @param out the attention output before the output projection
+     * @param lse the log-sum-exp of the attention scores
+     * @param r1 the reciprocal RMS of {@code h1}
+     */
     private record Attention(
             DeviceTensor h1,
             DeviceTensor y,
@@ -45,10 +55,15 @@ final class DecoderLayer implements Layer {
         }
     }
 
-    /** The leaves and output of a mixture's autograd graph. */
+    /** The leaf tensors and output of an MoE block's autograd graph. */
     private record Graph(DeviceTensor y, DeviceTensor matrices, DeviceTensor fp32Weights, DeviceTensor out) {}
 
-    /** The activations that a dense feed-forward block saves for its backward pass. */
+    /**
+     * The activations that a dense feed-forward block saves for its backward pass.
+     *
+     * @param both the concatenated outputs of the gate and up projections
+     * @param gate the softmax weights of the experts for SOFTMOE_V1, otherwise empty
+     */
     private record Dense(DeviceTensor both, DeviceTensor gate) {}
 
     private final class SavedTrace implements Trace {

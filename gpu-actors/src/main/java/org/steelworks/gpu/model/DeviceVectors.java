@@ -105,7 +105,8 @@ public final class DeviceVectors implements AutoCloseable {
             weights.close();
             throw e;
         } finally {
-            // up to 2 GiB, which the garbage collector might keep while the next model loads
+            // Free the staging buffer (up to 2 GiB) now. The garbage collector might otherwise keep it while the next
+            // model loads.
             BufferUtil.free(staging);
         }
         Arrays.fill(weights.loaded, true);
@@ -125,7 +126,10 @@ public final class DeviceVectors implements AutoCloseable {
         return host;
     }
 
-    /** Whether these are the vectors of a LoRA adapter. As weights they need {@link #adapt} before the first pass. */
+    /**
+     * Whether these are the vectors of a LoRA adapter. Adapter weights require a call to {@link #adapt} before the
+     * first forward pass.
+     */
     public boolean isAdapter() {
         return table.spec().hasLora();
     }
@@ -135,7 +139,7 @@ public final class DeviceVectors implements AutoCloseable {
         this.base = frozen;
     }
 
-    /** The same weights with the adapter off. */
+    /** Returns the base model's weights, without the adapter. */
     public DeviceVectors base() {
         return base;
     }

@@ -33,7 +33,7 @@ public final class EvaluationKernels {
             "words_as_bf16",
             "zero_sum");
 
-    /** Digests of the kernels that commit c1eb0f9b used for dense models and for mixtures. */
+    /** Digests of the kernels that commit c1eb0f9b used for dense and MoE models. */
     private static final Set<String> RELEASED_DIGESTS = Set.of(
             "cbd9e41f29b3ca5e78d06e5736673cb16ef24ce047d7d85f78d21cc466a9722f",
             "cab37903ca78250f3d18da59440174c628ae81caaf8b9cd8eb71d9dba08af772");
@@ -58,8 +58,8 @@ public final class EvaluationKernels {
     }
 
     /**
-     * Returns the kernels' name for the fingerprint. Bit equality between sources is tested only on CPUs, so a GPU
-     * keeps the released name only for the released source.
+     * Returns the kernel identifier for the fingerprint. Bitwise equivalence of kernel sources is tested only on CPUs.
+     * On a GPU, any source other than the released one is therefore identified by its digest.
      */
     static String name(KernelSource source, ModelSpec model, Placement placement) {
         String digest = KernelResults.NONE.name(source, of(model));

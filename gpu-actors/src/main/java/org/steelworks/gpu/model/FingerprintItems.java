@@ -11,7 +11,7 @@ import org.steelworks.gpu.kernel.source.KernelResults;
 import org.steelworks.gpu.reduce.GradientMean;
 import org.steelworks.gpu.tensor.Placement;
 
-/** Everything that the bits of a gradient depend on besides weights and tokens. */
+/** Collects everything besides weights and tokens that must match for gradients to be bitwise reproducible. */
 public final class FingerprintItems {
     private FingerprintItems() {}
 

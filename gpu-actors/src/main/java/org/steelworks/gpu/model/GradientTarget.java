@@ -5,6 +5,7 @@ package org.steelworks.gpu.model;
  *
  * @param sums the gradient buffers
  * @param accumulate true to accumulate, false to overwrite every vector completely
- * @param factor scales the gradient. With 1 / accumulate, a leaf is the mean of its micro-batches.
+ * @param factor the gradient scale. With 1 / (number of accumulation steps), a leaf's gradient is the mean over its
+ *     micro-batches.
  */
 public record GradientTarget(DeviceVectors sums, boolean accumulate, double factor) {}

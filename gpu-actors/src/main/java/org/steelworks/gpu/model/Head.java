@@ -170,7 +170,9 @@ final class Head {
         }
     }
 
-    /** As {@link #forwardBackward}, without the work for prompts and padding. The batch has at least one target. */
+    /**
+     * Like {@link #forwardBackward}, but skips prompt and padding positions. The batch must have at least one target.
+     */
     Result forwardBackwardOnTargets(
             Pass pass, MicroBatch batch, double rowFactor, DeviceVectors sums, boolean accumulate) {
         MicroBatch row = targetRow(batch);
@@ -186,7 +188,7 @@ final class Head {
                 .row();
     }
 
-    /** As {@link #lossSum}, without the work for prompts and padding. The batch has at least one target. */
+    /** Like {@link #lossSum}, but skips prompt and padding positions. The batch must have at least one target. */
     double lossSumOnTargets(Pass pass, MicroBatch batch) {
         try (TensorScope scope = new TensorScope()) {
             return lossSum(gather(pass, targetRow(batch), scope).pass);

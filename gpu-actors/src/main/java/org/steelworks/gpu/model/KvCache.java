@@ -25,7 +25,10 @@ public final class KvCache implements AutoCloseable {
         length += positions;
     }
 
-    /** Drops the positions from {@code end} on, which must be at least 1. In a pool, the capacity shrinks too. */
+    /**
+     * Truncates the cache to at most {@code end} positions. {@code end} must be at least 1. In a {@link KvPool}, the
+     * capacity shrinks too.
+     */
     public void truncate(int end) {
         length = Math.min(length, end);
         if (store.reclaims()) {

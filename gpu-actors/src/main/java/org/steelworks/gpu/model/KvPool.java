@@ -156,7 +156,7 @@ final class KvPool implements KvStore {
             copyRanges(resized, layers.get(layer), 0, 0, size);
             layers.set(layer, scope.release(resized)).close();
         }
-        // libtorch would keep the old block, which is too small for the next layer.
+        // libtorch's caching allocator would keep the old block, which is too small to reuse for the next layer.
         library.memory().releaseUnused();
     }
 
@@ -167,7 +167,7 @@ final class KvPool implements KvStore {
         }
     }
 
-    /** @param ranges for each copy its start in the target, its start in the source, and its length */
+    /** @param ranges one (target offset, source offset, length) triple per copy */
     private void copyRanges(DeviceTensor target, DeviceTensor source, long... ranges) {
         try (DeviceTensor rangeTensor = library.memory().integers(ranges)) {
             library.kernel("pool_copy").run(target, source, rangeTensor);
@@ -181,7 +181,10 @@ final class KvPool implements KvStore {
         layers.forEach(layer -> copyRanges(layer, layer, target + first, source + first, end - first));
     }
 
-    /** {@code kernels/kv_pool.ts} describes the bounds. An idle row attends to the first key of the first sequence. */
+    /**
+     * Builds the attention kernel's arguments. See {@code kernels/kv_pool.ts} for the layout of the bounds tensor. A
+     * padding row attends only to the first key of the first sequence.
+     */
     @Override
     public Arguments arguments(List<KvCache> caches, int rows, int tokens, TensorScope scope) {
         int queries = tokens == 1 ? attention.heads() / attention.kvHeads() : tokens;

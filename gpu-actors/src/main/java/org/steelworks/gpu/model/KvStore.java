@@ -5,9 +5,14 @@ import java.util.function.IntFunction;
 import org.steelworks.gpu.tensor.DeviceTensor;
 import org.steelworks.gpu.tensor.TensorScope;
 
-/** The memory of a decoder's {@link KvCache}s. Device thread only. */
+/** Allocates and owns the device memory of a decoder's {@link KvCache}s. Device thread only. */
 interface KvStore {
-    /** The arguments {@code pasts} and, by layer, {@code caches} of the kernel {@code layer_cached}. */
+    /**
+     * The KV cache inputs of the {@code layer_cached} kernel.
+     *
+     * @param pasts describes the positions already cached for each sequence
+     * @param caches maps a layer index to its key and value tensors
+     */
     record Arguments(DeviceTensor pasts, IntFunction<List<DeviceTensor>> caches) {}
 
     KvCache open(int capacity);
@@ -15,10 +20,10 @@ interface KvStore {
     /** Reserves memory for further caches with the given total number of positions. */
     default void reserve(long positions) {}
 
-    /** Whether the positions that a cache gives up can serve other caches. */
+    /** Whether memory for positions released by one cache can be reused by other caches. */
     boolean reclaims();
 
-    /** Copies the positions {@code [first, end)}. */
+    /** Copies the keys and values at positions {@code [first, end)}. */
     void copy(KvCache from, KvCache to, int first, int end);
 
     /**
@@ -29,6 +34,6 @@ interface KvStore {
      */
     Arguments arguments(List<KvCache> caches, int rows, int tokens, TensorScope scope);
 
-    /** Does nothing for a cache that is closed already. */
+    /** Frees a cache's memory. Does nothing if the cache is already closed. */
     void free(KvCache cache);
 }

@@ -3,14 +3,20 @@ package org.steelworks.gpu.model;
 import java.util.List;
 import org.steelworks.gpu.tensor.DeviceTensor;
 
-/** A decoder layer's passes; the same object serves all layers. Device thread only. */
+/**
+ * The forward and backward passes of a decoder layer. One instance serves all layers: {@code section} (the layer index
+ * plus one) selects the weights. Device thread only.
+ */
 interface Layer {
     /** The saved state of a forward pass. It owns all tensors needed for backward, including the layer's input. */
     interface Trace extends AutoCloseable {
         /** The layer's output. The caller must close it. */
         DeviceTensor out();
 
-        /** Stores the layer's flat gradients and gives the gradient of its input, which the caller owns. */
+        /**
+         * Runs the backward pass. Writes the parameter gradients to {@code sums}, or adds them if {@code accumulate} is
+         * set. Returns the input gradient, which the caller owns.
+         */
         DeviceTensor backward(DeviceTensor gradient, DeviceVectors sums, boolean accumulate);
 
         @Override

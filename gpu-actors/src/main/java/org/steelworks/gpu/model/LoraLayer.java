@@ -7,7 +7,10 @@ import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.tensor.DeviceTensor;
 import org.steelworks.gpu.tensor.TensorScope;
 
-/** A decoder layer with frozen weights and an adapter, in one kernel call for each pass. See {@code kernels/lora.ts}. */
+/**
+ * A decoder layer with frozen base weights and a LoRA adapter. Forward and backward take one kernel call each. See
+ * {@code kernels/lora.ts}.
+ */
 final class LoraLayer implements Layer {
     private final KernelLibrary library;
     private final WeightCast narrowing;

@@ -62,8 +62,9 @@ public record MicroBatch(ByteBuffer ids, ByteBuffer targets, int batch, int leng
     }
 
     /**
-     * Builds a batch from consecutive rows of marked tokens. Padding common to all rows is trimmed, and the length is
-     * rounded up to a multiple of 8 within the row width. Masked positions get the target {@link #IGNORE_INDEX}.
+     * Builds a batch from consecutive rows of {@link MarkedToken}s, which are token ids with loss mask, example start
+     * and padding flags. Padding common to all rows is trimmed, and the length is rounded up to a multiple of 8 within
+     * the row width. Masked positions get the target {@link #IGNORE_INDEX}.
      */
     public static MicroBatch ofRows(int[] tokens, int batch) {
         int width = tokens.length / batch;
@@ -141,7 +142,10 @@ public record MicroBatch(ByteBuffer ids, ByteBuffer targets, int batch, int leng
         return new MicroBatch(row.ids, row.targets, 1, unpadded.length, packedLayout, 0);
     }
 
-    /** The same rows as groups of answers to one prompt each. Passes with a {@code TokenObjective} compute that prompt once. */
+    /**
+     * Returns a copy in which each group of {@code size} consecutive rows holds completions of one prompt. A pass with
+     * a {@code TokenObjective} can then compute the shared prompt once.
+     */
     public MicroBatch inGroups(int size) {
         if (size < 1 || batch % size != 0) {
             throw new IllegalArgumentException(batch + " rows cannot be split into groups of " + size);

@@ -14,7 +14,7 @@ import org.steelworks.gpu.tensor.DeviceTensor;
 import org.steelworks.gpu.tensor.FlatVectors;
 import org.steelworks.gpu.tensor.TensorScope;
 
-/** The parts that every pass through a model shares. */
+/** The model components shared by training and inference: the embedding, decoder layers, RoPE table and LM head. */
 final class Network implements AutoCloseable {
     final ParameterTable table;
     final ModelSpec spec;
@@ -57,7 +57,9 @@ final class Network implements AutoCloseable {
         return weights.isAdapter() ? loraLayer : plainLayer;
     }
 
-    /** The lowest section that has a gradient. */
+    /**
+     * Returns the first section with trainable parameters. Section 0 is the embedding, and section i is layer i - 1.
+     */
     int firstTrainedSection() {
         return table.vectors().get(0).section();
     }
@@ -112,14 +114,17 @@ final class Network implements AutoCloseable {
     }
 
     /**
-     * A batch arranged for a pass with a {@code TokenObjective}.
+     * A batch laid out for a pass with a {@code TokenObjective}.
      *
      * @param batch the input of the layers
-     * @param targetTokens the positions that the head computes, or null for all
+     * @param targetTokens the positions for which the LM head computes logits, or null for all
      */
     record Arranged(MicroBatch batch, DecoderLayer.PositionInfo positionInfo, TargetTokens targetTokens) {}
 
-    /** Groups share their prompt, unless the model lets a prompt's positions see the answer. */
+    /**
+     * Lays out a batch so that each group's shared prompt is computed once. Prompts are not shared if the model is not
+     * causal or the rows are packed.
+     */
     Arranged arrange(MicroBatch batch, TensorScope scope) {
         long targets = batch.checkedTargets(spec.vocabSize(), MicroBatch.IGNORE_INDEX);
         if (!arithmetic.sharesPrompts() || batch.group() == 0 || targets == 0) {
@@ -140,7 +145,9 @@ final class Network implements AutoCloseable {
         return arithmetic.skipsMaskedLogits(spec);
     }
 
-    /** Whether a position's output depends on later ones of the same pass. */
+    /**
+     * Whether the model is non-causal, meaning that a position's output depends on later positions of the same pass.
+     */
     boolean mixesPositions() {
         return spec.feedForward().mixesPositions();
     }
@@ -157,7 +164,7 @@ final class Network implements AutoCloseable {
                 .close();
     }
 
-    /** Output of the last layer, without a graph. */
+    /** Returns the last layer's hidden states, without saving activations for backward. */
     DeviceTensor hidden(MicroBatch batch, DeviceVectors weights, TensorScope scope, Cancellation cancellation) {
         return hidden(batch, positionInfo(batch, scope), weights, scope, cancellation);
     }

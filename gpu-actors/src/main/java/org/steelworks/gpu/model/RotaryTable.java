@@ -49,12 +49,18 @@ final class RotaryTable {
         return view(sin, from, to);
     }
 
-    /** Cosines of the positions of several rows, [rows, positions of a row, head size]; the caller owns the tensor. */
+    /**
+     * Returns the cosines for explicit position ids, with shape [rows, sequence length, head size]. The caller owns the
+     * tensor.
+     */
     DeviceTensor cosAt(int rows, int... positionIds) {
         return rowsOf(true, rows, positionIds);
     }
 
-    /** Sines of the positions of several rows, [rows, positions of a row, head size]; the caller owns the tensor. */
+    /**
+     * Returns the sines for explicit position ids, with shape [rows, sequence length, head size]. The caller owns the
+     * tensor.
+     */
     DeviceTensor sinAt(int rows, int... positionIds) {
         return rowsOf(false, rows, positionIds);
     }

@@ -5,20 +5,23 @@ import java.util.stream.Stream;
 import org.steelworks.gpu.tensor.DeviceTensor;
 
 /**
- * A matrix with a row for each token, as blocks of rows; one block unless it exceeds 2 GiB. A kernel takes the first block as
- * an ordinary argument and the others as its last, optional argument {@code more}.
+ * An embedding or LM head matrix, split into blocks along the vocabulary dimension. There is one block unless the
+ * matrix exceeds 2 GiB. A kernel takes the first block as an ordinary argument and the rest as its optional last
+ * argument, named "more".
  */
 record RowBlocks(List<DeviceTensor> blocks) {
     DeviceTensor first() {
         return blocks.get(0);
     }
 
-    /** The argument {@code more} of a kernel that takes this matrix. */
+    /** Returns all blocks after the first, for a kernel's last argument. */
     List<DeviceTensor> more() {
         return blocks.subList(1, blocks.size());
     }
 
-    /** The argument {@code more} of a kernel that takes this matrix and its gradient. */
+    /**
+     * Returns this matrix's blocks after the first, followed by those of its gradient, for a kernel's last argument.
+     */
     List<DeviceTensor> moreWith(RowBlocks gradient) {
         return Stream.concat(more().stream(), gradient.more().stream()).toList();
     }

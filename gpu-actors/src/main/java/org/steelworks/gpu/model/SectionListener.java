@@ -1,6 +1,9 @@
 package org.steelworks.gpu.model;
 
-/** Per-section hooks for a micro-batch's forward and backward pass. Called on the device thread. */
+/**
+ * Hooks for a micro-batch's forward and backward pass, called per section (the embedding, one decoder layer, or the LM
+ * head). Called on the device thread.
+ */
 @FunctionalInterface
 public interface SectionListener {
     /** Does nothing. */

@@ -10,7 +10,10 @@ import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.tensor.DeviceTensor;
 import org.steelworks.gpu.tensor.TensorScope;
 
-/** Gives each sequence fp32 tensors of its own, [1, kv heads, capacity, head size] each. Device thread only. */
+/**
+ * An unpooled KV store. Each sequence has its own fp32 key and value tensors per layer, of shape [1, kv heads,
+ * capacity, head size]. Device thread only.
+ */
 final class SeparateCaches implements KvStore {
     private final KernelLibrary library;
     private final ModelSpec spec;

@@ -45,7 +45,7 @@ record SharedPrompts(int[] origins, long[] segments) {
         return end + count;
     }
 
-    /** The leading positions at which all rows of a group have the same token, and none has a target. */
+    /** Returns the length of a group's shared prefix, in which all rows have the same tokens and no targets. */
     private static int sharedLength(MicroBatch rows, int first) {
         for (int i = 0; i < rows.length(); i++) {
             for (int row = first; row < first + rows.group(); row++) {
@@ -59,7 +59,7 @@ record SharedPrompts(int[] origins, long[] segments) {
         return 0;
     }
 
-    /** The positions of a row up to its last target. */
+    /** Returns a row's length up to and including its last target. */
     private static int neededLength(MicroBatch rows, int row) {
         int length = rows.length();
         while (length > 0 && rows.target(row * rows.length() + length - 1) == MicroBatch.IGNORE_INDEX) {
@@ -68,7 +68,7 @@ record SharedPrompts(int[] origins, long[] segments) {
         return length;
     }
 
-    /** The tokens and targets of the row. */
+    /** Builds the packed single-row batch. */
     MicroBatch row(MicroBatch rows) {
         return MicroBatch.of(
                 Arrays.stream(origins).mapToLong(rows::id).toArray(),

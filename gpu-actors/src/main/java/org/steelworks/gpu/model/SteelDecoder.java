@@ -26,7 +26,10 @@ import org.steelworks.gpu.tensor.TensorScope;
  * its temporary native memory even if it fails. Device thread only.
  */
 public final class SteelDecoder implements AutoCloseable {
-    /** The number of rows per head chunk for a vocabulary size. It is part of the fingerprint. */
+    /**
+     * Returns the number of tokens per chunk in the chunked LM head computation. It affects numerics, so it is part of
+     * the run's fingerprint.
+     */
     public static int headChunkRows(int vocabSize, TrainSpec.Device device) {
         return Head.chunkRows(vocabSize, Placement.of(device));
     }
@@ -43,7 +46,7 @@ public final class SteelDecoder implements AutoCloseable {
         this(library, table, precision, Arithmetic.NEWEST);
     }
 
-    /** Creates a decoder with the arithmetic version of a run's chapter. */
+    /** Creates a decoder with a specific numerics version, to reproduce an existing run. */
     public SteelDecoder(
             KernelLibrary library, ParameterTable table, TrainSpec.Precision precision, Arithmetic arithmetic) {
         if (library.memory().placement() == Placement.CUDA) {
@@ -189,7 +192,7 @@ public final class SteelDecoder implements AutoCloseable {
         }
     }
 
-    /** Cross-entropy of one micro-batch without gradients; z-loss and label smoothing do not count. */
+    /** Computes the cross-entropy of one micro-batch without gradients. Z-loss and label smoothing are not applied. */
     public MicroBatchLoss loss(MicroBatch batch, DeviceVectors weights, CausalLmLoss loss, BooleanSupplier cancelled) {
         long targets = batch.checkedTargets(network.spec.vocabSize(), loss.ignoreIndex());
         Cancellation cancellation = new Cancellation(cancelled);
@@ -236,12 +239,12 @@ public final class SteelDecoder implements AutoCloseable {
         }
     }
 
-    /** Whether a position's output depends on later ones of the same pass, as with mixtures over the whole sequence. */
+    /** Whether the model is non-causal, as with MoE layers that mix tokens across the whole sequence. */
     public boolean mixesPositions() {
         return network.mixesPositions();
     }
 
-    /** An empty cache for a sequence of at most {@code capacity} positions; the caller closes it. */
+    /** Allocates an empty KV cache for a sequence of at most {@code capacity} positions. The caller closes it. */
     public KvCache cache(int capacity) {
         return store.open(capacity);
     }
@@ -357,7 +360,10 @@ public final class SteelDecoder implements AutoCloseable {
         nextTokenLogits(h, weights, out, new Cancellation(cancelled));
     }
 
-    /** The last position of one sequence's output, [1, 1, width]; the caller owns it. */
+    /**
+     * Returns the hidden state at the last position, with shape [1, 1, hidden size] for one sequence. The caller owns
+     * it.
+     */
     public DeviceTensor lastPosition(DeviceTensor h) {
         return network.library.kernel("last_rows").call(h);
     }

@@ -11,15 +11,15 @@ import org.steelworks.gpu.tensor.FlatVectors;
 import org.steelworks.gpu.tensor.TensorScope;
 
 /**
- * Moves the fp32 gradient of a leaf into a partial sum that is bf16, or on the host, or both. The leaf is rounded before it is added.
- * Device thread only.
+ * Accumulates a leaf's fp32 gradient into a partial gradient sum that is stored in bf16, in host memory, or both. The
+ * gradient is cast to the sum's dtype before it is added. Device thread only.
  */
 public final class SumTransfer {
     private final KernelLibrary library;
     private final DType dtype;
     private final BufferSource source;
     private final long stagingBytes;
-    /** Holds one vector of a leaf while the host adds it; null until the first such addition. */
+    /** A host buffer for one gradient vector while it is added on the host. Allocated on first use. */
     private ByteBuffer staging;
 
     /**
@@ -38,17 +38,21 @@ public final class SumTransfer {
         return DeviceVectors.of(library, memory, true);
     }
 
-    /** A bf16 sum on the device of {@code leaf}. The caller closes it. */
+    /** Creates a bf16 gradient sum on the same device as {@code leaf}. The caller closes it. */
     public DeviceVectors bf16SumLike(DeviceVectors leaf) {
         return leaf.toBf16();
     }
 
-    /** @param accumulate false overwrites the section of the sum, true adds to it */
+    /**
+     * Copies or adds one section of a leaf's gradient to the sum.
+     *
+     * @param accumulate true to add to the sum, false to overwrite it
+     */
     public void move(DeviceVectors leaf, DeviceVectors sum, int section, boolean accumulate) {
         for (FlatVector vector : leaf.vectors(section)) {
             try (TensorScope scope = new TensorScope()) {
                 DeviceTensor values = leaf.tensor(vector);
-                // A GPU rounds first, so that half the bytes cross PCIe. On a CPU, the copy rounds.
+                // On a GPU, cast to bf16 first to halve the PCIe traffic. On a CPU, the copy does the cast.
                 if (dtype == DType.BF16 && !library.memory().placement().shared()) {
                     values = scope.own(library.kernel("narrow").call(values));
                 }

@@ -33,7 +33,7 @@ public final class TrainingKernels {
     private TrainingKernels() {}
 
     /**
-     * Returns the kernel names. Their callees are implied.
+     * Returns the names of the top-level kernels. Functions that they call are not listed.
      *
      * @param objective null for pretraining
      */

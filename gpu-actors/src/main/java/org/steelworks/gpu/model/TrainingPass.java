@@ -7,9 +7,12 @@ import org.steelworks.gpu.objective.TokenObjective;
 import org.steelworks.gpu.tensor.DeviceTensor;
 import org.steelworks.gpu.tensor.TensorScope;
 
-/** Forward and backward of one micro-batch; owns every tensor it makes, but not the views it is given. */
+/**
+ * Runs the forward and backward pass of one micro-batch. It owns the tensors that it creates, but not the weights and
+ * gradient buffers passed to it.
+ */
 final class TrainingPass implements AutoCloseable {
-    /** A layer's saved state for backward: only the input if the layer is recomputed, otherwise the full trace. */
+    /** A layer's saved state for backward: only the input under activation checkpointing, otherwise all activations. */
     private record SavedLayer(DeviceTensor input, Layer.Trace trace) {}
 
     private final Network network;

@@ -39,12 +39,12 @@ public record CausalLmLoss(
                 train.loss().logitScale());
     }
 
-    /** The plain mean over a micro-batch. */
+    /** Creates the mean cross-entropy over a micro-batch, without z-loss, label smoothing or logit scaling. */
     public static CausalLmLoss plain(int ignoreIndex) {
         return new CausalLmLoss(ignoreIndex, TrainSpec.Loss.Normalize.MICRO_BATCH, 0, 0, 1);
     }
 
-    /** The scale of each row's gradient, given the number of targets and the caller's factor. */
+    /** Returns the scale of each token's gradient, given the number of targets and the caller's loss scale. */
     public double rowFactor(long targets, double factor) {
         if (targets == 0) {
             return 0;
@@ -52,12 +52,12 @@ public record CausalLmLoss(
         return normalize == TrainSpec.Loss.Normalize.TOKEN ? factor : factor / targets;
     }
 
-    /** The scale of each micro-batch's gradient within a leaf. */
+    /** Returns the scale of each micro-batch's gradient when a leaf accumulates {@code microBatches} of them. */
     public double microBatchShare(int microBatches) {
         return normalize == TrainSpec.Loss.Normalize.TOKEN ? 1 : 1.0 / microBatches;
     }
 
-    /** A leaf's loss, given the sum of the values of its {@code microBatches}. */
+    /** Returns a leaf's loss, given the sum of its micro-batch losses. */
     public double leafValue(double sum, int microBatches) {
         return normalize == TrainSpec.Loss.Normalize.TOKEN ? sum : sum / microBatches;
     }

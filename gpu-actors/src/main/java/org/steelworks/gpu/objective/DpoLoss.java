@@ -13,7 +13,10 @@ public record DpoLoss(ObjectiveSpec.Dpo settings, double[] reference, boolean ro
     public DpoLoss(ObjectiveSpec.Dpo settings, double[] reference) {
         this(settings, reference, false);
     }
-    /** The indices into {@link LossGradients#metrics}. Each value is a sum over pairs. */
+    /**
+     * The indices into {@link LossGradients#metrics}. Each value is a sum over pairs. {@code ORDERED} counts the pairs
+     * whose chosen reward exceeds the rejected reward.
+     */
     public enum Metric {
         PAIRS,
         REWARD_CHOSEN,

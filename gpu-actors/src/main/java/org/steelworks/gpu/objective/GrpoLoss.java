@@ -34,7 +34,7 @@ public record GrpoLoss(ObjectiveSpec.Grpo settings, double[] advantages, float[]
         WRONG,
         NO_ANSWER,
         CUT_OFF,
-        /** The first of {@link AnswerDigest#WORDS}. */
+        /** The first of the {@link AnswerDigest#WORDS} words of the digest of completions and rewards. */
         DIGEST,
         DIGEST_2,
         DIGEST_3,

@@ -11,17 +11,17 @@ import org.steelworks.gpu.tensor.DeviceTensor;
 import org.steelworks.gpu.tensor.TensorScope;
 
 /**
- * In-place AdamW with decoupled weight decay. The kernel's exact results depend on the tensor boundaries, so it always
- * runs on one {@link DecayPlan.Run} of one bucket. Device thread only.
+ * In-place AdamW with decoupled weight decay. The kernel's exact results depend on the tensor boundaries, so each call
+ * covers exactly one {@link DecayPlan.Run}, a bucket's contiguous range with a single weight decay. Device thread only.
  */
 public final class AdamW {
     /**
-     * A bucket's memory: fp32, little-endian, direct, of the bucket's length each. The gradient is only read.
+     * A bucket's optimizer buffers. Each is a direct little-endian fp32 buffer of the bucket's length.
      *
-     * @param weight master weights
-     * @param gradient reduced gradient before clipping
-     * @param firstMoment first moment
-     * @param secondMoment second moment
+     * @param weight the master weights
+     * @param gradient the reduced gradient before clipping, which is only read
+     * @param firstMoment Adam's first moment ({@code exp_avg})
+     * @param secondMoment Adam's second moment ({@code exp_avg_sq})
      */
     public record BucketState(
             ByteBuffer weight, ByteBuffer gradient, ByteBuffer firstMoment, ByteBuffer secondMoment) {}

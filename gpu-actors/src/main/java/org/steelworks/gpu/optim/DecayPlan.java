@@ -9,8 +9,8 @@ import org.steelworks.core.model.ParameterTable;
 
 /**
  * Assigns weight decay to the elements of each bucket. Parameters that match a {@code no_decay} glob get none. Adjacent
- * parameters with equal decay are merged into one run, so a uniform bucket takes one optimizer call. Runs split only at
- * parameter boundaries, so they and the results depend only on the model and recipe.
+ * parameters with equal decay are merged into one range, so a uniform bucket takes one optimizer call. Ranges split
+ * only at parameter boundaries, so they and the results depend only on the model and recipe.
  */
 public final class DecayPlan {
     /** Elements {@code [from, from + length)} of a bucket, with one weight decay. */
@@ -54,7 +54,7 @@ public final class DecayPlan {
         }
     }
 
-    /** Runs of one bucket; together they cover it, in order. */
+    /** Returns the ranges that cover a bucket, in order. */
     public List<Run> runs(int bucket) {
         return runs.get(bucket);
     }

@@ -7,7 +7,7 @@ import org.steelworks.core.tensor.DType;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.tensor.DeviceTensor;
 
-/** Converts reduced buckets to fp32 in host memory for the optimizer. Device thread only. */
+/** Upcasts reduced gradient buckets to fp32 in host memory for the optimizer. Device thread only. */
 public final class GradientWidening {
     private final KernelLibrary library;
     private final DType dtype;

@@ -63,12 +63,12 @@ final class ActivationPlan {
         AttentionSpec heads = spec.attention();
         long attention = FP32 * (2 * d + heads.heads() + 2) + matmulBytes * 2L * (heads.queryWidth() + heads.kvWidth());
         if (heads.qkNorm()) {
-            // query and key before their norm, and its factor for each head
+            // QK norm also saves the unnormalized query and key, and one scale factor per head.
             attention += matmulBytes * (heads.queryWidth() + heads.kvWidth())
                     + FP32 * (long) (heads.heads() + heads.kvHeads());
         }
         if (spec.hasLora()) {
-            // the product with each A
+            // LoRA saves the rank-r output of each A matrix.
             attention += (long) matmulBytes
                     * spec.lora().rank()
                     * spec.lora().inEveryLayer().targets().size();
@@ -86,7 +86,8 @@ final class ActivationPlan {
     }
 
     /**
-     * The bytes that autograd saves for a mixture: matmul operands and the intermediate results needed for backward.
+     * The bytes that autograd saves for an MoE or SENet block: matmul operands and the intermediates needed for
+     * backward.
      */
     private long graph() {
         long narrowed = matmulBytes == FP32 ? 0 : matmulBytes * d * tokens;

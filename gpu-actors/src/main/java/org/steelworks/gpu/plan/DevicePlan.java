@@ -41,7 +41,7 @@ public record DevicePlan(long weights, long gradients, long activations, boolean
                 new ActivationPlan(table.spec(), train, shape, headChunkRows, false).peak(),
                 shape.rolloutBytes(table.spec(), train));
         int element = train.reduceDtype().dtype().bytes();
-        // a leaf is rounded on the device, one vector at a time
+        // Casting a leaf's gradient to bf16 on the device needs a buffer for one flat vector.
         long leaf = table.elements() * FP32 + (element < FP32 ? table.longestVector() * element : 0);
         long sums = table.elements() * element * MemoryPlan.partialSums(leaves);
         boolean onHost = leaves == 1 || weights + leaf + sums + activations > MAX_SHARE * memory;

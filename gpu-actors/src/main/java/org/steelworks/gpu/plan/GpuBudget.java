@@ -11,12 +11,12 @@ import org.steelworks.core.spec.TrainSpec;
  * @param freeBytes the memory not used by other programs or this process's CUDA context
  */
 public record GpuBudget(int capability, long totalBytes, long freeBytes) {
-    /** The capability of Ampere. */
+    /** The minimum compute capability for bf16 (Ampere). */
     public static final int FIRST_WITH_BF16 = 80;
 
     private static final long GIB = 1L << 30;
 
-    /** Up to this much is left for kernels, cuBLAS and the allocator's fragments. */
+    /** The maximum memory reserved for kernels, cuBLAS and allocator fragmentation. */
     private static final long MAX_RESERVE = GIB;
 
     private static final int RESERVE_DIVISOR = 16;
@@ -44,7 +44,7 @@ public record GpuBudget(int capability, long totalBytes, long freeBytes) {
         return capability >= FIRST_WITH_BF16;
     }
 
-    /** The free memory that tensors may be planned to fill. */
+    /** Returns the free memory available for tensors, after subtracting the reserve. */
     public long usableBytes() {
         return freeBytes - Math.min(MAX_RESERVE, freeBytes / RESERVE_DIVISOR);
     }

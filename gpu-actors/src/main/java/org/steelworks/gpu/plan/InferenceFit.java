@@ -21,7 +21,7 @@ public final class InferenceFit {
         this.rows = rows;
     }
 
-    /** The weights as libtorch holds them, on any device. */
+    /** Returns the size of the weights in libtorch, on any device. */
     public static long weightBytes(ModelSpec model, TrainSpec.Precision precision) {
         return PassShape.computeWeights(ParameterTable.of(model.base()), precision);
     }
@@ -79,7 +79,7 @@ public final class InferenceFit {
         return bytes(decoding.cacheBytes(Math.min(positions, decoding.model().maxPositions())));
     }
 
-    /** Null if no setting helps. */
+    /** Suggests an option that makes the model fit, or returns null if there is none. */
     private String remedy(GpuBudget gpu, int positions) {
         if (gpu.canSwitchToBf16(decoding.precision())
                 && new InferenceFit(decoding.model(), TrainSpec.Precision.BF16_MIXED, rows).withSequence(positions)

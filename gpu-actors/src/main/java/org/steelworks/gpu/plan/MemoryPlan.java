@@ -38,7 +38,7 @@ public record MemoryPlan(
         long activations,
         long fragments,
         long process) {
-    /** Resident memory of a worker whose model has a thousand parameters. */
+    /** A worker's baseline resident memory, measured with a model of a thousand parameters. */
     static final long PROCESS_BYTES = 270L << 20;
     /**
      * Steady-state fragmentation as a fraction of the activations. Tensors have many sizes, so a freed block rarely
@@ -81,7 +81,7 @@ public record MemoryPlan(
         // two or more workers read a bucket's new weights from a copy in shared memory
         computeBytes += workers - replicas > 1 ? PassShape.computeWeights(table, train.precision()) / workers : 0;
         if (shape.generated() > 0 && RolloutRule.usesCpuDecoder(table.spec(), train)) {
-            // the CPU decoder's own copy
+            // The CPU decoder keeps its own copy of the weights.
             computeBytes += PassShape.computeWeights(table.base(), train.precision());
         }
         boolean host = train.device() == TrainSpec.Device.CPU;
@@ -129,7 +129,10 @@ public record MemoryPlan(
                 process);
     }
 
-    /** Peak bytes of a member's finished roots, the partial sums of its next root, and the vector that is being added. */
+    /**
+     * Returns the peak host bytes for gradient sums: completed subtree sums, the partial sums of the current subtree,
+     * and one staging vector.
+     */
     private static long hostSums(ParameterTable table, TrainSpec train, int workers) {
         LeafTree tree = new LeafTree(train.leaves());
         int maxLive = 0;

@@ -15,8 +15,9 @@ public record NetworkPlan(double linkBytesPerSecond, double cpuSecondsPerByte, i
     private static final double OVERLAP = 1.0 / 3;
 
     /**
-     * How much more CPU time a byte costs a training step than a transfer alone. Transfers and kernels evict each other's data from the
-     * CPU's caches. Measured in the lab: the transfer threads account for half of it, and slower kernels for the rest.
+     * The ratio of a transfer's CPU cost during training to its cost in isolation. Transfers and kernels evict each
+     * other's data from the CPU caches. In measurements, the transfer threads account for half of the cost and slower
+     * kernels for the rest.
      */
     private static final double CONTENTION = 2.5;
 

@@ -1,8 +1,8 @@
 package org.steelworks.gpu.plan;
 
 /**
- * Time that a run takes besides its steps and validations. The rates are assumed, not measured: they are those of a small virtual
- * machine with an SSD. Pure.
+ * Estimates a run's startup and checkpointing time. The rates are not measured, and assume a small virtual machine with
+ * an SSD.
  */
 public final class OverheadPlan {
     /** Starting and ending a node and its workers. */
@@ -15,9 +15,9 @@ public final class OverheadPlan {
     private OverheadPlan() {}
 
     /**
-     * Seconds for the start and for the checkpoints, the last of which follows the last step.
+     * Returns the seconds spent on startup and all checkpoints, including the final one.
      *
-     * @param workerBytes memory of one worker
+     * @param workerBytes the memory of one worker
      */
     public static double seconds(long workerBytes, long checkpointBytes, long steps, long checkpointEvery) {
         double checkpoints = Math.max(1, Math.ceil((double) steps / checkpointEvery));

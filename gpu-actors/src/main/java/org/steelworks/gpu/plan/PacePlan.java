@@ -17,10 +17,10 @@ import org.steelworks.core.tensor.DType;
  * @param totalSeconds the duration of all steps and validations
  */
 public record PacePlan(double stepSeconds, double tokensPerSecond, double validationSeconds, double totalSeconds) {
-    /** Share of a training pass that is its forward pass. */
+    /** The forward pass's fraction of the combined forward and backward time. */
     private static final double FORWARD = 1.0 / 3;
 
-    /** Assumed. In each step, bf16 weights go to the GPU and a gradient comes back. */
+    /** The assumed PCIe bandwidth. Each step copies bf16 weights to the GPU and gradients back. */
     private static final double PCIE_BYTES_PER_SECOND = 25e9;
 
     /**
@@ -75,8 +75,8 @@ public record PacePlan(double stepSeconds, double tokensPerSecond, double valida
     /**
      * The fractions of a micro-batch's positions that are computed. Shared prompts make them less than 1.
      *
-     * @param layers in the layers
-     * @param head in the head
+     * @param layers the fraction computed by the transformer layers
+     * @param head the fraction computed by the LM head
      */
     public record Computed(double layers, double head) {
         public static final Computed ALL = new Computed(1, 1);

@@ -39,7 +39,8 @@ record PassShape(
             long generated = (long) rows * RolloutRule.groups(model, train, grpo, train.microBatch());
             return new PassShape(rows, length, tokens, answerTokens, grpo.entropy() != 0, hasReference, generated);
         }
-        // with stored reference values a pass has one pair, whose prompt may be short
+        // With precomputed reference log-probabilities, each pass has one pair. Assume no saving from its shared
+        // prompt, which may be short.
         int rows = objective == null || objective.kind() != RunKind.DPO
                 ? train.microBatch()
                 : hasReference ? 2 * train.microBatch() : 2;

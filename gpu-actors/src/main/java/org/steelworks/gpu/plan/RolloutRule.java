@@ -5,8 +5,8 @@ import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.TrainSpec;
 
 /**
- * Decides how many groups of answers are generated in one batch. This affects the results, so it must not depend on the
- * machine's memory. Pure.
+ * Chooses how many GRPO groups are generated in one rollout batch. This affects the results, so it must not depend on
+ * the machine's memory.
  */
 public final class RolloutRule {
     /** Host memory for the logits of a batch, and on a CPU for its KV caches too. A single group may take more. */

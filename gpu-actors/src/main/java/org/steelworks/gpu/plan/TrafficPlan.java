@@ -31,7 +31,11 @@ public record TrafficPlan(long gradients, long results, long all) {
     private static final int FP32 = 4;
     private static final int BF16 = 2;
 
-    /** @param replicas holders of each bucket */
+    /**
+     * Computes one step's traffic.
+     *
+     * @param replicas the number of replicas of each bucket
+     */
     public static TrafficPlan of(ParameterTable table, TrainSpec train, Machines machines, int replicas) {
         List<Bucket> buckets = BucketPlan.of(table).buckets();
         Generation generation = generation(buckets, train.leaves(), machines, replicas);
@@ -70,7 +74,11 @@ public record TrafficPlan(long gradients, long results, long all) {
         return new Generation(1, members, RankPlan.of(leaves, machines).ranges(), holders.holders());
     }
 
-    /** @param bytes sent and received, by machine */
+    /**
+     * Counts a transfer if it crosses machines.
+     *
+     * @param bytes the per-machine totals: sent at index 0 and received at index 1
+     */
     private static void count(long[][] bytes, Machines machines, int from, int to, long size) {
         if (machines.of(from) != machines.of(to)) {
             bytes[0][machines.of(from)] += size;

@@ -25,7 +25,7 @@ public record TrainingFit(
         return plan(length, headChunkRows).total();
     }
 
-    /** Whether it fits even if the estimate is too low. This is the test for choosing settings. */
+    /** Whether the worker fits with a safety margin for estimation error. Use this when choosing settings. */
     public boolean fits(GpuBudget gpu) {
         return plannedBytes() <= gpu.usableBytes();
     }
@@ -44,12 +44,13 @@ public record TrainingFit(
     }
 
     /**
-     * The {@link #shortage}, if the run cannot fit even if the estimate is too high.
+     * Returns the {@link #shortage} message only if the run exceeds the free memory even under the most optimistic
+     * estimate.
      *
-     * @param knownLength a length that the rows of a fine-tuning run are known to reach, or 0
+     * @param knownLength a sequence length that the fine-tuning data is known to reach, or 0
      */
     public Optional<String> refusal(GpuBudget gpu, int knownLength) {
-        // the head may skip the tokens of prompts
+        // The LM head may skip prompt tokens.
         DevicePlan plan = objective == null ? plan(length, headChunkRows) : plan(knownLength, 1);
         double minBytes = plan.weights() + plan.gradients() + (1 - ERROR) * certainShare() * plan.activations();
         return minBytes > gpu.freeBytes() ? shortage(gpu) : Optional.empty();
@@ -70,7 +71,7 @@ public record TrainingFit(
         return DevicePlan.of(table, train, 1, positions, objective, logitRows, 0);
     }
 
-    /** Null if no setting helps. */
+    /** Suggests settings that make the run fit, or returns null if there are none. */
     private String remedy(GpuBudget gpu) {
         TrainSpec.Precision narrowest =
                 gpu.canSwitchToBf16(train.precision()) ? TrainSpec.Precision.BF16_MIXED : train.precision();

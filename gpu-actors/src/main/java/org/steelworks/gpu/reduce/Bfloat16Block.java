@@ -7,11 +7,11 @@ import org.agrona.BufferUtil;
 import org.agrona.UnsafeApi;
 
 /**
- * A block of bf16 values that is small enough for the L1 cache. One thread.
+ * A block of bf16 values that fits in the L1 cache. Not thread-safe.
  *
- * <p>Java 17 vectorizes only loops over arrays of one element type. So the values are held in pairs, as 32-bit words, and each
- * operation is a few such loops. A memory copy between an int array and a float array takes the place of
- * {@link Float#intBitsToFloat}.
+ * <p>Java 17 vectorizes only loops over arrays of one element type. The values are therefore held in pairs as 32-bit
+ * words, and each operation is split into several such loops. A memory copy between an int array and a float array
+ * replaces {@link Float#intBitsToFloat}.
  */
 final class Bfloat16Block {
     /** Squares are added block by block, so the bits of the gradient norm depend on this size. */
@@ -37,14 +37,14 @@ final class Bfloat16Block {
         asFloats(odd, oddValues);
     }
 
-    /** Adds a block of {@code range}, and rounds. */
+    /** Adds a block of {@code range} and rounds to bf16. */
     void add(ByteBuffer range, int from) {
         read(range, from);
         addHalf(evenValues, even);
         addHalf(oddValues, odd);
     }
 
-    /** Divides, and rounds. */
+    /** Divides each value and rounds to bf16. */
     void divide(float divisor) {
         divideHalf(evenValues, even, divisor);
         divideHalf(oddValues, odd, divisor);
@@ -122,7 +122,10 @@ final class Bfloat16Block {
         round(values, bits);
     }
 
-    /** Leaves the rounded values in both arrays. A NaN that results from bf16 operands has no lower bits, so it stays a NaN. */
+    /**
+     * Rounds to bf16 (nearest even) and stores the result in both arrays. A NaN from bf16 operands has zero low bits,
+     * so it stays a NaN.
+     */
     private static void round(float[] values, int[] bits) {
         UnsafeApi.copyMemory(values, FLOATS, bits, INTS, BYTES);
         for (int i = 0; i < bits.length; i++) {

@@ -53,7 +53,9 @@ final class Bfloat16Mean implements SumArithmetic {
         return sum;
     }
 
-    /** Java, libtorch and CUDA give a NaN different bits, and the digest must not depend on which of them made a sum. */
+    /**
+     * Canonicalizes NaNs. Java, libtorch and CUDA produce different NaN bit patterns, which must not affect the digest.
+     */
     private static void unifyNaNs(ByteBuffer range) {
         for (int offset = range.position(); offset < range.limit(); offset += Short.BYTES) {
             if (Float.isNaN(Bfloat16.value(range.getShort(offset)))) {

@@ -20,8 +20,9 @@ import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
 
 /**
- * Completes a bucket's leaf tree from all members' subtree roots and divides once by the number of leaves. It processes
- * a bucket in cache-sized parts. Roots are not modified, except that the result may overwrite this member's first root.
+ * Reduces a gradient bucket: adds all members' partial sums (subtree roots) in leaf tree order, then divides once by
+ * the number of leaves. It works in cache-sized chunks. Roots are not modified, except that the result may overwrite
+ * this member's first root.
  *
  * <p>Only one thread may call it at a time. It parallelizes the work internally.
  */

@@ -63,7 +63,7 @@ public final class ReducedMemory implements AutoCloseable {
         if (localRoot == null) {
             return null;
         }
-        // if others cannot map this member's roots, this bucket is also sent to them by copy
+        // If peers cannot map this member's memory, they receive a copy, so no dedicated buffer is needed.
         boolean dedicated = readByOthers.get(bucket) && source.shares(localRoot);
         inSharedBuffer.set(bucket, dedicated);
         if (!dedicated) {

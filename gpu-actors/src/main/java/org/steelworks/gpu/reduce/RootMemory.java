@@ -19,13 +19,14 @@ import org.steelworks.core.tensor.DType;
 import org.steelworks.gpu.tensor.FlatVectors;
 
 /**
- * Stores a worker's subtree roots. Its local roots are whole gradients. Other members' roots and per-machine sums are
- * stored per bucket, as copies or as references to remote memory. The device thread writes local roots, and the agent
- * thread writes received ones. The step machine decides when each may be read.
+ * Stores a worker's partial gradient sums, which are the roots of subtrees of the leaf tree. Local roots cover all
+ * parameters. Other members' roots and per-machine sums are stored per bucket, as copies or as references to remote
+ * memory. The device thread writes local roots, and the agent thread writes received ones. The step machine decides
+ * when each may be read.
  *
- * <p>Local roots come from a {@link BufferSource}, and peers may read them directly at a later time. Within a
- * generation they stay unchanged until then, because no member continues before all are prepared. Any later reader
- * belongs to an old generation, and is invalidated by renewing the buffer before it is overwritten.
+ * <p>Local roots come from a {@link BufferSource}, and peers may read them in place. Within a generation they stay
+ * unchanged until read, because no member continues before all are prepared. Any later reader belongs to an old
+ * generation, and its view is invalidated before the buffer is overwritten.
  */
 public final class RootMemory {
     private record Key(int bucket, LeafTree.Node node) {}

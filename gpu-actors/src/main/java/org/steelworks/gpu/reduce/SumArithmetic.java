@@ -3,8 +3,8 @@ package org.steelworks.gpu.reduce;
 import java.nio.ByteBuffer;
 
 /**
- * The additions and the final division of the leaf tree, in one element type. Ranges are direct, little-endian and equally long, from
- * position to limit. The destination may be one of the operands. Any thread.
+ * The addition and final division of the gradient reduction, for one dtype. Buffers are direct, little-endian and
+ * equally long from position to limit. The destination may alias an operand. Thread-safe.
  */
 interface SumArithmetic {
     /** destination = x + addend, element by element. */

@@ -7,11 +7,14 @@ import org.steelworks.core.digest.Digest128;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.tensor.DeviceMissingException;
 
-/** Computes a case twice on a device and once on the CPU. Device thread only. */
+/**
+ * Checks a device's determinism and accuracy by running a test case twice on it and once on the CPU. Device thread
+ * only.
+ */
 public final class SelfTest {
     /**
-     * A variable or system property for tests in which the stand-in for a GPU only counts. With the value 1, a run accepts any
-     * repeatable results.
+     * An environment variable or system property for tests whose fake GPU does no real computation. If it is 1, any
+     * repeatable results are accepted.
      */
     public static final String SKIP_COMPARISON = "STEEL_TEST_SKIP_GPU_COMPARISON";
 
@@ -28,9 +31,9 @@ public final class SelfTest {
     }
 
     /**
-     * The digest of the results of a device that passes.
+     * Runs the self-test and returns the digest of its results.
      *
-     * @throws DeviceMissingException when it does not pass
+     * @throws DeviceMissingException if the device fails the test
      */
     public static Digest128 require(KernelLibrary cpu, KernelLibrary device, SelfTestCase test) {
         SelfTestRule.Verdict verdict = run(cpu, device, test);

@@ -17,7 +17,7 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.TrainSpec;
 
-/** A small model, and what the self-test computes with it. */
+/** A self-test case: a small model and the code paths to run on it. */
 public record SelfTestCase(
         String name, ParameterTable table, TrainSpec.Precision precision, Set<Pass> passes, Arithmetic arithmetic) {
     SelfTestCase(String name, ParameterTable table, TrainSpec.Precision precision, Set<Pass> passes) {
@@ -26,13 +26,13 @@ public record SelfTestCase(
 
     /** The code paths that a case can exercise. */
     public enum Pass {
-        /** A leaf of pretraining, and validation. */
+        /** A pretraining forward and backward pass, and validation. */
         TEXT,
         /** SFT: packed and padded rows. */
         EXAMPLES,
-        /** DPO and GRPO: a weight for each token. */
+        /** DPO and GRPO: a loss with per-token weights. */
         WEIGHTED,
-        /** Prompts and single tokens with a KV cache. */
+        /** Prefill and decoding with a KV cache. */
         GENERATION,
         /** The log-probabilities that evaluations and the server report. */
         SCORING,
@@ -40,7 +40,10 @@ public record SelfTestCase(
         GROUPS
     }
 
-    /** Tokens of a row. Flash attention adds four blocks of 128 keys, the last one incomplete, so their order matters. */
+    /**
+     * The sequence length. It spans four flash attention blocks of 128 keys, the last one partial, so that the
+     * summation order matters.
+     */
     static final int LENGTH = 392;
 
     static final int VOCABULARY = 200;
@@ -49,7 +52,7 @@ public record SelfTestCase(
     private static final int LORA_RANK = 8;
     /** Large enough that attention is far from uniform, and that its errors show in the gradients. */
     private static final double INITIALIZER_RANGE = 0.1;
-    /** Cuts the embedding and the head into three blocks, as happens to those above 2 GiB. */
+    /** Splits the embedding and the LM head into three blocks, as is done for tensors above 2 GiB. */
     private static final long CUT_ELEMENTS = VOCABULARY * WIDTH * 3L / 4;
 
     /**

@@ -31,15 +31,21 @@ import org.steelworks.gpu.objective.TokenObjective;
 import org.steelworks.gpu.tensor.DeviceTensor;
 import org.steelworks.gpu.tensor.FlatVectors;
 
-/** Computes the passes of a case, from fixed weights and tokens. Device thread only. */
+/**
+ * Runs the training, generation and scoring passes of a self-test case on seeded random weights and tokens. Device
+ * thread only.
+ */
 final class SelfTestPasses {
     private static final long SEED = 1;
     private static final int ROWS = 2;
     private static final int PROMPT = 40;
-    /** A gradient with fewer elements may cancel to almost nothing, so it is compared together with the final gain's. */
+    /**
+     * A gradient with fewer elements may be nearly zero, which makes its relative error meaningless. It is compared
+     * together with the final norm weight's gradient.
+     */
     private static final int FEW_ELEMENTS = 64;
 
-    /** Far above every true gradient. */
+    /** A sentinel far larger than any real gradient value. */
     private static final float OLD_GRADIENT = 1e6f;
 
     private static final String FINAL_GAIN = "model.norm.weight";
@@ -55,7 +61,7 @@ final class SelfTestPasses {
         this.weights = weights;
     }
 
-    /** Gradients, losses and logits by name. */
+    /** Runs a test case and returns its gradients, losses and logits by name. */
     static Map<String, float[]> compute(KernelLibrary library, SelfTestCase test) {
         try (SteelDecoder decoder = new SteelDecoder(library, test.table(), test.precision(), test.arithmetic());
                 DeviceVectors base = decoder.bind(weights(test.table().base()));
@@ -69,7 +75,7 @@ final class SelfTestPasses {
         }
     }
 
-    /** B is random too, because A has no gradient while B is zero. */
+    /** Creates random LoRA weights. B is also random, because A's gradient is zero while B is zero. */
     private static FlatVectors adapter(ParameterTable table) {
         FlatVectors adapter = FlatVectors.zeros(table);
         Random random = new Random(SEED);
@@ -81,7 +87,10 @@ final class SelfTestPasses {
         return adapter;
     }
 
-    /** The slots of softmoe_v2 are sums of tokens, not means. A small gain keeps its experts from magnifying rounding errors. */
+    /**
+     * Creates the base weights. In softmoe_v2, a slot is a sum of tokens rather than a mean, so the preceding norm
+     * weight is reduced to keep the experts from amplifying rounding errors.
+     */
     private static FlatVectors weights(ParameterTable table) {
         FlatVectors weights = FlatVectors.initial(table, SEED);
         if (table.spec().feedForward().kind() == FeedForwardKind.SOFTMOE_V2) {
@@ -109,7 +118,7 @@ final class SelfTestPasses {
         }
     }
 
-    /** Two micro-batches are accumulated, and a second leaf is added. */
+    /** Tests pretraining: accumulates two micro-batches into one gradient, then adds a separately computed gradient. */
     private void text() {
         CausalLmLoss loss = new CausalLmLoss(0, TrainSpec.Loss.Normalize.MICRO_BATCH, 1e-4, 0.1, 0.9);
         MicroBatch longBatch = blocks(LENGTH);
@@ -135,7 +144,10 @@ final class SelfTestPasses {
         }
     }
 
-    /** Holds old values, as a gradient does after a run's first step. A pass that does not overwrite them fails. */
+    /**
+     * Returns a gradient buffer filled with stale values, as after a run's first step. A pass that does not overwrite
+     * them fails the test.
+     */
     private DeviceVectors dirtyGradient() {
         FlatVectors old = FlatVectors.zeros(decoder.table());
         for (ByteBuffer vector : old.buffers()) {
@@ -200,10 +212,11 @@ final class SelfTestPasses {
     }
 
     /**
-     * Decodes one sequence alone, and again at a different row and cache offset, after a longer and a shorter sequence.
+     * Tests batch invariance: decodes one sequence alone, then again at a different row and KV cache offset in a batch
+     * with a longer and a shorter sequence.
      */
     private void neighbours() {
-        // more than one block of keys
+        // Long enough to span more than one attention key block.
         int[] prompt = tokens(4 * PROMPT);
         results.put(SelfTestRule.ALONE, logitsOfLast(List.of(prompt)));
         results.put(SelfTestRule.AMONG_OTHERS, logitsOfLast(List.of(tokens(LENGTH - 1), tokens(1), prompt)));
@@ -240,7 +253,7 @@ final class SelfTestPasses {
                 DeviceTensor before = decoder.beforeFirst();
                 DeviceTensor h = decoder.read(prompt, weights, cache, () -> false)) {
             for (float[] row : decoder.alternatives(before, h, prompt, weights, 2)) {
-                // without the alternatives' ids, whose order depends on rounding
+                // Omit the top-k token IDs, whose order depends on rounding.
                 addResult("alternatives", Arrays.copyOf(row, 3));
             }
         }
@@ -256,7 +269,7 @@ final class SelfTestPasses {
         return MicroBatch.ofBlocks(tokens(ROWS * (length + 1)), ROWS, length);
     }
 
-    /** A full row with a long and a short example, and a row with two short examples and padding. */
+    /** Builds a packed batch: a full row with a short and a long example, and a padded row with two short examples. */
     private MicroBatch packedRows() {
         int[] rows = tokens(ROWS * LENGTH);
         for (int i = 0; i < rows.length; i++) {
@@ -270,7 +283,10 @@ final class SelfTestPasses {
         return MicroBatch.ofRows(rows, ROWS);
     }
 
-    /** Two pairs. One has a prompt of several blocks of keys, and the other has a long answer and one of a single token. */
+    /**
+     * Builds two pairs of rows that each share a prompt. The first prompt spans several attention key blocks. The
+     * second pair has a single-token answer and a long answer.
+     */
     private MicroBatch groups() {
         int[] prompts = {LENGTH - PROMPT, 7};
         int[] answers = {PROMPT, 9, 1, 4 * PROMPT};

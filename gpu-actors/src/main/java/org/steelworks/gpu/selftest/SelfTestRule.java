@@ -12,19 +12,24 @@ import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
 
-/** Whether a device's results are repeatable, and close to the CPU's. */
+/** Decides whether a device's results are deterministic and close to the CPU's. */
 public final class SelfTestRule {
-    /** Another order of summation changes an fp32 result by about 1e-6. A wrong kernel changes it by about 1. */
+    /**
+     * A different summation order causes a relative error of about 1e-6 in fp32. A broken kernel causes one of about 1.
+     */
     private static final double FP32_TOLERANCE = 1e-3;
-    /** SelfTestTest shows that all the rounding of bf16 together stays below a third of this. */
+    /** SelfTestTest verifies that the accumulated bf16 rounding error stays below a third of this. */
     private static final double BF16_TOLERANCE = 0.15;
     /**
-     * Rounding errors have random signs, so they hardly change a result's norm, while a wrong factor changes it in full.
-     * SelfTestTest shows that the rounding of bf16 stays below a third of this too.
+     * Detects wrong scale factors, which change a result's norm proportionally, whereas rounding errors mostly cancel.
+     * SelfTestTest verifies that the bf16 rounding error stays below a third of this.
      */
     static final double NORM_TOLERANCE = 0.075;
 
-    /** The name of a result that must have the bits of {@link #AMONG_OTHERS}. A case without generation has neither. */
+    /**
+     * The name of the result that must be bit-identical to {@link #AMONG_OTHERS}. A case without generation has
+     * neither.
+     */
     static final String ALONE = "generation: logits of a sequence alone";
 
     static final String AMONG_OTHERS = "generation: logits of a sequence among others";
@@ -35,11 +40,11 @@ public final class SelfTestRule {
     /**
      * The result of a self-test.
      *
-     * @param digest the digest of the device's first results
-     * @param repeatable whether the second results have the same digest
-     * @param independent whether a generated sequence has the same bits alone and in a batch
+     * @param digest the digest of the device's first run
+     * @param repeatable whether the second run has the same digest
+     * @param independent whether a sequence's logits are bit-identical alone and in a batch
      * @param difference the largest relative L2 error of any result against the CPU. NaN counts as infinite.
-     * @param furthest the name of that result
+     * @param furthest the name of the result with that error
      * @param norm the largest relative difference between a result's norm and the CPU's
      */
     public record Verdict(
@@ -76,7 +81,10 @@ public final class SelfTestRule {
 
     private SelfTestRule() {}
 
-    /** The three maps have the same names in the same order. */
+    /**
+     * Compares two device runs with each other and with the CPU. All three maps must have the same keys in the same
+     * order.
+     */
     static Verdict judge(
             Map<String, float[]> first,
             Map<String, float[]> second,

@@ -23,7 +23,10 @@ import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.objective.CausalLmLoss;
 import org.steelworks.gpu.tensor.FlatVectors;
 
-/** Times forward and backward passes with random weights and tokens, without the host's share of a step. Device thread only. */
+/**
+ * Measures the throughput of forward and backward passes with random weights and tokens, excluding a step's host-side
+ * work. Device thread only.
+ */
 public final class TrainingRate {
     /** Steel-LLM's published model, with 1.12 B parameters. */
     public static final ModelSpec STEEL_LLM = ModelSpec.builder()
@@ -41,7 +44,7 @@ public final class TrainingRate {
 
     private TrainingRate() {}
 
-    /** Random weights that take no time to make. */
+    /** Creates benchmark weights cheaply by repeating a random pattern. */
     public static FlatVectors weights(ParameterTable table, TrainSpec.Precision precision) {
         Random random = new Random(1);
         ByteBuffer pattern = AlignedBuffers.allocate(DType.BF16, PATTERN_WORDS);
@@ -54,9 +57,9 @@ public final class TrainingRate {
     }
 
     /**
-     * Tokens per second in micro-batches of that shape.
+     * Returns the tokens per second for micro-batches of shape [rows, length].
      *
-     * @param nanoTime monotonic time, nanoseconds
+     * @param nanoTime a monotonic clock in nanoseconds
      */
     public static double measure(
             KernelLibrary library,

@@ -23,10 +23,10 @@ public final class SharedWeights {
         this.source = source;
     }
 
-    /** @param buckets the buckets whose weights should be shared. None is shared unless all fit. */
+    /** Selects the buckets to share in a new generation. None is shared unless all fit in shared memory. */
     public void enterGeneration(BitSet buckets) {
         copies.keySet().removeIf(bucket -> !buckets.get(bucket));
-        // after a rollback, the same step may have other weights
+        // Mark the copies as stale, because the same step may have different weights after a rollback.
         copies.replaceAll((bucket, copy) -> new Copy(copy.bytes, -1));
         long missing = buckets.stream()
                 .filter(bucket -> !copies.containsKey(bucket))
@@ -35,7 +35,10 @@ public final class SharedWeights {
         shared = missing == 0 || source.hasSharedCapacity(missing) ? (BitSet) buckets.clone() : new BitSet();
     }
 
-    /** The bytes to send to a worker of this machine. The bucket's compute weights must be those of {@code step}. */
+    /**
+     * Returns a bucket's weights for sending to a local worker, from shared memory if possible. The bucket's compute
+     * weights must be at {@code step}.
+     */
     public ByteBuffer of(int bucket, long step) {
         ByteBuffer weights = memory.computeWeight(bucket);
         if (!shared.get(bucket)) {

@@ -6,7 +6,8 @@ import org.steelworks.core.bucket.Bucket;
 import org.steelworks.core.generation.Base;
 
 /**
- * Supplies state that no member holds, from a checkpoint or the recipe's initial weights. Called on the device thread.
+ * Loads weights and optimizer state that no running worker holds, from a checkpoint or the recipe's initial weights.
+ * Called on the device thread.
  */
 public interface StateSource {
     /**
@@ -28,7 +29,7 @@ public interface StateSource {
         return "";
     }
 
-    /** For a run with an adapter: the source whose initial weights are those of the frozen base model. */
+    /** Returns the source of the frozen base model's weights in a LoRA run. */
     default StateSource frozen() throws IOException {
         throw new IOException("the run has no base model");
     }

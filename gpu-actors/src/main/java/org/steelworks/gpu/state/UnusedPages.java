@@ -11,8 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Returns the pages of direct buffers to Linux. Dropping a buffer is not enough: a worker rarely collects old objects, and its allocator
- * keeps freed memory. The addresses stay valid until the buffer is collected, so a late reader sees zeros and does not crash.
+ * Releases the physical pages of direct buffers with {@code madvise}. Dropping a buffer is not enough, because a worker
+ * rarely runs an old-generation GC, and the native allocator retains freed memory. The addresses stay valid until the
+ * buffer is collected, so a late reader sees zeros and does not crash.
  */
 public final class UnusedPages {
     private static final Logger LOG = LoggerFactory.getLogger(UnusedPages.class);

@@ -27,7 +27,7 @@ public final class CudaDriver {
 
     private CudaDriver() {}
 
-    /** The driver's reason why there is no GPU, or empty if it has one. */
+    /** Returns the reason why CUDA cannot be initialized, or empty if it can. */
     public static Optional<String> unavailable() {
         try {
             int result = call("cuInit", 0);
@@ -75,7 +75,10 @@ public final class CudaDriver {
         return bytes[0];
     }
 
-    /** Bytes that no process uses, once this process has a context. It is 0 if other programs leave no room for one. */
+    /**
+     * Returns the free GPU memory after creating this process's CUDA context, or 0 if the GPU is too full or busy to
+     * create one.
+     */
     static long freeBytes() {
         return freeBytes(device());
     }

@@ -9,7 +9,10 @@ public record CudaInstallation(Path root) {
     /** The environment variable that sets the folder. The launcher provides a default. */
     public static final String VARIABLE = "STEEL_CUDA_DIR";
 
-    /** Empty in a process that does not descend from the launcher. */
+    /**
+     * Returns the installation that {@link #VARIABLE} names, or empty if it is unset, as in a process not started
+     * through the launcher.
+     */
     public static Optional<CudaInstallation> ofProcess() {
         return Optional.ofNullable(System.getenv(VARIABLE))
                 .filter(folder -> !folder.isBlank())

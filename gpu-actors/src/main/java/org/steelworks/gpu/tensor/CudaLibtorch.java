@@ -12,7 +12,7 @@ import java.nio.file.Path;
 final class CudaLibtorch {
     private CudaLibtorch() {}
 
-    /** @throws DeviceMissingException when this libtorch or this machine has no GPU, with the cause */
+    /** @throws DeviceMissingException if this libtorch build lacks CUDA support or this machine has no usable GPU */
     static void prepare(Engine engine) {
         Path folder = Path.of(LibUtils.getLibtorchPath());
         if (!Files.exists(folder.resolve("libtorch_cuda.so"))) {
@@ -52,8 +52,8 @@ final class CudaLibtorch {
         // at::globalContext().setDeterministicAlgorithms(true, /* only warn */ false)
         Pointer context = torch.getFunction("_ZN2at13globalContextEv").invokePointer(new Object[0]);
         torch.getFunction("_ZN2at7Context26setDeterministicAlgorithmsEbb").invokeVoid(new Object[] {context, yes, no});
-        // The switch would also fill every new tensor, which doubles the writes. No kernel reads what it has not
-        // written.
+        // Deterministic mode also fills uninitialized tensors, which doubles memory writes. Disable that, since no
+        // kernel reads uninitialized memory.
         torch.getFunction("_ZN2at7Context39setDeterministicFillUninitializedMemoryEb")
                 .invokeVoid(new Object[] {context, no});
     }

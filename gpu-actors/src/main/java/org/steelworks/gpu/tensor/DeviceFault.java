@@ -33,17 +33,20 @@ public record DeviceFault(String text) {
         of(failure).filter(fault -> !fault.outOfMemory()).ifPresent(FATAL::complete);
     }
 
-    /** The fault that made CUDA unusable. There is one for the whole process, because there is one CUDA context. */
+    /**
+     * Returns a future that completes with the fault that made CUDA unusable. It is process-wide, like the CUDA
+     * context.
+     */
     public static CompletableFuture<DeviceFault> fatal() {
         return FATAL.copy();
     }
 
-    /** Whether the GPU only lacked memory. After any other fault, CUDA fails until the process ends. */
+    /** Whether this is an out-of-memory error. After any other fault, CUDA is unusable until the process exits. */
     public boolean outOfMemory() {
         return text.contains("out of memory") || text.contains("_ALLOC_FAILED");
     }
 
-    /** What happened and what to do, for the user of a command. */
+    /** Returns a user-facing description of the fault and its remedy. */
     public String advice() {
         return outOfMemory()
                 ? "the GPU has too little memory (" + text

@@ -147,7 +147,7 @@ public final class DeviceMemory implements AutoCloseable {
         releaseUnused();
     }
 
-    /** Returns the GPU memory that libtorch keeps for later tensors to the driver. */
+    /** Releases libtorch's cached GPU memory, like {@code torch.cuda.empty_cache()}. */
     public void releaseUnused() {
         if (placement == Placement.CUDA) {
             try {

@@ -75,9 +75,9 @@ public final class FlatVectors {
     }
 
     /**
-     * Vectors over memory that is filled already; see {@link #zeros(ParameterTable, DType)}.
+     * Wraps buffers that already hold data, with element types as in {@link #zeros(ParameterTable, DType)}.
      *
-     * @param buffers one per vector, from a {@link BufferSource}, of its exact length
+     * @param buffers one per vector, allocated by a {@link BufferSource} with exactly the vector's size
      */
     public static FlatVectors filled(ParameterTable table, DType matrixType, List<ByteBuffer> buffers) {
         return new FlatVectors(table, List.copyOf(buffers), matrixType);
@@ -89,9 +89,9 @@ public final class FlatVectors {
     }
 
     /**
-     * Vectors over the given memory, which is not copied.
+     * Wraps fp32 buffers without copying.
      *
-     * @param buffers one per vector, from {@link AlignedBuffers}, of its exact length
+     * @param buffers one per vector, allocated by {@link AlignedBuffers} with exactly the vector's size
      */
     public static FlatVectors wrap(ParameterTable table, List<ByteBuffer> buffers) {
         List<FlatVector> vectors = table.vectors();
@@ -114,7 +114,7 @@ public final class FlatVectors {
         return new FlatVectors(table, views, DType.F32);
     }
 
-    /** Initial weights of a recipe's seed. */
+    /** Returns randomly initialized weights for a seed. */
     public static FlatVectors initial(ParameterTable table, long seed) {
         FlatVectors weights = zeros(table);
         for (ParameterPiece piece : table.pieces()) {
@@ -124,7 +124,7 @@ public final class FlatVectors {
         return weights;
     }
 
-    /** A copy of named fp32 tensors; each parameter must be there, with its shape. */
+    /** Copies an fp32 state dict, which must contain every parameter with the right shape. */
     public static FlatVectors of(ParameterTable table, Map<String, HostTensor> tensors) {
         FlatVectors vectors = zeros(table);
         for (Parameter parameter : table.parameters()) {
@@ -190,22 +190,22 @@ public final class FlatVectors {
                 .toList();
     }
 
-    /** The whole vector; a view with its own position, little-endian. */
+    /** Returns a little-endian view of a whole vector, with an independent position. */
     public ByteBuffer bytes(int vector) {
         return buffers.get(vector).duplicate().order(ByteOrder.LITTLE_ENDIAN);
     }
 
-    /** A bucket's range; a view, little-endian. */
+    /** Returns a little-endian view of a bucket. */
     public ByteBuffer bytes(Bucket bucket) {
         return slice(bucket.vector(), bucket.offset(), bucket.length());
     }
 
-    /** The range of a piece of a parameter; a view, little-endian. */
+    /** Returns a little-endian view of a parameter piece. */
     public ByteBuffer bytes(ParameterPiece piece) {
         return slice(piece.vector(), piece.offset(), piece.length());
     }
 
-    /** The range of a parameter that lies in one vector; a view, little-endian. */
+    /** Returns a little-endian view of a parameter, which must be stored in a single vector. */
     public ByteBuffer bytes(Parameter parameter) {
         if (parameter.length() > table.vectors().get(parameter.vector()).length()) {
             throw new IllegalArgumentException(parameter.name() + " of shape " + parameter.shape()

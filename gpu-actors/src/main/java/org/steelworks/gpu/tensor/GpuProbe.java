@@ -5,27 +5,27 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 import org.steelworks.gpu.plan.GpuBudget;
 
-/** Measures the budgets of the GPUs that this process sees. libtorch uses the first. */
+/** Queries the compute capability and the total and free memory of the visible GPUs. libtorch uses the first GPU. */
 public final class GpuProbe {
     private GpuProbe() {}
 
-    /** Asks only the driver, so libtorch is not loaded. Empty without a GPU. Any thread. */
+    /** Returns the first GPU's memory budget, or empty if there is no GPU. Does not load libtorch. Thread-safe. */
     public static Optional<GpuBudget> find() {
         return CudaDriver.unavailable().isPresent() ? Optional.empty() : Optional.of(measure(0));
     }
 
     /**
-     * The budget for work that libtorch is about to load. Device thread only.
+     * Initializes libtorch on the first GPU and returns that GPU's memory budget. Device thread only.
      *
-     * @throws DeviceMissingException when libtorch cannot use a GPU, with the cause
+     * @throws DeviceMissingException if libtorch cannot use a GPU
      */
     public static GpuBudget require() {
-        // closing returns the allocator's unused blocks, which would count as taken
+        // Closing empties the caching allocator, whose blocks would otherwise count as used.
         DeviceMemory.of(Placement.CUDA).close();
         return measure(0);
     }
 
-    /** All GPUs, in order. Asks only the driver. Any thread. */
+    /** Returns the memory budgets of all GPUs in device order. Does not load libtorch. Thread-safe. */
     public static List<GpuBudget> all() {
         return IntStream.range(0, CudaDriver.deviceCount())
                 .mapToObj(GpuProbe::measure)

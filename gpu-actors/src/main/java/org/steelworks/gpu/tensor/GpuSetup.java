@@ -7,11 +7,12 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Whether this machine has NVIDIA GPUs, and whether they are set up. Finding out loads no libtorch and takes no GPU memory.
+ * Whether this machine has NVIDIA GPUs, and whether they are ready to use. Detection neither loads libtorch nor
+ * allocates GPU memory.
  *
- * @param count the GPUs that the driver shows to this process
- * @param name of the first GPU; empty if the driver shows none
- * @param problem the cause and what to do, in one sentence; empty if the GPUs are ready
+ * @param count the number of GPUs visible to this process
+ * @param name the first GPU's name, or empty if none is visible
+ * @param problem the cause and remedy in one sentence, or empty if the GPUs are ready
  */
 public record GpuSetup(State state, int count, String name, String problem) {
     private static final String DRIVER_ADVICE = "install NVIDIA's driver 525 or newer";
@@ -24,7 +25,7 @@ public record GpuSetup(State state, int count, String name, String problem) {
     public enum State {
         /** There is no GPU, or the user has hidden all. */
         NO_GPU,
-        /** The driver or the card rules out the build that {@code steel gpu install} installs. */
+        /** The driver or GPU is incompatible with the build that {@code steel gpu install} installs. */
         UNUSABLE,
         NOT_INSTALLED,
         READY

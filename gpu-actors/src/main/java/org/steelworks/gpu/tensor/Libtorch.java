@@ -4,8 +4,9 @@ import ai.djl.engine.Engine;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Chooses and loads the one libtorch that a process can have. Work on a GPU takes the build of {@code steel gpu install}. Work on
- * the CPU takes the bundled build, because the build is part of a run's fingerprint. {@code PYTORCH_LIBRARY_PATH} overrides both.
+ * Selects and loads a libtorch build. A process can load only one. GPU work uses the CUDA build from {@code steel gpu
+ * install}. CPU work uses the bundled build, because the build is part of a run's fingerprint.
+ * {@code PYTORCH_LIBRARY_PATH} overrides both.
  */
 public final class Libtorch {
     static final String PATH_VARIABLE = "PYTORCH_LIBRARY_PATH";
@@ -15,7 +16,7 @@ public final class Libtorch {
 
     private Libtorch() {}
 
-    /** Whether work on the CPU and work on a GPU take different builds on this machine. */
+    /** Whether CPU and GPU work use different libtorch builds on this machine. */
     public static boolean dependsOnDevice() {
         return GpuSetup.Build.detect() == GpuSetup.Build.INSTALLED
                 && GpuSetup.detect().ready();
@@ -51,7 +52,7 @@ public final class Libtorch {
         // DJL's only JNI library for CUDA has this name. It also fits the build for CUDA 12.6.
         System.setProperty("PYTORCH_FLAVOR", "cu128");
         try {
-            // cuSPARSE would otherwise take the older library of a CUDA toolkit in LD_LIBRARY_PATH.
+            // Preload nvJitLink. Otherwise cuSPARSE could load an older version from a CUDA toolkit in LD_LIBRARY_PATH.
             System.load(installation
                     .libraries()
                     .resolve("nvidia/nvjitlink/lib/libnvJitLink.so.12")

@@ -68,7 +68,10 @@ record DpoWork(SteelDecoder decoder, RunSetup setup, Supplier<DeviceVectors> ref
         return referenceWeights == null && setup.arithmetic().repeatsReferencePasses();
     }
 
-    /** The samples of each pass. */
+    /**
+     * Splits a micro-batch into forward passes: one per pair if the stored reference values require it, otherwise a
+     * single pass.
+     */
     private List<int[]> passes(int[] samples) {
         int count = matchesStoredReference() ? pairs(samples) : 1;
         int length = samples.length / count;

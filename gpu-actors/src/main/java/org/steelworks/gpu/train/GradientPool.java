@@ -13,9 +13,11 @@ import org.steelworks.gpu.reduce.RootMemory;
 import org.steelworks.gpu.tensor.FlatVectors;
 
 /**
- * Reuses gradient buffers across steps. Leaves are computed on the device in fp32, and roots are sent from the host.
- * Partial sums may be on either side. If they are fp32 and on the device, each leaf is computed directly in a sum
- * buffer. Otherwise all leaves share one gradient buffer. Device thread only.
+ * Reuses gradient buffers across steps. Gradients are summed in a reduction tree. Its leaves are computed on the device
+ * in fp32, and this worker's subtree sums (roots) are sent from host memory.
+ *
+ * <p>Partial sums may be on the device or the host. If they are fp32 and on the device, each leaf is computed directly
+ * in a sum buffer. Otherwise all leaves share one gradient buffer. Device thread only.
  */
 final class GradientPool implements AutoCloseable {
     private final SteelDecoder decoder;
@@ -35,7 +37,7 @@ final class GradientPool implements AutoCloseable {
      * generations.
      */
     private final Deque<FlatVectors> spareHosts = new ArrayDeque<>();
-    /** The copies of this step's roots. */
+    /** The host copies of this step's roots. */
     private final List<FlatVectors> hosts = new ArrayList<>();
 
     private boolean onHost;
@@ -84,17 +86,20 @@ final class GradientPool implements AutoCloseable {
         untouched = all.size();
     }
 
-    /** Memory for a leaf's gradient; its values are undefined. */
+    /** Returns an uninitialized buffer for a leaf's gradient. */
     DeviceVectors takeLeaf() {
         return leaf != null ? leaf : takeSum();
     }
 
-    /** Memory for a sum that starts with this leaf. */
+    /** Returns the buffer for a partial sum whose first term is this leaf gradient. */
     DeviceVectors sumFor(DeviceVectors gradient) {
         return leaf != null ? takeSum() : gradient;
     }
 
-    /** Adds a leaf's section to a sum, or else stores it in the buffer from {@link #sumFor}. */
+    /**
+     * Adds one section of a leaf gradient to {@code sum} if {@code accumulate} is set. Otherwise stores it in
+     * {@code sum}, which must come from {@link #sumFor}.
+     */
     void move(DeviceVectors gradient, DeviceVectors sum, int section, boolean accumulate) {
         if (leaf != null) {
             transfer.move(gradient, sum, section, accumulate);

@@ -187,7 +187,10 @@ record GrpoWork(
                 .toList();
     }
 
-    /** The tokens that were not computed still count in the step's mean. */
+    /**
+     * Restores the full token count of a skipped zero-gradient group, because its tokens still count in the step's loss
+     * normalization.
+     */
     private MicroBatchLoss withAllTokens(MicroBatchLoss loss, List<Answer> completions) {
         long tokens =
                 completions.stream().mapToLong(answer -> answer.ids().length).sum();

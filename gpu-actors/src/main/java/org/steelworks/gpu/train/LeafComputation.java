@@ -31,9 +31,12 @@ import org.steelworks.gpu.reduce.RootMemory;
 import org.steelworks.gpu.tensor.FlatVectors;
 
 /**
- * Computes the gradients of a range of leaves and sums them into the roots of the range's largest subtrees. Leaves run
- * in order, with at most one live partial sum per tree level. A subtree's last leaf is added section by section during
- * its backward pass, so that sending a root overlaps with computing it. Device thread only.
+ * Computes the gradients of a range of leaves and sums them in the order of the fixed reduction tree
+ * ({@link LeafTree}). The results, called roots, are the sums of the largest subtrees within the range.
+ *
+ * <p>Leaves run in order, with at most one live partial sum per tree level. A subtree's last leaf is added one model
+ * section (head, layer or embedding) at a time during its backward pass, so communication overlaps with computation.
+ * Device thread only.
  */
 public final class LeafComputation implements AutoCloseable {
     private final DeviceVectors weights;
@@ -228,7 +231,7 @@ public final class LeafComputation implements AutoCloseable {
             }
             sums.subList(0, sums.size() - 1).forEach(pool::recycle);
             if (root != null && last.host() == null) {
-                // the root is sent from its copy on the host
+                // The device buffer can be reused, because the root is sent from its host copy.
                 pool.recycle(last);
             }
         }
@@ -287,7 +290,7 @@ public final class LeafComputation implements AutoCloseable {
                 targetCount += result.targets();
             }
             losses[leaf - range.from()] = loss.leafValue(sum, train.accumulate());
-            // a mean over no targets would be NaN, so a step whose samples are all skipped counts one
+            // If all samples of the step are skipped, count one target to avoid a NaN mean.
             targets[leaf - range.from()] = leaf == 0 && skipsAll() ? 1 : targetCount;
             if (metrics.length > 0) {
                 all = all.length == 0 ? new double[range.size() * metrics.length] : all;

@@ -2,7 +2,10 @@ package org.steelworks.gpu.train;
 
 import org.steelworks.gpu.model.SectionListener;
 
-/** The listener of a pass that is not the last of its micro-batch. It waits for weights, but reports no gradient as complete. */
+/**
+ * The listener for a forward/backward pass that is not the last of its micro-batch. It forwards {@code beforeForward},
+ * but suppresses {@code onGradient} because gradients are still accumulating.
+ */
 record PartialPass(SectionListener listener) implements SectionListener {
     @Override
     public void onGradient(int section) {}

@@ -18,9 +18,9 @@ import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.tensor.DeviceTensor;
 
 /**
- * Generates the answers of several groups in one batch. Each prompt is prefilled once, and finished answers leave the
- * batch. An answer's bits therefore depend on the other answers. This is still deterministic, because the whole batch
- * belongs to one leaf. Device thread only.
+ * Generates the completions of several GRPO groups in one batch. Each prompt is prefilled once, and finished sequences
+ * leave the batch. Floating-point results therefore depend on the batch's composition. They are still deterministic,
+ * because the whole batch belongs to one leaf. Device thread only.
  */
 final class RolloutBatch implements AutoCloseable {
     private final SteelDecoder decoder;
@@ -31,7 +31,7 @@ final class RolloutBatch implements AutoCloseable {
     private final int vocabSize;
     private final List<Row> active = new ArrayList<>();
 
-    /** The prompt and the answer so far. */
+    /** One sequence in the batch: its prompt, generated tokens and KV cache. */
     private final class Row {
         private final int promptLength;
         private final Sampling sampling;
@@ -83,7 +83,7 @@ final class RolloutBatch implements AutoCloseable {
         this.vocabSize = decoder.table().spec().vocabSize();
     }
 
-    /** The answers of each group. */
+    /** Generates and returns the completions of each group. */
     List<List<Answer>> generate(List<Rollouts.Group> groups) {
         long rows = groups.stream().mapToLong(group -> group.samplings().size()).sum();
         ByteBuffer logits = AlignedBuffers.allocate(DType.F32, rows * vocabSize);
@@ -108,7 +108,10 @@ final class RolloutBatch implements AutoCloseable {
                 .toList();
     }
 
-    /** Prefills a prompt, copies its KV cache to each answer, and samples their first tokens. */
+    /**
+     * Prefills a prompt once, copies its KV cache to every sequence of the group, and samples each sequence's first
+     * token.
+     */
     private List<Row> prefill(Rollouts.Group group, ByteBuffer logits) {
         int first = active.size();
         group.samplings().forEach(sampling -> active.add(new Row(group.prompt(), sampling)));

@@ -32,12 +32,12 @@ import org.steelworks.gpu.vector.PackedWeights;
 import org.steelworks.gpu.vector.VectorModel;
 
 /**
- * Generates the answers to a micro-batch's prompts. The run's arithmetic version selects the batching. Device thread
- * only.
+ * Generates GRPO rollouts for a micro-batch's prompts. The run's arithmetic version determines how they are batched.
+ * Device thread only.
  */
 final class Rollouts implements AutoCloseable {
 
-    /** A prompt, and how each of its answers is sampled. */
+    /** A prompt and the sampling parameters of each of its completions. */
     record Group(int[] prompt, List<Sampling> samplings) {}
 
     private final SteelDecoder decoder;
@@ -57,9 +57,9 @@ final class Rollouts implements AutoCloseable {
     }
 
     /**
-     * The answers of each group.
+     * Generates and returns the completions of each group.
      *
-     * @param stopIds tokens that end an answer
+     * @param stopIds the token IDs that end a completion
      */
     List<List<Answer>> generate(
             List<Group> groups, DeviceVectors weights, Set<Integer> stopIds, BooleanSupplier cancelled) {
@@ -105,7 +105,7 @@ final class Rollouts implements AutoCloseable {
         return model;
     }
 
-    /** A frozen base is packed only once. */
+    /** Packs the weights for the CPU decoder. With LoRA, the frozen base model is packed only once. */
     private void pack(DeviceVectors weights) throws IOException {
         FlatVectors base = weights.base().host();
         if (packed == null) {

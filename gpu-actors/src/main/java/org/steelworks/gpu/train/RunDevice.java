@@ -63,7 +63,10 @@ import org.steelworks.gpu.tensor.Placement;
  * thread.
  */
 public final class RunDevice implements AutoCloseable {
-    /** Fraction of the state that a snapshot may keep as copies. Beyond that, optimizer updates wait for the disk. */
+    /**
+     * The maximum size of a checkpoint snapshot's copy-on-write pool, as a fraction of the training state. When it is
+     * full, optimizer updates wait for the checkpoint write.
+     */
     private static final double SNAPSHOT_POOL = 0.05;
 
     private final RunMemory memory;
@@ -82,7 +85,7 @@ public final class RunDevice implements AutoCloseable {
     private final Fingerprint fingerprint;
     private final int validationSequences;
     private final int ignoreIndex;
-    /** Whether samples are rows of marked tokens. */
+    /** Whether samples are fine-tuning rows that carry a loss mask, rather than plain pretraining blocks. */
     private final boolean markedTokens;
     /** The run's initial weights if it needs a reference model or a LoRA base, otherwise null. */
     private final ReferenceWeights reference;
@@ -99,7 +102,7 @@ public final class RunDevice implements AutoCloseable {
     private final PinnedMemory pages;
     private final KernelLibrary compute;
     private final TrainSpec.Precision precision;
-    /** Kernels that were opened for this run alone; null if there are none. */
+    /** The kernel library that this object opened and must close, or null. */
     private KernelLibrary ownedKernels;
 
     /**
@@ -195,7 +198,7 @@ public final class RunDevice implements AutoCloseable {
         this.validationLoss = CausalLmLoss.validation(train, markedTokens ? MicroBatch.IGNORE_INDEX : MicroBatch.NONE);
     }
 
-    /** The fingerprint that {@link #open} would give, without the run's memory. */
+    /** Computes the fingerprint that {@link #open} would produce, without allocating the run's memory. */
     public static Fingerprint fingerprint(KernelLibrary host, RunSetup setup) {
         Placement placement = Placement.of(setup.train().device());
         if (placement == host.memory().placement()) {
@@ -207,8 +210,8 @@ public final class RunDevice implements AutoCloseable {
     }
 
     /**
-     * The fingerprint of a run on these kernels. A GPU has to pass the self-test, whose digest tells apart GPUs that compute
-     * differently for an unknown reason.
+     * Computes a run's fingerprint on these kernels. On a GPU, this also runs the self-test and includes its digest,
+     * which catches numerical differences that the other items miss.
      */
     private static Fingerprint fingerprint(KernelLibrary host, KernelLibrary compute, RunSetup setup) {
         Map<String, String> items = FingerprintItems.of(
@@ -223,7 +226,10 @@ public final class RunDevice implements AutoCloseable {
         return new Fingerprint(items);
     }
 
-    /** Call before the weights are on the device, because the plan counts them. */
+    /**
+     * Creates the gradient pool. Call before the weights are uploaded, because the memory plan subtracts their size
+     * from the free device memory.
+     */
     private GradientPool pool(RunSetup setup) {
         ParameterTable table = decoder.table();
         TrainSpec train = setup.train();
@@ -362,8 +368,8 @@ public final class RunDevice implements AutoCloseable {
     }
 
     /**
-     * Loads the reference weights on first use. A joining member gets its state from peers and never loads the initial
-     * base.
+     * Loads the reference weights on first use. They are not loaded with the initial state, because a joining worker
+     * receives its state from peers.
      */
     private void loadReference() {
         if (reference != null) {
@@ -378,18 +384,18 @@ public final class RunDevice implements AutoCloseable {
         }
     }
 
-    /** Finishes a bucket's tree into its reduced gradient; see {@link BucketReducer#reduce}. */
+    /** Completes the tree reduction of a bucket's gradient. See {@link BucketReducer#reduce}. */
     public Optional<BucketReducer.Reduced> reduce(int bucket, List<ExchangePlan.Root> roots, int self) {
         return reducer.reduce(bucket, roots, self);
     }
 
-    /** Adds up roots of this machine; see {@link BucketReducer#sum}. */
+    /** Sums the partial gradients (roots) of this machine's workers for one bucket. See {@link BucketReducer#sum}. */
     public boolean sum(int bucket, ExchangePlan.Sum sum, int self) {
         return reducer.sum(bucket, sum, self);
     }
 
     /**
-     * Applies a step's decision to the buckets. A skipped step changes nothing.
+     * Runs the AdamW update on the given buckets, unless {@code decision} skips the step.
      *
      * @param updated is called for each valid bucket as soon as its compute weights are ready
      * @return the buckets whose reduced gradients were invalidated before they were fully read. Their state is
@@ -440,7 +446,11 @@ public final class RunDevice implements AutoCloseable {
         weights.markStale();
     }
 
-    /** Loads a bucket's full state, or only its compute weights, from a base. */
+    /**
+     * Loads a bucket from a checkpoint or from the initial weights.
+     *
+     * @param fullState whether to load the master weights and optimizer state, rather than only the compute weights
+     */
     public void load(Base base, int bucket, boolean fullState) throws IOException {
         weights.markStale();
         Bucket range = memory.buckets().bucket(bucket);

@@ -24,7 +24,7 @@ record TokenWork(SteelDecoder decoder, RunSetup setup, CausalLmLoss loss) implem
         boolean isSft = setup.objective() != null;
         MicroBatch rows =
                 isSft ? MicroBatch.ofRows(samples, batch) : MicroBatch.ofBlocks(samples, batch, setup.sequenceLength());
-        // runs without an adapter keep their padding, so that their stored steps stay bit-exact
+        // Only LoRA runs drop the padding. Other runs keep it, so that their recorded steps replay bit-exactly.
         if (isSft && setup.model().hasLora() && !decoder.mixesPositions()) {
             rows = rows.joined();
         }

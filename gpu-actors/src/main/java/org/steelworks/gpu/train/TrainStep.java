@@ -35,7 +35,7 @@ public final class TrainStep {
                 .toArray();
     }
 
-    /** Loads the whole state of a base. */
+    /** Loads the weights and optimizer state of all buckets from {@code base}. */
     public void load(Base base) throws java.io.IOException {
         for (int bucket : buckets) {
             device.load(base, bucket, true);

@@ -1,6 +1,8 @@
 package org.steelworks.gpu.vector;
 
-/** A reusable buffer of activation rows. Each row is padded to whole panels. */
+/**
+ * A reusable buffer with one row of activations per token. Each row is padded to a multiple of {@link Kernels#PANEL}.
+ */
 final class Activations {
     final int width;
     final int stride;
@@ -33,7 +35,7 @@ final class Activations {
         }
     }
 
-    /** RMSNorm of {@code gain.length} numbers. The two ranges may be the same. */
+    /** Applies RMSNorm to {@code gain.length} elements. May be used in place. */
     static void norm(float[] from, int fromOffset, float[] gain, double epsilon, float[] into, int intoOffset) {
         double squares = 0;
         for (int i = 0; i < gain.length; i++) {

@@ -8,8 +8,9 @@ import java.util.concurrent.locks.LockSupport;
 import org.steelworks.core.io.Daemons;
 
 /**
- * Shares tasks between the caller and some helper threads. A token needs hundreds of short rounds, so helpers spin between them, and
- * sleep only after a pause. One caller at a time.
+ * A parallel-for thread pool in which the caller also runs tasks. Decoding one token takes hundreds of short parallel
+ * loops, so pool threads spin between loops and park only after {@link #SPIN_NS} of idleness. Supports one caller at a
+ * time.
  */
 final class ComputeThreads implements AutoCloseable {
     private static final long SPIN_NS = TimeUnit.MILLISECONDS.toNanos(2);
@@ -65,7 +66,7 @@ final class ComputeThreads implements AutoCloseable {
         return helpers.size() + 1;
     }
 
-    /** Returns when all tasks are done. */
+    /** Runs {@code task} in parallel for each index below {@code count}, and waits for completion. */
     void run(int count, Task task) {
         Round current = new Round(task, count);
         if (count > 1) {
@@ -106,7 +107,7 @@ final class ComputeThreads implements AutoCloseable {
         }
     }
 
-    /** With more threads than cores, the thread that is waited for may need this core. */
+    /** Spins, but yields periodically. With more threads than cores, the awaited thread may need this core. */
     @SuppressWarnings("ThreadPriorityCheck")
     private static void pause(int spins) {
         if (spins % SPINS_PER_YIELD == 0) {

@@ -22,13 +22,14 @@ import org.slf4j.LoggerFactory;
 import org.steelworks.core.io.Daemons;
 
 /**
- * The fastest kernels that are ready. The Vector API is slower than a plain loop until the C2 compiler has compiled it. The scalar
- * kernels therefore run first, while a background thread warms up the vector kernels. Both give the same bits. Any thread.
+ * Selects between the scalar and SIMD kernels. The Vector API is slower than a plain loop until the C2 JIT compiler has
+ * compiled it, so the scalar kernels are used while a background thread warms up the SIMD kernels. Both give
+ * bit-identical results. Thread-safe.
  */
 public final class KernelChoice {
     private static final Logger LOG = LoggerFactory.getLogger(KernelChoice.class);
     private static final String MODULE = "jdk.incubator.vector";
-    /** A JVM that has not compiled a kernel after this many rounds of calls is not going to. */
+    /** The number of warm-up rounds after which the JIT is assumed unable to vectorize the kernels. */
     private static final int MAX_ROUNDS = 4000;
 
     private static final int CALLS_PER_ROUND = 100;
@@ -43,7 +44,10 @@ public final class KernelChoice {
 
     private KernelChoice() {}
 
-    /** Whether this CPU multiplies and adds in one instruction. Without it, the kernels would be a thousand times slower. */
+    /**
+     * Returns whether the CPU has fused multiply-add (FMA) instructions. Without them, the kernels would be a thousand
+     * times slower.
+     */
     public static boolean hasFma() {
         return isOn("UseFMA");
     }
@@ -89,7 +93,10 @@ public final class KernelChoice {
         }
     }
 
-    /** The module is loaded here, because {@code --add-modules} prints a warning and slows the start of every command. */
+    /**
+     * Defines a copy of {@code SimdKernels} specialized for one format. Loads the Vector API module reflectively,
+     * because {@code --add-modules} prints a warning and slows the start of every command.
+     */
     private static Kernels define(WeightFormat format) throws ReflectiveOperationException, IOException {
         Class.forName("jdk.internal.module.Modules")
                 .getMethod("loadModule", String.class)

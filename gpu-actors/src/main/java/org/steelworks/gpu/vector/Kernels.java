@@ -1,20 +1,20 @@
 package org.steelworks.gpu.vector;
 
 /**
- * The inner loops for one weight format. A panel holds the weights of 64 outputs, input after input. Each output is one chain of
- * fused multiply-adds over the inputs in order, and starts from the value that is already in {@code y}.
+ * Matmul and exp micro-kernels for one weight format. A panel is a block of the weight matrix with layout [input
+ * features][64 output features]. Each output is accumulated into {@code y} with fused multiply-adds in input order.
  */
 interface Kernels {
     /** The number of outputs in a panel. */
     int PANEL = 64;
 
-    /** At this distance below 0, {@link #exp} gives exactly 0. */
+    /** {@link #exp} clamps its argument to plus or minus this value, and returns exactly 0 at the lower bound. */
     float EXP_LIMIT = 88;
 
     float LOG2_E = 1.442695f;
-    /** Adding this rounds to a whole number, which is then in the low bits. */
+    /** Adding this constant rounds a float to an integer, which ends up in the low mantissa bits. */
     float ROUNDER = 0x1.8p23f;
-    // ln 2 in two parts. A product of the first with a small whole number is exact.
+    // ln 2 split into high and low parts for range reduction. The high part times a small integer is exact.
     float LN2_HIGH = 0x1.62e4p-1f;
     float LN2_LOW = 0x1.7f7d1cp-20f;
 
@@ -37,10 +37,13 @@ interface Kernels {
             int y0,
             int yStride);
 
-    /** Multiplies one row with two panels. They may be the same, with the same outputs. */
+    /**
+     * Multiplies one row by two panels, accumulating at {@code y0} and {@code y1}. For a single panel, pass it twice
+     * with {@code y0 == y1}.
+     */
     void pair(int[] first, int[] second, int offset, int inputs, float[] x, int x0, float[] y, int y0, int y1);
 
-    /** {@code y = exp((x - shift) * scale)} for a multiple of 16 numbers, within two units in the last place. */
+    /** Computes {@code y = exp((x - shift) * scale)} to within 2 ULP. {@code count} must be a multiple of 16. */
     void exp(float[] x, int from, int count, float shift, float scale, float[] y, int to);
 
     /** Multiplies any number of rows with a panel. */

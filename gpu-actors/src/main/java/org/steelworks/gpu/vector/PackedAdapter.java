@@ -5,7 +5,7 @@ import java.util.HashMap;
 import java.util.Map;
 import org.steelworks.core.model.LoraAdapter;
 
-/** A LoRA adapter as the CPU decoder reads it. Its scale is multiplied into B. Any number of decoders may share it. */
+/** A LoRA adapter packed for the CPU decoder, with its scale folded into B. Any number of decoders may share it. */
 public final class PackedAdapter {
     /** For a model without an adapter. */
     public static final PackedAdapter NONE = new PackedAdapter();
@@ -30,7 +30,7 @@ public final class PackedAdapter {
         return packed;
     }
 
-    /** Heap bytes of an adapter once it is packed, at most. */
+    /** Returns an upper bound on the heap size of the packed adapter, in bytes. */
     public static long bytes(LoraAdapter adapter) {
         long rank = adapter.rank();
         return Float.BYTES
@@ -52,7 +52,7 @@ public final class PackedAdapter {
         return matrix;
     }
 
-    /** Null if that linear layer is not adapted. */
+    /** Returns a linear layer's LoRA matrices, or null if the adapter does not target that layer. */
     LowRank of(String module) {
         return modules.get(module);
     }

@@ -3,7 +3,10 @@ package org.steelworks.gpu.vector;
 import java.io.IOException;
 import java.util.Arrays;
 
-/** A weight matrix in panels on the heap. Any thread may multiply with it, but not while it is filled. */
+/**
+ * A linear layer's weight matrix, packed on the heap in panels of 64 output features (see {@link Kernels}).
+ * Multiplication is thread-safe, but must not overlap with {@link #fill}.
+ */
 final class PackedMatrix {
     /** The number of rows per task, chosen so that their inputs stay in the L2 cache. */
     private static final int BLOCK_ROWS = 32;
@@ -30,7 +33,7 @@ final class PackedMatrix {
         this.format = int8 ? WeightFormat.INT8 : WeightFormat.BF16;
     }
 
-    /** Rounds up to whole panels. */
+    /** Rounds up to a multiple of {@link Kernels#PANEL}. */
     static int padded(int outputs) {
         return (outputs + Kernels.PANEL - 1) / Kernels.PANEL * Kernels.PANEL;
     }
@@ -95,7 +98,7 @@ final class PackedMatrix {
         }
     }
 
-    /** Copies the weights of one output, as an embedding lookup. */
+    /** Copies one row of the matrix as fp32. Used for embedding lookups. */
     void row(int output, float[] into, int offset) {
         int[] panel = panels[output / Kernels.PANEL];
         float scale = scales == null ? 1 : scales[output];
@@ -109,7 +112,10 @@ final class PackedMatrix {
         return rows == 1 ? (panels.length + 1) / 2 : panels.length * ((rows + BLOCK_ROWS - 1) / BLOCK_ROWS);
     }
 
-    /** Does one task of {@code y = x W^T}. A row of {@code y} has {@link #padded} outputs. */
+    /**
+     * Computes one of the {@link #tasks} tiles of {@code y = x W^T}. The row stride of {@code y} is the {@link #padded}
+     * number of output features.
+     */
     void multiply(int task, float[] x, int xStride, int rows, float[] y) {
         multiply(task, x, xStride, rows, y, false);
     }

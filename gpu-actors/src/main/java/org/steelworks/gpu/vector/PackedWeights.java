@@ -17,12 +17,15 @@ import org.steelworks.core.tensor.Shape;
 import org.steelworks.gpu.kernel.DeviceProgress;
 import org.steelworks.gpu.tensor.FlatVectors;
 
-/** All weights of a dense model, as the CPU decoder reads them. Several decoders may share them, but not while they are filled. */
+/**
+ * The weights of a dense model, packed for the CPU decoder. Several decoders may share them, except during
+ * {@link #fill}.
+ */
 public final class PackedWeights {
-    /** Below this number of parameters, the scalar kernels answer sooner than the vector kernels are compiled. */
+    /** Models up to this parameter count do not wait for the SIMD warm-up, because the scalar kernels finish sooner. */
     private static final long SMALL_MODEL = 5_000_000;
 
-    /** Gives a range of a parameter as little-endian fp32, up to the buffer's limit. */
+    /** Reads a parameter's elements from index {@code first} as little-endian fp32, until the buffer is full. */
     public interface Source {
         void read(Parameter parameter, long first, ByteBuffer out) throws IOException;
 
@@ -70,7 +73,7 @@ public final class PackedWeights {
         }
     }
 
-    /** Whether the CPU decoder computes this model on this CPU. */
+    /** Returns whether the CPU decoder can run this model, which requires a SwiGLU feed-forward and a CPU with FMA. */
     public static boolean supports(ModelSpec spec) {
         return spec.feedForward().isSwiGlu() && KernelChoice.hasFma();
     }
@@ -121,7 +124,7 @@ public final class PackedWeights {
         }
     }
 
-    /** Returns when the kernels for these weights have their full speed. */
+    /** Blocks until the SIMD kernels for these weights have finished warming up. */
     public void awaitVectorKernels() {
         KernelChoice.awaitBest(WeightFormat.FP32);
         matrices.values().forEach(matrix -> KernelChoice.awaitBest(matrix.format()));

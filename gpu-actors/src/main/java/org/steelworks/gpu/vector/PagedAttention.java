@@ -3,7 +3,10 @@ package org.steelworks.gpu.vector;
 import java.util.Arrays;
 import org.steelworks.core.spec.AttentionSpec;
 
-/** Causal attention of a few neighbouring tokens over a {@link PagedCache}. Each thread has its own, because it keeps scratch memory. */
+/**
+ * Causal attention for up to {@link #TOKENS} consecutive query tokens over a {@link PagedCache}. It holds scratch
+ * buffers, so each thread needs its own instance.
+ */
 final class PagedAttention {
     /** The number of query tokens processed together. */
     static final int TOKENS = 4;
@@ -52,7 +55,7 @@ final class PagedAttention {
             kernels.multiply(page, cache.keysAt(keyHead), headSize, queries, 0, headSize, rows, scores, from, width);
         }
         for (int row = 0; row < rows; row++) {
-            // Later positions get the weight 0, and adding their products changes no bit.
+            // Apply the causal mask. Masked positions get a weight of exactly 0, so they do not affect the output.
             Arrays.fill(scores, row * width + position + row / group + 1, (row + 1) * width, Float.NEGATIVE_INFINITY);
             sums[row] = exponentiate(kernels, row * width, width);
         }
@@ -73,7 +76,7 @@ final class PagedAttention {
         }
     }
 
-    /** The numerators of a softmax, in place. Returns their sum. */
+    /** Computes the unnormalized softmax of one row of scores in place, and returns its sum. */
     private float exponentiate(Kernels kernels, int from, int count) {
         float[] row = scores;
         float largest = row[from];

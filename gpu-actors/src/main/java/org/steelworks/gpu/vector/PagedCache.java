@@ -6,8 +6,9 @@ import java.util.List;
 import org.steelworks.core.spec.ModelSpec;
 
 /**
- * The tokens, keys and values of one sequence, in pages of 64 positions that are allocated as it grows. A full page never changes, so
- * sequences with a common prefix share it. A head's keys and values in a page are fp32 panels. Not thread-safe.
+ * The paged KV cache and token IDs of one sequence. Pages hold 64 positions and are allocated on demand. Full pages are
+ * immutable, so sequences with a common prefix share them. Keys and values are stored per head as fp32 panels (see
+ * {@link Kernels}). Not thread-safe.
  */
 public final class PagedCache {
     static final int PAGE = Kernels.PANEL;
@@ -92,12 +93,15 @@ public final class PagedCache {
         return pages.get(page)[layer];
     }
 
-    /** The offset of a head's key panel, whose inputs are key elements and whose outputs are positions. */
+    /** Returns the offset in a page of a head's keys, which have the layout [head dimension][64 positions]. */
     int keysAt(int head) {
         return head * headWords(headSize);
     }
 
-    /** The offset of a value panel, whose inputs are positions and whose outputs are 64 value elements. */
+    /**
+     * Returns the offset in a page of one panel of a head's values, which has the layout [64 positions][64 head
+     * dimensions].
+     */
     int valuesAt(int head, int panel) {
         return keysAt(head) + PAGE * (headSize + panel * Kernels.PANEL);
     }

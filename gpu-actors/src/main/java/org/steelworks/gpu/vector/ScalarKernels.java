@@ -71,7 +71,7 @@ record ScalarKernels(WeightFormat format) implements Kernels {
             float rounded = value * LOG2_E + ROUNDER;
             float power = rounded - ROUNDER;
             float rest = Math.fma(power, -LN2_LOW, Math.fma(power, -LN2_HIGH, value));
-            // the Taylor series of exp(rest)
+            // Taylor series of exp on the range-reduced argument.
             float sum = Math.fma(1f / 5040, rest, 1f / 720);
             sum = Math.fma(Math.fma(Math.fma(sum, rest, 1f / 120), rest, 1f / 24), rest, 1f / 6);
             sum = Math.fma(Math.fma(Math.fma(sum, rest, 1f / 2), rest, 1f), rest, 1f);

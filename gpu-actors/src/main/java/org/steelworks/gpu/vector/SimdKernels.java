@@ -7,10 +7,11 @@ import jdk.incubator.vector.VectorOperators;
 import jdk.incubator.vector.VectorSpecies;
 
 /**
- * The kernels in the Vector API. Outputs lie across the lanes, so each lane repeats {@link ScalarKernels} exactly.
+ * The kernels implemented with the Vector API. Each SIMD lane computes one output feature, so results are bit-identical
+ * to {@link ScalarKernels}.
  *
- * <p>{@link KernelChoice} defines this class once for each weight format, which makes the format a constant for the JIT compiler.
- * The loops call no helper methods: a vector that is passed to a method that is not inlined is allocated on the heap.
+ * <p>{@link KernelChoice} defines this class once for each weight format, which makes the format a constant for the JIT
+ * compiler. The loops call no helper methods, because a vector passed to a non-inlined method is allocated on the heap.
  */
 final class SimdKernels implements Kernels {
     private static final VectorSpecies<Float> FLOATS =
@@ -47,7 +48,7 @@ final class SimdKernels implements Kernels {
             float[] y,
             int y0,
             int yStride) {
-        // Rows beyond the last one repeat it.
+        // In a partial tile, clamp the row index so that the unused rows recompute the last valid one.
         int x1 = x0 + Math.min(1, rows - 1) * xStride;
         int y1 = y0 + Math.min(1, rows - 1) * yStride;
         int x2 = x0 + Math.min(2, rows - 1) * xStride;

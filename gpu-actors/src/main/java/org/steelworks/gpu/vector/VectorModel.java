@@ -15,14 +15,14 @@ import org.steelworks.gpu.model.ComputeCancelled;
 import org.steelworks.gpu.model.RotaryFrequencies;
 
 /**
- * The forward pass of a dense model. The logits after a token depend on the weights and on the tokens up to it, and on nothing else.
- * One caller at a time.
+ * The CPU forward pass of a dense model. It is batch-invariant: the logits at a position depend only on the weights and
+ * the tokens up to that position. Not thread-safe.
  */
 public final class VectorModel implements AutoCloseable {
     /** The maximum number of logit rows materialized at a time. */
     private static final int LOGIT_ROWS = 32;
 
-    /** New tokens of a sequence. A pass has at most one part of each sequence. */
+    /** The new tokens of one sequence, with its KV cache. A sequence may appear at most once in a forward pass. */
     public record Part(PagedCache cache, int[] ids) {}
 
     /**
@@ -45,7 +45,7 @@ public final class VectorModel implements AutoCloseable {
             List<Linear> inner,
             Linear down) {}
 
-    /** Neighbouring rows of one sequence. */
+    /** Consecutive token rows of one sequence. */
     private record Span(PagedCache cache, int row, int position, int tokens) {}
 
     private final ModelSpec spec;
@@ -65,7 +65,7 @@ public final class VectorModel implements AutoCloseable {
     private final Activations gate;
     private final Activations up;
     private final Activations exponentials;
-    /** Cosines, then sines. */
+    /** The RoPE values of each row: cosines followed by sines. */
     private final Activations rotation;
 
     /** The buffers for the outputs of LoRA's A matrices, keyed by the linear layer's output buffer. */
@@ -269,8 +269,8 @@ public final class VectorModel implements AutoCloseable {
     }
 
     /**
-     * Applies linear layers to one input, without their biases. An adapter's B accumulates into the frozen matrix's
-     * output.
+     * Applies linear layers to one input, without their biases. The output of a LoRA B matrix is added to that of the
+     * base weight.
      */
     private void multiply(Activations x, int rows, List<Linear> linears) {
         List<Product> first = new ArrayList<>();
@@ -329,7 +329,7 @@ public final class VectorModel implements AutoCloseable {
         }
     }
 
-    /** The logarithm of the sum of the exponentials, which turns logits into log-probabilities. */
+    /** Computes log-sum-exp. Subtracting it from the logits gives log-probabilities. */
     public static double logSumExp(float[] logits) {
         float largest = Float.NEGATIVE_INFINITY;
         for (float logit : logits) {

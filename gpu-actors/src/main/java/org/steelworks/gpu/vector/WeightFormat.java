@@ -1,20 +1,22 @@
 package org.steelworks.gpu.vector;
 
 /**
- * How a panel stores the weights of one input. Output {@code 16 * quarter + lane} is in word {@code lane} of a group of 16 words, so
- * a vector of any width up to 16 loads neighbouring outputs.
+ * The storage format of a panel, which is a tile of a weight matrix with 64 output features. For each input feature,
+ * the weight of output {@code 16 * quarter + lane} is in word {@code lane} of a group of 16 32-bit words. A SIMD load
+ * of up to 16 lanes therefore reads consecutive outputs.
  */
 public enum WeightFormat {
     FP32(64),
-    /** Two weights in a word. */
+    /** Two bf16 weights per 32-bit word. */
     BF16(32),
     /**
-     * Four weights in a word, and a scale for each output. A weight is its word shifted left, without a mask. The lower bytes thus
-     * act as a fraction, and the byte is rounded with that fraction taken into account.
+     * Four int8 weights per 32-bit word, with one scale per output feature. A weight is decoded by shifting its byte to
+     * the top of the word, without masking. The lower bytes then act as a fractional part, which quantization
+     * compensates for when rounding.
      */
     INT8(16);
 
-    /** The value of one step of a word's top byte. */
+    /** The integer value of one quantization step in a word's top byte. */
     static final float INT8_STEP = 0x1p24f;
 
     /** The number of 32-bit words per input in a panel. */
@@ -41,7 +43,11 @@ public enum WeightFormat {
         return (float) (panel[word] << (24 - 8 * quarter));
     }
 
-    /** @param rows the 64 outputs' weights, row after row; for int8 between -127 and 127 */
+    /**
+     * Packs weights into a panel.
+     *
+     * @param rows the weights as a row-major [64, inputs] matrix. For int8, they must be scaled to [-127, 127]
+     */
     void pack(float[] rows, int inputs, int[] panel) {
         int quarter = 16 * inputs;
         for (int k = 0; k < inputs; k++) {

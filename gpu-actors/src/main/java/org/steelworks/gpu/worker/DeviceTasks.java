@@ -50,7 +50,10 @@ final class DeviceTasks {
     private final Consumer<Throwable> fatal;
     private final List<List<Bucket>> sections;
     private final AtomicLong computeTicket = new AtomicLong();
-    /** Its queue is bounded by the sums of one step. The thread ends when it has been idle for a minute. */
+    /**
+     * Runs the gradient sums that overlap the backward pass. Its queue holds at most one step's sums. The thread exits
+     * after a minute of idleness.
+     */
     private final Executor sumThread =
             new ThreadPoolExecutor(0, 1, 1, TimeUnit.MINUTES, new LinkedBlockingQueue<>(), task -> {
                 Thread thread = new Thread(task, "steel-reduce-early");
@@ -88,7 +91,7 @@ final class DeviceTasks {
                 runDevice.memory().buckets().bySection(runDevice.memory().table());
     }
 
-    /** @param arrived how many items and parts of items have arrived so far */
+    /** @param arrived the number of items and item fragments received so far */
     Progress progress(long arrived) {
         Activity current = activity;
         if (runDevice.pins().isWaiting()) {
@@ -128,7 +131,7 @@ final class DeviceTasks {
         WeightGate gate = new WeightGate(sections, awaited);
         weightGate = gate;
         SumWindow sums = new SumWindow(sumThread);
-        // a single worker on CPUs has neither a transfer to hide nor an idle core
+        // Overlapping is useless for a single CPU worker, which has no communication to hide and no idle core.
         window = machine.plan().generation().members().size() > 1
                         || setup.train().device() != TrainSpec.Device.CPU
                 ? sums
@@ -156,7 +159,8 @@ final class DeviceTasks {
                                 leaf -> tokens(ticket, step, leaf),
                                 () -> computeTicket.get() != ticket,
                                 listener);
-                        // reported before the remaining sums, which do not count towards this member's speed
+                        // Report before the remaining gradient sums run, so that they are not included in this member's
+                        // compute time.
                         agent.accept(() -> machine.onLeavesDone(generation, step, done, System.nanoTime()));
                         return done;
                     } finally {
@@ -166,7 +170,7 @@ final class DeviceTasks {
                 done -> {});
     }
 
-    /** Runs a sum beside the backward pass if one is running, and otherwise on the device thread. */
+    /** Runs a gradient sum concurrently with the backward pass if possible, and otherwise on the device thread. */
     private <T> void scheduleSum(String name, Supplier<T> sum, Consumer<T> callback) {
         Runnable early = () -> {
             try {
@@ -286,7 +290,10 @@ final class DeviceTasks {
                 digests -> machine.onDigested(generation, step, digests, System.nanoTime()));
     }
 
-    /** Invalidates the device's weights, since a member can reach a new base without a local load or update. */
+    /**
+     * Marks the device's copy of the weights as stale. A new generation can change the host weights without a local
+     * load or optimizer update.
+     */
     void invalidateWeights() {
         onDevice(Activity.LOADING, "invalidate weights", Executors.callable(runDevice::invalidateWeights), done -> {});
     }

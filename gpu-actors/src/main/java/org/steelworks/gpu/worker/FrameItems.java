@@ -25,7 +25,7 @@ final class FrameItems {
         };
     }
 
-    /** Returns the item in a frame, or null for block, credit and missing frames. */
+    /** Returns the item in a frame, or null for frames of kind BLOCK, CREDIT and MISSING. */
     static Item item(FrameKey key) {
         ItemKind kind = kind(key.kind());
         return kind == null ? null : new Item(kind, key.step(), key.bucket(), key.nodeLevel(), key.nodeIndex());

@@ -5,12 +5,12 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
 /**
- * Detects a blocked data plane between this member and the run's feed. If a firewall allows only the control link, the
- * member would otherwise be admitted, reported and restarted forever.
+ * Detects a blocked data plane between this member and the run's feed, the node that serves training data. Without this
+ * check, a member whose firewall allows only the control link would be admitted, reported and restarted forever.
  *
- * <p>The feed's liveness is checked elsewhere, so silence here indicates a network problem. Once the links have worked,
- * the member holds state and the step timeouts handle it instead. Streams that are missing for lack of shared memory
- * are always reported.
+ * <p>The feed's liveness is checked elsewhere, so a missing connection indicates a network problem. Once the links have
+ * worked, the step timeouts detect failures instead. A stream that cannot be opened for lack of shared memory is always
+ * reported.
  *
  * <p>This class uses no clock or network itself. Not thread-safe.
  */
@@ -25,7 +25,9 @@ final class LinkWatch {
      * then about to be killed.
      */
     static final long STOP_TIMEOUT_NS = 3_000_000_000L;
-    /** A longer gap between two updates is a pause of this process, during which nothing could arrive. */
+    /**
+     * Caps the time counted per update. A longer gap means that this process was paused and could not receive anything.
+     */
     private static final long MAX_UPDATE_GAP_NS = 100_000_000L;
 
     private final Endpoint local;

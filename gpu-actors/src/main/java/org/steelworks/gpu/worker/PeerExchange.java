@@ -92,7 +92,7 @@ final class PeerExchange {
         stateBuffers.clear();
         BitSet shared = new BitSet();
         for (int b = 0; selfIndex >= 0 && b < generation.buckets(); b++) {
-            // for a single reader, a stream copies no more than shared memory does
+            // Shared memory saves copies only if there are several local readers.
             shared.set(
                     b,
                     exchange.weightsReceivers(selfIndex, b).stream()
@@ -230,7 +230,7 @@ final class PeerExchange {
         return key.runTag() == runTag && key.generation() == machine.generation();
     }
 
-    /** The memory for an item from a peer, or null if it is not needed. */
+    /** Returns the receive buffer for an item from a peer, or null if the item is not needed. */
     ByteBuffer destination(FrameKey key, int totalLength) {
         if (key.kind() == FrameKind.MISSING || key.kind() == FrameKind.PREPARED) {
             return ByteBuffer.allocate(totalLength);
@@ -244,8 +244,8 @@ final class PeerExchange {
     }
 
     /**
-     * Accepts roots and reduced buckets by reference, to be read in place when they are summed or applied. All other
-     * items are copied on arrival.
+     * Accepts partial gradient sums (subtree roots) and reduced buckets without copying them. They are read from the
+     * sender's memory when summed or applied. Returns false for other items, which are copied on arrival.
      */
     boolean onRemote(FrameKey key, int totalLength, RemoteItem bytes, long nowNs) {
         boolean readInPlace = key.kind() == FrameKind.GRADIENT || key.kind() == FrameKind.REDUCED;

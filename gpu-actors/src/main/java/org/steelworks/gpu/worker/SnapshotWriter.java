@@ -18,16 +18,19 @@ import org.steelworks.gpu.state.SnapshotPins;
 import org.steelworks.gpu.state.SnapshotSink;
 
 /**
- * Writes one snapshot at a time on a thread of its own. A write may take any time while buckets keep reaching the disk. A write
- * that stalls is reported as failed, so that training continues without it. All methods belong to the agent thread.
+ * Writes one checkpoint snapshot at a time on a background thread. There is no overall timeout as long as buckets keep
+ * being written. A stalled write is reported as failed, so that training can continue. Agent thread only.
  */
 final class SnapshotWriter implements AutoCloseable {
     /** The minimum time without a written bucket before the disk counts as hung. */
     static final long STALL_NS = 30_000_000_000L;
 
-    /** The final sync reports no progress, so it gets this much more for each parameter: the time of a disk with 1 MB/s. */
+    /**
+     * The extra timeout per parameter for the final fsync, which reports no progress. It assumes a disk speed of 1
+     * MB/s.
+     */
     private static final long SYNC_NS_PER_ELEMENT = 12_000;
-    /** A longer gap between two ticks is a pause of this process, not of the disk. */
+    /** Caps the time counted per tick. A longer gap means that this process was paused, not that the disk stalled. */
     private static final long MAX_TICK_NS = 1_000_000_000L;
 
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotWriter.class);

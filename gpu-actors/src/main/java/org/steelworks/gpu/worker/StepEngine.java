@@ -56,7 +56,7 @@ final class StepEngine implements StepPort {
     private final DeviceTasks tasks;
     private final PeerExchange peers;
     private final LinkWatch links;
-    /** The number of received parts at the last tick. */
+    /** The number of item fragments received as of the last tick. */
     private long partsIn;
     /** The number of fully received items. Partly received large items are counted in {@link #partsIn}. */
     private long received;

@@ -6,8 +6,9 @@ import java.util.concurrent.Executor;
 import org.steelworks.gpu.kernel.DeviceProgress;
 
 /**
- * Lets gradient sums run on another thread during one backward pass. The window opens at the pass's first root. All sums that it
- * accepts end before the pass's device task does, so they keep their order with every other device task.
+ * Overlaps gradient sums with a backward pass by running them on another thread. The window opens when the pass
+ * produces its first subtree-root gradient. All accepted sums finish before the pass's device task does, which
+ * preserves their order relative to other device tasks.
  */
 final class SumWindow {
     private final Executor thread;
@@ -35,7 +36,7 @@ final class SumWindow {
         return open;
     }
 
-    /** Runs the sums that are left, and returns when none is running. Device thread. */
+    /** Stops accepting sums, runs the remaining ones and waits for them to finish. Device thread only. */
     void close() {
         synchronized (this) {
             open = false;

@@ -43,8 +43,8 @@ public final class WorkerEngine implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(WorkerEngine.class);
     private static final long TICK_NS = 5_000_000L;
     /**
-     * The interval between offers before the worker has a generation. Offers can be lost, so they continue less often
-     * afterwards.
+     * The interval between offers to join the run, until the worker is in a generation. Offers can be lost, so they
+     * continue at a longer interval afterwards.
      */
     private static final long OFFER_NS = 300_000_000L;
 
@@ -336,7 +336,6 @@ public final class WorkerEngine implements AutoCloseable {
         }
     }
 
-    /** The slot this process serves. */
     public WorkerSettings settings() {
         return settings;
     }

@@ -127,7 +127,7 @@ public final class CafeOrders {
         return text.startsWith("hey") ? text : Character.toUpperCase(text.charAt(0)) + text.substring(1);
     }
 
-    /** The order with one wrong detail, and a sentence that corrects it. */
+    /** Generates the order's text with one wrong detail, followed by a sentence that corrects it. */
     private String corrected(Order right) {
         int detail = random.below(4);
         Order wrong = new Order(

@@ -40,7 +40,7 @@ final class CorpusFolder {
         records += lines.size();
     }
 
-    /** CMMLU's columns: an unnamed index, Question, A, B, C, D, Answer. */
+    /** Writes a CSV file with CMMLU's columns: an unnamed index, Question, A, B, C, D, Answer. */
     void writeBenchmark(String name, List<ExamItem> items) throws IOException {
         StringBuilder csv = new StringBuilder(",Question,A,B,C,D,Answer\n");
         for (int i = 0; i < items.size(); i++) {

@@ -39,7 +39,7 @@ final class CounterRandom {
         return from.get(below(from.size()));
     }
 
-    /** {@code count} different elements in random order. */
+    /** Samples {@code count} elements without replacement. */
     <T> List<T> pickSome(List<T> from, int count) {
         return shuffled(from).subList(0, count);
     }

@@ -51,7 +51,10 @@ record Encyclopaedia(World world) {
         return new Entry(zh, summary, kept, List.of(kind));
     }
 
-    /** Lists of things of one category. They move the embeddings of a category together early in training. */
+    /**
+     * Generates an entry that lists things of the same category together, so that their embeddings cluster early in
+     * training.
+     */
     Entry lists(CounterRandom random) {
         StringBuilder lines = new StringBuilder();
         for (World.Category category : random.pickSome(world.categories(), 5)) {

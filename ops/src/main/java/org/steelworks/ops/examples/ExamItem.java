@@ -6,8 +6,8 @@ import java.util.List;
  * One multiple-choice question.
  *
  * @param options the four option texts, A to D
- * @param answer index of the right option
- * @param explanation a sentence that states the fact, for the exercise books
+ * @param answer the index of the correct option
+ * @param explanation a sentence that states the fact, for the training exercises
  */
 record ExamItem(World.Subject subject, String question, List<String> options, int answer, String explanation) {
 

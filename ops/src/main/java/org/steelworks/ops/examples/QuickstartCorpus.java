@@ -238,7 +238,7 @@ public final class QuickstartCorpus {
         return withDirtyRecords(lines, random);
     }
 
-    /** The lines with a few exact duplicates, broken records and a blank line among them. */
+    /** Returns a copy with a few exact duplicates, malformed records and a blank line inserted. */
     private static List<byte[]> withDirtyRecords(List<byte[]> lines, CounterRandom random) {
         List<byte[]> out = new ArrayList<>(lines);
         int duplicates = Math.max(1, lines.size() / 50);

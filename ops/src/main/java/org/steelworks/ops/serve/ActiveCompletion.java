@@ -40,7 +40,7 @@ final class ActiveCompletion {
     }
 
     /**
-     * Starts generating. The reader is called on another thread, possibly before this method returns.
+     * Starts generating. {@code reader} is called on another thread, possibly before this method returns.
      *
      * @throws ApiError if the generator's queue is full
      */

@@ -22,7 +22,10 @@ import org.steelworks.text.grammar.JsonGrammar;
 import org.steelworks.text.grammar.RefusedSchema;
 import org.steelworks.text.grammar.SchemaCompiler;
 
-/** Builds the grammar that {@code response_format}, {@code tool_choice} and strict tools impose on an answer. */
+/**
+ * Builds the constrained-decoding grammar for a request's {@code response_format}, {@code tool_choice} and strict
+ * tools.
+ */
 final class AnswerGrammar {
     private static final String FORMAT = "response_format";
     private static final Grammar SPACE = choice(range('\t', '\r'), literal(" "));
@@ -40,7 +43,7 @@ final class AnswerGrammar {
     private final ToolOptions tools;
 
     private final Optional<Grammar> content;
-    /** Empty unless calls are constrained. */
+    /** The model's tool call formats, or empty if tool calls are unconstrained. */
     private final List<CallFormat> formats;
 
     private final Map<String, Grammar> argumentsByName = new LinkedHashMap<>();
@@ -70,10 +73,11 @@ final class AnswerGrammar {
     }
 
     /**
-     * The grammars that the generated text must all match; none if it is free. They do not constrain the reasoning.
+     * Returns the grammars that the output must all match, or an empty list if it is unconstrained. Text inside the
+     * reasoning block is never constrained.
      *
-     * @param startsInside whether the prompt has opened the reasoning
-     * @param mayReason whether the model may open it before JSON or a forced call
+     * @param startsInside whether the prompt ends inside an open reasoning block
+     * @param mayReason whether the model may emit a reasoning block before JSON or a forced tool call
      */
     List<Grammar> afterReasoning(boolean startsInside, boolean mayReason) {
         if (allowsText()) {
@@ -134,7 +138,7 @@ final class AnswerGrammar {
         }
     }
 
-    /** Free text, in which the calls of one format are constrained. */
+    /** Matches free text in which any tool call of the given format is well-formed. */
     private Grammar textOrCalls(CallFormat format, boolean startsInside) {
         Grammar space = repeat(SPACE, 0, UNBOUNDED);
         Grammar answer = format.marker().isEmpty()
@@ -144,7 +148,10 @@ final class AnswerGrammar {
         return startsInside ? inside : choice(answer, sequence(space, literal(Reasoning.OPEN), inside));
     }
 
-    /** Text that starts with neither reasoning nor a brace, which would be a call. */
+    /**
+     * Matches text that starts with neither the reasoning tag nor a brace. In formats without a marker, a leading brace
+     * starts a tool call.
+     */
     private static Grammar untaggedText() {
         List<Grammar> texts = new ArrayList<>();
         texts.add(sequence(choice(range('!', '<' - 1), range('<' + 1, '{' - 1), range('{' + 1, 0xFF)), ANY_TEXT));
@@ -172,7 +179,10 @@ final class AnswerGrammar {
                 fixed(format.afterArguments()));
     }
 
-    /** A part of a call format, in which the model may choose or omit the id. */
+    /**
+     * Matches a literal part of a tool call format. If it has a call ID placeholder, the model may fill in or omit the
+     * ID.
+     */
     private static Grammar fixed(String part) {
         int at = part.indexOf(CallFormat.ID);
         if (at < 0) {

@@ -5,13 +5,15 @@ import java.util.UUID;
 import org.steelworks.text.chat.CallFormat;
 import org.steelworks.text.chat.CallScanner;
 
-/** Extracts tool calls from a choice's text, and passes the calls and the remaining text to the next reader. */
+/** Extracts tool calls from a choice's text, and forwards the calls and the remaining text to a downstream listener. */
 final class CallReader implements Choice.Listener, CallScanner.Listener {
     private final int choiceIndex;
     private final Choice.Listener reader;
     private final CallScanner scanner;
     private final String callFinishReason;
-    /** Whether the template writes ids. Mistral's templates do, and accept only nine letters or digits. */
+    /**
+     * Whether the chat template renders call IDs. Mistral's templates do, and require exactly nine letters or digits.
+     */
     private final boolean shortIds;
     /** Tokens whose logprobs have not been forwarded yet. */
     private List<OutputToken> tokens = List.of();

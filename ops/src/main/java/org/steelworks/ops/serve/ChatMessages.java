@@ -67,7 +67,10 @@ final class ChatMessages {
                 .orElse("");
     }
 
-    /** An id or a name, or empty. Some clients number their calls. */
+    /**
+     * Returns an ID or name field as text, or an empty string if it is absent. Numbers are accepted, because some
+     * clients send numeric call IDs.
+     */
     private static String label(Fields owner, String name) {
         return owner.node(name).map(JsonNode::asText).orElse("");
     }

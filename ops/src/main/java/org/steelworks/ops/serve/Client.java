@@ -10,8 +10,9 @@ final class Client {
     private volatile boolean endsWithBody;
 
     /**
-     * Notes a request and returns it. If the connection's last request has a body that arrives after its headers, Pekko HTTP
-     * ends the stream of requests with that body, although the client still waits.
+     * Records whether the request stream will end normally with this request's body, and returns the request. If a
+     * connection's last request has a streamed body, Pekko HTTP completes the request stream after that body, even
+     * though the client is still waiting for the response.
      */
     HttpRequest onRequest(HttpRequest request) {
         boolean last = request.protocol().equals(HttpProtocols.HTTP_1_0)
@@ -23,7 +24,7 @@ final class Client {
         return request;
     }
 
-    /** The connection's stream of requests has ended. */
+    /** Called when the connection's request stream ends. */
     void requestsEnded(boolean failed) {
         disconnected = failed || !endsWithBody;
     }

@@ -88,7 +88,7 @@ record CompletionHandler(Materializer materializer, ServeMetrics metrics, InFlig
 
     private CompletionStage<HttpResponse> respondStreaming(
             Job job, ActiveCompletion answer, Client client, Runnable release) {
-        // the token that completes a call may bring the call and text on both sides of it
+        // A token that completes a tool call can produce three events: preceding text, the call and following text.
         int perToken = job.order.tools().callable().isEmpty() ? 1 : 3;
         long events = job.order.mostTokens().stream()
                         .mapToLong(maxTokens -> (long) perToken * maxTokens + EXTRA_EVENTS)

@@ -100,7 +100,7 @@ final class Fields {
                 .toList();
     }
 
-    /** The field {@code name}, which must not be blank. */
+    /** Returns the required, non-blank {@code "name"} field. */
     String name() {
         return text("name")
                 .filter(name -> !name.isBlank())

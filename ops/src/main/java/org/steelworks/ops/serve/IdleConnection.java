@@ -16,8 +16,8 @@ import org.apache.pekko.util.ByteString;
 import scala.concurrent.duration.FiniteDuration;
 
 /**
- * Closes one connection when it has had no open request for a time, or when its client has stopped reading a stream for that
- * time. Pekko's own idle timeout counts bytes, so it would also end an answer that takes long to compute. Thread-safe.
+ * Closes a connection after a timeout if it has no request in progress, or if its client has stopped reading a streamed
+ * response. Pekko's own idle timeout is based on traffic, so it would also abort a slow generation. Thread-safe.
  */
 final class IdleConnection {
     private final Duration limit;
@@ -33,7 +33,7 @@ final class IdleConnection {
         this.materializer = materializer;
     }
 
-    /** The handler of one new connection. The stages that {@code respond} returns must not fail. */
+    /** Returns the flow that handles one new connection. The futures that {@code respond} returns must not fail. */
     static Flow<HttpRequest, HttpResponse, NotUsed> handler(
             Function<HttpRequest, CompletionStage<HttpResponse>> respond, Duration limit, Materializer materializer) {
         IdleConnection connection = new IdleConnection(limit, materializer);

@@ -240,7 +240,7 @@ final class ModelRegistry implements AutoCloseable {
         SharedGenerator.Limits limits = limits(size);
         long bytes = size.bytes(settings.slots, limits.memory() + limits.prefixCacheBytes())
                 - size.shared().bytes();
-        // a model that fits only with the GPU's reserve gets the whole GPU
+        // Cap the estimate, so that a model that needs the GPU's safety margin can still be loaded alone.
         return isLimitedByGpu() ? Math.min(bytes, memory) : bytes;
     }
 

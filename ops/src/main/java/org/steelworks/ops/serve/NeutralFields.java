@@ -10,7 +10,7 @@ import java.util.TreeSet;
  * server's behaviour, and rejected by name otherwise.
  */
 final class NeutralFields {
-    /** These never change an answer, or only together with a field that is refused. */
+    /** These fields never affect the output, or do so only in combination with a rejected field. */
     private static final String[] IGNORED = {
         "user",
         "safety_identifier",
@@ -33,7 +33,7 @@ final class NeutralFields {
         "dynatemp_exponent"
     };
 
-    /** The names, by their neutral values in JSON. */
+    /** Maps a set of accepted no-op values, as JSON text, to the fields that accept them. */
     private static final Map<Set<String>, List<String>> NEUTRAL = Map.of(
             Set.of("0"),
             List.of(

@@ -1,9 +1,9 @@
 package org.steelworks.ops.serve;
 
 /**
- * How the reasoning of one request's answers is found and returned.
+ * Controls how a request's reasoning output is parsed and returned.
  *
- * @param startsInside whether the prompt has opened the reasoning
- * @param separate whether it goes to {@code reasoning_content} instead of {@code content}
+ * @param startsInside whether the prompt ends inside an open reasoning block
+ * @param separate whether reasoning is returned in {@code reasoning_content} instead of {@code content}
  */
 record ReasoningOptions(boolean startsInside, boolean separate) {}

@@ -159,12 +159,15 @@ final class ServedModel implements AutoCloseable {
                         .anyMatch(Reasoning.CLOSE::equals);
     }
 
-    /** Whether the prompt of a conversation that the template accepts ends inside the reasoning. */
+    /**
+     * Returns whether the rendered prompt ends inside an open reasoning block. The template must accept the
+     * conversation.
+     */
     boolean opensReasoning(ChatRequest conversation) {
         return chat.opensReasoning(conversation);
     }
 
-    /** Whether a prompt ends with closed reasoning, which is how templates turn thinking off. */
+    /** Returns whether the prompt ends with the closing reasoning tag, which is how templates disable thinking. */
     boolean closesReasoning(int[] prompt) {
         // enough tokens for the tag and the white space after it, even at one token per byte
         int from = Math.max(0, prompt.length - 2 * Reasoning.CLOSE.length());

@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
-/** Reads the variables that a request gives to the chat template. Clients have several spellings for thinking on and off. */
+/** Parses a request's chat template variables. Accepts the various ways in which clients enable or disable thinking. */
 final class TemplateOptions {
     private static final String THINKING = "enable_thinking";
     private static final String EFFORT = "reasoning_effort";
@@ -69,7 +69,10 @@ final class TemplateOptions {
         return ON.contains(value.toString()) || EFFORTS.contains(effort.asText());
     }
 
-    /** Templates have the word "think" in their tags, and not as a variable. */
+    /**
+     * Returns whether the template uses this variable. The name "think" is excluded, because it would match the
+     * reasoning tags.
+     */
     private static boolean isVariable(String name, Predicate<String> templateUses) {
         return !name.equals("think") && templateUses.test(name);
     }

@@ -3,7 +3,7 @@ package org.steelworks.ops.serve;
 import java.time.Duration;
 import java.util.List;
 
-/** Wraps a reader and records the times of its first and last event, for latency metrics. */
+/** Wraps a listener and records the times of its first and last event, for latency metrics. */
 final class Timing implements Choice.Listener {
     private final Choice.Listener reader;
     private final long startNs = System.nanoTime();

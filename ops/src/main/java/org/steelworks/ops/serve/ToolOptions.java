@@ -64,7 +64,7 @@ record ToolOptions(
                 if (functions.isEmpty()) {
                     throw ApiError.invalid(field, field + " requires a call, but tools is empty: give a function");
                 }
-                // a small model that is made to call tends to repeat the call, so several are allowed only on request
+                // Small models tend to repeat a forced tool call, so parallel calls must be requested explicitly.
                 yield new ToolOptions(templateTools, functions, true, parallel && !legacy, legacy);
             }
             default -> throw ApiError.invalid(field, field + " must be none, auto, required or a named function");

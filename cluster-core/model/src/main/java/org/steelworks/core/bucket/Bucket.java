@@ -1,11 +1,12 @@
 package org.steelworks.core.bucket;
 
 /**
- * A contiguous range of one flat vector: the unit of reduce, update, replicate, transfer, checkpoint and verify.
+ * A contiguous range of one flattened parameter vector. Gradient reduction, optimizer updates, replication, transfers,
+ * checkpoints and verification all work bucket by bucket.
  *
- * @param ordinal position in {@link BucketPlan#buckets()}
- * @param vector ordinal of the flat vector
- * @param offset first element in the vector, a multiple of 1,024
- * @param length elements, at most 2^20
+ * @param ordinal the index in {@link BucketPlan#buckets()}
+ * @param vector the index of the flat vector
+ * @param offset the index of the first element in the vector, a multiple of 1,024
+ * @param length the number of elements, at most 2^20
  */
 public record Bucket(int ordinal, int vector, long offset, int length) {}

@@ -70,7 +70,7 @@ public final class BucketPlan {
         return buckets.get(ordinal);
     }
 
-    /** Buckets of each section of the plan's model, in order. */
+    /** Returns the buckets grouped by model section, in order. */
     public List<List<Bucket>> bySection(ParameterTable table) {
         List<List<Bucket>> sections = new ArrayList<>();
         for (int section = 0; section < table.sections(); section++) {

@@ -33,7 +33,11 @@ public final class Sha256 {
         return hex(digest);
     }
 
-    /** @param progress is given the length of each piece that was read */
+    /**
+     * Hashes a whole file.
+     *
+     * @param progress called with the number of bytes after each read
+     */
     public static String of(FileChannel file, LongConsumer progress) throws IOException {
         MessageDigest digest = digest();
         ByteBuffer buffer = ByteBuffer.allocate((int) Math.min(BUFFER, file.size() + 1));

@@ -207,7 +207,7 @@ final class Xxh3Lanes {
         for (int i = 0; i < lanes.length; i += 2) {
             long left = lanes[i] ^ SECRET.getLong(secret + i * Long.BYTES);
             long right = lanes[i + 1] ^ SECRET.getLong(secret + (i + 1) * Long.BYTES);
-            // the 128 bits of the unsigned product, folded
+            // XOR the high and low halves of the unsigned 128-bit product.
             long upper = Math.multiplyHigh(left, right) + (left >> 63 & right) + (right >> 63 & left);
             sum += left * right ^ upper;
         }

@@ -17,7 +17,7 @@ final class ConfigKeys {
         this.prefix = prefix;
     }
 
-    /** The keys of the object under {@code key}. */
+    /** Returns an accessor for the nested object under {@code key}. */
     ConfigKeys within(String key) {
         return new ConfigKeys(object.path(key), prefix + key + ".");
     }
@@ -60,7 +60,7 @@ final class ConfigKeys {
         return hasTyped(key, JsonNode::isBoolean, "true or false") ? get(key).booleanValue() : defaultValue;
     }
 
-    /** Whether the key has a value; one of another type is refused. */
+    /** Returns whether the key has a non-null value. Throws if the value has the wrong type. */
     private boolean hasTyped(String key, Predicate<JsonNode> type, String expected) {
         if (has(key) && !type.test(get(key))) {
             throw invalid(key, expected + " is expected");
@@ -68,7 +68,10 @@ final class ConfigKeys {
         return has(key);
     }
 
-    /** A token id, or the first of a list; -1 for null, and {@code defaultValue} for an absent key. */
+    /**
+     * Returns a token ID, or the first ID of a list. Returns -1 for a null value and {@code defaultValue} for an absent
+     * key.
+     */
     int tokenId(String key, int defaultValue) {
         if (!has(key)) {
             return isNull(key) ? -1 : defaultValue;

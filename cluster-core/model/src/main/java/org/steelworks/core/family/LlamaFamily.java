@@ -5,7 +5,10 @@ import org.steelworks.core.spec.AttentionSpec;
 import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.ModelSpec;
 
-/** Llama 2 and 3.x, SmolLM2 and TinyLlama: no biases, unless {@code attention_bias} or {@code mlp_bias} asks for them. */
+/**
+ * Llama 2 and 3.x, SmolLM2 and TinyLlama. Linear layers have no bias unless {@code attention_bias} or {@code mlp_bias}
+ * is set.
+ */
 final class LlamaFamily extends ModelFamily {
     private static final Defaults DEFAULTS = new Defaults(32_000, 11_008, 0, 2048, 1, 2);
 

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import org.steelworks.core.spec.AttentionSpec;
 import org.steelworks.core.spec.ModelSpec;
 
-/** Mistral: no biases, and maybe a sliding window, which limits {@link ModelSpec#maxPositions}. */
+/** Mistral. Linear layers have no bias. An optional sliding attention window caps {@link ModelSpec#maxPositions}. */
 final class MistralFamily extends ModelFamily {
     private static final Defaults DEFAULTS = new Defaults(32_000, 14_336, 8, 131_072, 1, 2);
     private static final String WINDOW = "sliding_window";

@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import org.steelworks.core.spec.ModelSpec;
 
-/** The supported model families, and which of them a model or a {@code config.json} belongs to. */
+/** The registry of supported model families. Looks up the family of a model spec or a {@code config.json}. */
 public final class ModelFamilies {
     private static final ModelFamily STEEL = new SteelFamily();
     private static final List<ModelFamily> ALL =

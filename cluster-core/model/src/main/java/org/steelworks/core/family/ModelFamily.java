@@ -7,9 +7,9 @@ import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.ModelSpec;
 
 /**
- * One {@code model_type}: reads its {@code config.json} as a {@link ModelSpec} and writes it again. Keys that change what is
- * computed are checked, absent keys take the defaults of transformers, and other keys are ignored. {@link ModelFamilies}
- * lists the families.
+ * Converts between {@code config.json} and {@link ModelSpec} for one Hugging Face {@code model_type}. Keys that affect
+ * the computation are validated, absent keys take the transformers defaults, and other keys are ignored.
+ * {@link ModelFamilies} lists the families.
  */
 public abstract class ModelFamily {
     private final String modelType;
@@ -25,22 +25,24 @@ public abstract class ModelFamily {
         return modelType;
     }
 
-    /** The class in transformers. */
+    /** Returns the transformers model class name, such as {@code LlamaForCausalLM}. */
     public final String architecture() {
         return architecture;
     }
 
-    /** Whether the export of a model that was trained from a random start states Apache-2.0 as its licence. */
+    /** Whether exports of models trained from scratch declare the Apache-2.0 licence. */
     public boolean exportsLicence() {
         return false;
     }
 
-    /** Whether transformers needs the modelling file that an export brings along. */
+    /** Whether transformers needs the export's custom model code ({@code modeling_steel.py}) to load the model. */
     public boolean needsModellingFile() {
         return false;
     }
 
-    /** Reads a configuration; throws {@link IllegalArgumentException} with the key of what is not supported. */
+    /**
+     * Parses a configuration. Throws an {@link IllegalArgumentException} naming the key if a setting is unsupported.
+     */
     abstract ModelSpec read(ConfigKeys keys);
 
     /** Returns the configuration that checkpoints store. {@link ModelFamilies#read} restores {@code spec} from it. */
@@ -53,7 +55,7 @@ public abstract class ModelFamily {
         return spec;
     }
 
-    /** The {@code config.json} of an exported model, without the type of its weights. */
+    /** Returns the {@code config.json} of an exported model, without the dtype. */
     public final ObjectNode export(ModelSpec spec) {
         ObjectNode config = JsonNodeFactory.instance.objectNode();
         config.put("model_type", modelType).putArray("architectures").add(architecture);
@@ -72,10 +74,11 @@ public abstract class ModelFamily {
     void addExportKeys(ModelSpec spec, ObjectNode config) {}
 
     /**
-     * The values that a family's configuration class gives to absent keys, where families differ.
+     * The defaults of the transformers config class that differ between families.
      *
-     * @param kvHeads 0 for as many as query heads
-     * @param bosId -1 for none, like {@code eosId}
+     * @param kvHeads the number of KV heads, or 0 to use the number of query heads
+     * @param bosId the BOS token ID, or -1 for none
+     * @param eosId the EOS token ID, or -1 for none
      */
     record Defaults(int vocabSize, int intermediateSize, int kvHeads, int maxPositions, int bosId, int eosId) {}
 

@@ -5,7 +5,11 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.ModelSpec;
 
-/** Qwen1.5, Qwen2 and Qwen2.5: query, key and value have a bias. */
+/**
+ * Qwen1.5, Qwen2 and Qwen2.5. The query, key and value projections have a bias.
+ *
+ * <p>Stored manifests and evaluation journals depend on the keys that {@link #write} emits and on their order.
+ */
 class Qwen2Family extends ModelFamily {
     private static final Defaults DEFAULTS = new Defaults(151_936, 22_016, 0, 32_768, -1, -1);
 
@@ -23,7 +27,7 @@ class Qwen2Family extends ModelFamily {
         return readShared(keys, DEFAULTS).build();
     }
 
-    /** Qwen's {@code sliding_window} means nothing without this switch. */
+    /** Rejects {@code use_sliding_window=true}. Qwen ignores {@code sliding_window} unless that flag is set. */
     static void refuseSlidingWindow(ConfigKeys keys) {
         if (keys.bool("use_sliding_window", false)) {
             throw keys.invalid(
@@ -31,7 +35,6 @@ class Qwen2Family extends ModelFamily {
         }
     }
 
-    /** Stored manifests and evaluation journals depend on these keys and on their order. */
     @Override
     public boolean exportsLicence() {
         return true;
@@ -70,7 +73,10 @@ class Qwen2Family extends ModelFamily {
         return config;
     }
 
-    /** Transformers takes {@code intermediate_size} as the inner width, so the export states it already divided. */
+    /**
+     * Divides {@code intermediate_size} by {@code mlp_div_ratio}, because transformers uses it directly as the MLP
+     * width.
+     */
     @Override
     public ModelSpec exported(ModelSpec spec) {
         return spec.toBuilder()

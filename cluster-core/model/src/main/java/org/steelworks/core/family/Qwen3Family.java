@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import org.steelworks.core.spec.AttentionSpec;
 import org.steelworks.core.spec.ModelSpec;
 
-/** Dense Qwen3: each query head and key head is normalised, and the head size does not follow from the width. */
+/** Dense Qwen3. It uses per-head QK normalisation, and its {@code head_dim} is independent of {@code hidden_size}. */
 final class Qwen3Family extends ModelFamily {
     private static final Defaults DEFAULTS = new Defaults(151_936, 22_016, 32, 32_768, -1, -1);
 

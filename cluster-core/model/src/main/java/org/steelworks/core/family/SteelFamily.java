@@ -9,8 +9,9 @@ import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
 
 /**
- * Steel-LLM's variants: Qwen2 with another feed-forward part. They are exported as {@code model_type steel} with a modelling
- * file, because a library that took them for Qwen2 would silently start with random feed-forward weights.
+ * Steel-LLM's variants of Qwen2, which replace the feed-forward block. They are exported as {@code model_type steel}
+ * with custom model code, because loading them as Qwen2 would silently leave the feed-forward weights randomly
+ * initialised.
  */
 final class SteelFamily extends Qwen2Family {
     SteelFamily() {

@@ -22,7 +22,7 @@ public record HubCache(Map<String, String> environment) {
         return new HubCache(System.getenv());
     }
 
-    /** The value of the first of these variables that is not blank. */
+    /** Returns the value of the first of these environment variables that is not blank. */
     public Optional<String> first(String... names) {
         return Stream.of(names)
                 .map(name -> environment.getOrDefault(name, "").strip())
@@ -49,7 +49,7 @@ public record HubCache(Map<String, String> environment) {
         return Matcher.quoteReplacement(environment.getOrDefault(name, variable.group()));
     }
 
-    /** The folder with the token, and by default with the downloads. */
+    /** Returns the Hugging Face home folder, which contains the access token and, by default, the downloads. */
     public Path home() {
         return path("HF_HOME").orElseGet(() -> userCaches().resolve("huggingface"));
     }
@@ -73,7 +73,7 @@ public record HubCache(Map<String, String> environment) {
                 .map(pinned -> repository.resolve("snapshots").resolve(pinned.revision()));
     }
 
-    /** The folder of a repository in a folder of downloaded models. */
+    /** Returns a repository's folder in the cache. */
     public static Path repository(Path cache, HubName name) {
         return cache.resolve("models--" + name.repository().replace("/", "--"));
     }

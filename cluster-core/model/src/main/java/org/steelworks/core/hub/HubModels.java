@@ -19,8 +19,8 @@ public interface HubModels {
     };
 
     /**
-     * Resolves a name to a commit, and downloads the configuration and chat template into its {@link #folder} if the
-     * use needs them. Downloads no weights or vocabulary.
+     * Resolves a name to a commit. Downloads the configuration and chat template into {@link #folder} if the recipe key
+     * needs them. Downloads no weights or vocabulary.
      */
     HubName pin(HubUse use) throws HubException;
 
@@ -28,7 +28,8 @@ public interface HubModels {
     Path folder(HubName pinned);
 
     /**
-     * Returns a resolver that gives an unpinned name the commit that a run recorded for the same key and repository.
+     * Returns a resolver that reuses the commits of an earlier run. An unpinned name resolves to the commit recorded
+     * for the same recipe key and repository.
      */
     default HubModels withRecordedCommits(List<HubUse> recorded) {
         HubModels hub = this;

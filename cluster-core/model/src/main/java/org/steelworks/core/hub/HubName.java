@@ -38,7 +38,9 @@ public record HubName(String repository, String revision) {
         return parse(text).filter(name -> !Files.exists(StepName.folderOf(folder.resolve(text))));
     }
 
-    /** The model and commit that a snapshot folder of a cache holds; empty for any other path. */
+    /**
+     * Extracts the repository and commit from the path of a cache snapshot folder. Returns empty for any other path.
+     */
     public static Optional<HubName> ofSnapshot(Path folder) {
         Matcher snapshot = SNAPSHOT.matcher(folder.toString());
         return snapshot.matches()

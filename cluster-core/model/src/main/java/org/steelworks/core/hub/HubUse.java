@@ -9,7 +9,10 @@ import java.util.List;
  * @param part the files that the run needs from the repository
  */
 public record HubUse(String key, HubName name, HubPart part) {
-    /** This use with the commit that a run recorded for the same key and repository, unless it names a commit itself. */
+    /**
+     * Returns the recorded reference with the same recipe key and repository. Returns this reference if it is already
+     * pinned to a commit or none matches.
+     */
     HubUse asRecorded(List<HubUse> recorded) {
         return recorded.stream()
                 .filter(run -> !name.pinned()

@@ -17,8 +17,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * A process that this one started. Its standard error is drained unless the builder redirects it, and the last lines are kept for
- * error messages. Closing it kills it with its descendants. Thread-safe.
+ * A subprocess. Its standard error is drained unless the builder redirects it, and the last lines are kept for error
+ * messages. {@link #close} kills the process and its descendants. Thread-safe.
  */
 public final class ChildProcess implements AutoCloseable {
     private static final int TAIL_LINES = 5;

@@ -40,7 +40,7 @@ public final class Disk {
         }
     }
 
-    /** Flushes a file's content, or a folder's names, to the disk (fsync). */
+    /** Flushes a file's content or a directory's entries to disk (fsync). */
     public static void sync(Path path) throws IOException {
         try (FileChannel channel = FileChannel.open(path)) {
             channel.force(true);
@@ -52,7 +52,10 @@ public final class Disk {
         return Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
     }
 
-    /** Gives a finished file its final name durably. The files in a folder must have been flushed already. */
+    /**
+     * Renames a finished temporary file or folder atomically and durably (fsync, rename, fsync of the parent). The
+     * files inside a folder must have been flushed already.
+     */
     public static Path publish(Path temporary, Path target) throws IOException {
         sync(temporary);
         rename(temporary, target);

@@ -9,7 +9,7 @@ import java.util.concurrent.Executor;
 public final class Futures {
     private Futures() {}
 
-    /** The failure itself, without the wrapper that a dependent stage adds. */
+    /** Unwraps a {@link CompletionException}. Returns any other failure unchanged. */
     public static Throwable cause(Throwable failure) {
         return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
     }

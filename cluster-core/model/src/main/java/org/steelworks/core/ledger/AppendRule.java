@@ -6,10 +6,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Decides whether shards may be added to a run's data, and computes the new ledger. In each set that gets shards, the
- * current segment ends at the given sample, and the unread rest of its pass is shuffled together with the new blocks.
- * Past samples, the sets and their weights do not change. A set's samples are counted by {@link MixtureSchedule}, so
- * data cannot be added to a run that reads several sets in Steel-LLM's order.
+ * Decides whether shards may be added to a run's data, and computes the new ledger. In each shard set that gets new
+ * shards, the current segment ends at the given sample. The unread remainder of its epoch is then shuffled together
+ * with the new blocks. Past samples, the sets and their weights do not change.
+ *
+ * <p>Per-set sample counts come from {@link MixtureSchedule}, so data cannot be added to a run that mixes several sets
+ * in Steel-LLM's sample order.
  */
 public final class AppendRule {
 

@@ -45,7 +45,7 @@ public final class BlockTable {
         return List.copyOf(shards);
     }
 
-    /** Number of the set that shard {@code shard} belongs to. */
+    /** Returns the index of the set that contains shard {@code shard}. */
     public int setOf(int shard) {
         return owners.get(shard).set();
     }

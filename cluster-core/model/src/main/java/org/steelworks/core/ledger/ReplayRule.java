@@ -52,7 +52,8 @@ public final class ReplayRule {
     }
 
     /**
-     * Compares answer digests. Equal answers with different rewards can only mean a nondeterministic reward function.
+     * Compares the digests of the generated completions (high half) and their rewards (low half). Equal completions
+     * with different rewards can only mean a nondeterministic reward function.
      */
     private static void compareAnswers(List<String> differences, Digest128 recorded, Digest128 replayed) {
         boolean same = recorded.high() == replayed.high();

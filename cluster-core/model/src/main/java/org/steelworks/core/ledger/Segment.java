@@ -5,12 +5,12 @@ import java.util.List;
 /**
  * A range of a shard set's samples that is shuffled with one permutation key. It ends where the next segment begins.
  *
- * <p>Its first pass (epoch) shuffles together the {@code carried} samples left over from the previous segment's
- * interrupted pass and, after them, the blocks of its own shards. Later passes cover all blocks of this and all earlier
- * segments of the set.
+ * <p>Its first epoch is a permutation of the {@code carried} samples left over from the previous segment's interrupted
+ * epoch, followed by the blocks of the added shards. Later epochs cover all blocks of this and all earlier segments of
+ * the set.
  *
  * @param firstSample the 0-based index, within its set, of the segment's first sample
- * @param carried the number of samples left over from the previous segment's pass, or 0 for the first segment
+ * @param carried the number of samples left over from the previous segment's epoch, or 0 for the first segment
  * @param key seeds the permutation together with the run's seed. Unique within a ledger
  * @param shards the shards that this segment adds, in order. Never empty
  */
@@ -32,7 +32,7 @@ public record Segment(long firstSample, long carried, long key, List<ShardEntry>
         return shards.stream().mapToLong(ShardEntry::blocks).reduce(0L, Math::addExact);
     }
 
-    /** Returns the number of samples in the first pass. */
+    /** Returns the number of samples in the segment's first epoch. */
     public long firstPass() {
         return Math.addExact(carried, ownBlocks());
     }

@@ -50,8 +50,8 @@ public record SetLedger(long weight, List<Segment> segments) {
     }
 
     /**
-     * Returns the number of samples left in the last segment's current pass, at the set's sample {@code nextSample}.
-     * This is 0 if a pass has just ended, and the whole first pass if the segment has not begun.
+     * Returns the number of samples left in the last segment's current epoch, at the set's sample {@code nextSample}.
+     * This is 0 if an epoch has just ended, and the whole first epoch if the segment has not begun.
      */
     public long restOfPass(long nextSample) {
         return restOfPass(segments, nextSample);

@@ -13,10 +13,10 @@ import org.steelworks.core.spec.ModelSpec;
  * ({@code GemmRate}), and the highest measurement is used.
  */
 public final class FlopCount {
-    /** A multiplication and an addition, in one forward and two backward products. */
+    /** FLOPs per multiply-accumulate (MAC): two each for the forward matmul and the two backward matmuls. */
     private static final int PER_MULTIPLICATION = 6;
 
-    /** Frozen weights need no product for their own gradient. */
+    /** FLOPs per multiply-accumulate with frozen weights, which skip the weight-gradient matmul. */
     private static final int PER_FROZEN_MULTIPLICATION = 4;
 
     private FlopCount() {}
@@ -39,7 +39,7 @@ public final class FlopCount {
         FeedForwardSpec spec = table.spec().feedForward();
         double experts = (double) table.length(LayerPart.MLP_IN) + table.length(LayerPart.MLP_OUT);
         double routing = (double) table.length(LayerPart.ROUTER) + table.length(LayerPart.PHI);
-        // scoring, dispatching and combining are products of equal size
+        // Soft MoE's routing logits, dispatch and combine are three matmuls of equal cost.
         return spec.mixesPositions()
                 ? 3 * tokens * routing + spec.slotsPerExpert() * experts
                 : tokens * (routing + experts);

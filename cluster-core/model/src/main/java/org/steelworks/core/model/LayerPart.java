@@ -1,19 +1,22 @@
 package org.steelworks.core.model;
 
 /**
- * The parts into which the kernels split the two flat vectors of a decoder layer, in their order. A part that a model lacks
- * has length 0, so each part has the same index in every model. {@code kernels/layout.ts} lists the same order.
+ * The parameter groups of a decoder layer, in the order in which they are stored in the layer's two flat vectors. A
+ * group that a model lacks has length 0, so each group has the same index in every model. {@code kernels/layout.ts}
+ * lists the same order.
  */
 public enum LayerPart {
     QKV(VectorKind.MATMUL),
     QKV_BIAS(VectorKind.MATMUL),
     OUTPUT(VectorKind.MATMUL),
     OUTPUT_BIAS(VectorKind.MATMUL),
-    /** The gate matrices of all experts, then their up matrices. */
+    /** The gate projection weights of all experts, followed by their {@code up_proj} weights. */
     MLP_IN(VectorKind.MATMUL),
-    /** The down matrices of all experts; with senet their second gates come first. */
+    /**
+     * The {@code down_proj} weights of all experts. In a senet MLP, the {@code gate_down_proj} weights precede them.
+     */
     MLP_OUT(VectorKind.MATMUL),
-    /** The gating matrix of softmoe_v1, or the score of softmoe_v2. */
+    /** The MoE router weights: {@code gating.weight} in softmoe_v1, or {@code score} in softmoe_v2. */
     ROUTER(VectorKind.MATMUL),
     ROUTER_BIAS(VectorKind.MATMUL),
     MLP_IN_BIAS(VectorKind.MATMUL),

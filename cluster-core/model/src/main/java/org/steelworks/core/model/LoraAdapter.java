@@ -51,7 +51,7 @@ public record LoraAdapter(int rank, float scale, SortedMap<String, LowRank> modu
         return values;
     }
 
-    /** Number of values. */
+    /** Returns the adapter's parameter count. */
     public long elements() {
         return modules.values().stream()
                 .mapToLong(module -> (long) module.a.length + module.b.length)
@@ -59,10 +59,10 @@ public record LoraAdapter(int rank, float scale, SortedMap<String, LowRank> modu
     }
 
     /**
-     * Adds {@code scale * B A} to a range of a base model's parameter. The result does not depend on how a parameter is cut into
-     * ranges.
+     * Merges the adapter into a range of a base weight by adding {@code scale * B A}. The result does not depend on how
+     * the weight is split into ranges.
      *
-     * @param first first element of the range inside the parameter
+     * @param first the index of the range's first element within the parameter
      */
     public void addTo(Parameter parameter, long first, FloatBuffer range) {
         LowRank module = parameter.name().endsWith(".weight")

@@ -22,7 +22,7 @@ public record Parameter(String name, Shape shape, int vector, long offset, Init 
         }
     }
 
-    /** Elements of the tensor. */
+    /** Returns the number of elements. */
     public long length() {
         return shape.elements();
     }

@@ -15,9 +15,9 @@ public final class ParameterInit {
     private ParameterInit() {}
 
     /**
-     * Fills {@code out} from its position on with elements {@code first ..} of {@code parameter}.
+     * Fills the remainder of {@code out} with the parameter's initial values.
      *
-     * @param first first element inside the parameter
+     * @param first the index of the first element to generate within the parameter
      */
     public static void fill(Parameter parameter, long seed, long first, FloatBuffer out) {
         Parameter.Init init = parameter.init();
@@ -33,12 +33,12 @@ public final class ParameterInit {
         }
     }
 
-    /** Uniform, with mean 0 and deviation 1. */
+    /** Returns a uniform sample with mean 0 and standard deviation 1. */
     private static double uniform(long key, long i) {
         return StrictMath.sqrt(3) * (2 * (mix(key, 2 * i) >>> 11) * UNIT - 1);
     }
 
-    /** Standard normal number of counter {@code i} under {@code key}. */
+    /** Returns the standard normal sample for {@code key} and counter {@code i}. */
     static double normal(long key, long i) {
         double u = ((mix(key, 2 * i) >>> 11) + 1) * UNIT;
         double v = (mix(key, 2 * i + 1) >>> 11) * UNIT;

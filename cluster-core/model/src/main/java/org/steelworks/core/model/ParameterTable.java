@@ -74,17 +74,17 @@ public final class ParameterTable {
         return base;
     }
 
-    /** Number of sections: embedding, layers, head. */
+    /** Returns the number of sections: one for the embedding, one per decoder layer and one for the LM head. */
     public int sections() {
         return spec.layers() + 2;
     }
 
-    /** Vectors in order of section, matmul before fp32; empty ones are left out. */
+    /** Returns the non-empty vectors ordered by section, with each section's matmul vector before its fp32 vector. */
     public List<FlatVector> vectors() {
         return List.copyOf(vectors);
     }
 
-    /** Elements of the longest flat vector. */
+    /** Returns the length of the longest flat vector, in elements. */
     public long longestVector() {
         return vectors().stream().mapToLong(FlatVector::length).max().orElse(0);
     }
@@ -124,7 +124,10 @@ public final class ParameterTable {
         return vectors.stream().mapToLong(FlatVector::length).sum();
     }
 
-    /** Every A of the layer, then every B. As in PEFT, A is uniform between plus and minus 1 / sqrt(inputs), and B is zero. */
+    /**
+     * Adds a layer's LoRA A matrices, followed by its B matrices. As in PEFT, A is initialized uniformly within plus or
+     * minus 1 / sqrt(in_features), and B is zero.
+     */
     private void addAdapter(int layer) {
         List<String> modules = LoraSpec.adaptable(spec).stream()
                 .map(name -> LoraSpec.module(layer, name))
@@ -222,8 +225,8 @@ public final class ParameterTable {
     }
 
     /**
-     * Uses Steel-LLM's initialization: standard deviation 1 for score, 1 / sqrt(d) for phi, and the constant 1 for
-     * scale.
+     * Adds the MoE router parameters with Steel-LLM's initialization: standard deviation 1 for {@code score}, 1 /
+     * sqrt(hidden size) for {@code phi}, and the constant 1 for {@code scale}.
      */
     private void addMixture(Section section, String prefix) {
         int d = spec.hiddenSize();

@@ -5,8 +5,10 @@ package org.steelworks.core.model;
  * fp32.
  */
 public enum VectorKind {
-    /** Weights and biases of matrix products. */
+    /** The weights and biases of linear layers. */
     MATMUL,
-    /** Parameters that autocast leaves in fp32: norm gains, embeddings, phi and scale. */
+    /**
+     * Parameters that autocast leaves in fp32: norm weights, embeddings, and Soft MoE's {@code phi} and {@code scale}.
+     */
     FP32
 }

@@ -74,18 +74,21 @@ public record Reason(String code, String literal, List<Reason> arguments, List<R
         return new Reason(code, literal, arguments.stream().map(Reason::summary).toList(), List.of());
     }
 
-    /** Everything that {@link #summary} leaves out. */
+    /** Returns the details of this reason and of its arguments, which {@link #summary} omits. */
     public List<Reason> allDetails() {
         return Stream.concat(arguments.stream().flatMap(argument -> argument.allDetails().stream()), details.stream())
                 .toList();
     }
 
-    /** The sentence and its details in English, for logs and for the text fields of files and of the API. */
+    /** Renders the message and its details in English, for logs and for text fields in files and the API. */
     public String english() {
         return render(ReasonCode::english, "; ");
     }
 
-    /** The sentence and its details in the language of {@code templates}. An unknown code is shown with its arguments. */
+    /**
+     * Renders the message and its details with the given localized templates. An unknown code is shown with its
+     * arguments.
+     */
     public String render(Function<ReasonCode, String> templates, String separator) {
         List<String> values = arguments.stream()
                 .map(argument -> argument.render(templates, separator))

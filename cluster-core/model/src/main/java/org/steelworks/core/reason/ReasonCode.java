@@ -8,9 +8,9 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * The kinds of {@link Reason}, each with its English sentence. In a sentence, {@code {0}} stands for the first argument, and {@code
- * {0:step}} for a count with its noun. The sentences may be reworded. Names and the order of arguments are stored in files and are part
- * of the API, so they stay as they are.
+ * The kinds of {@link Reason}, each with an English message template. In a template, {@code {0}} is the first argument,
+ * and {@code {0:step}} is a count followed by a pluralized noun. Templates may be reworded. Constant names and argument
+ * order must not change, because they are stored in files and exposed in the API.
  */
 public enum ReasonCode {
     // Composition
@@ -191,7 +191,7 @@ public enum ReasonCode {
     CANNOT_RESUME("{0}. Put the checkpoint back, or continue in a new chapter with --new-chapter"),
     CHECKPOINT_SKIPPED("skipped step {0}: {1}"),
 
-    // The node that feeds a run
+    // The node that serves a run's training data
     FEED_STAYS("{0} feeds the run"),
     FEED_HASHING("{0} is hashing new or changed shards in {1}: {2} of {3} MiB"),
     SHARD_DAMAGED("the shard {0} on {1} was damaged without a change of its size or times: check the disk, restore the "
@@ -313,12 +313,12 @@ public enum ReasonCode {
         this.english = english;
     }
 
-    /** The code with this key; empty for one that a newer version has written. */
+    /** Looks up a code by key. Returns empty for an unknown key, such as one written by a newer version. */
     public static Optional<ReasonCode> find(String key) {
         return Optional.ofNullable(BY_KEY.get(key));
     }
 
-    /** The spelling in files and in the API, such as {@code worker_lost}. */
+    /** Returns the serialized name used in files and the API, such as {@code worker_lost}. */
     public String key() {
         return name().toLowerCase(Locale.ROOT);
     }
@@ -328,7 +328,7 @@ public enum ReasonCode {
         return english;
     }
 
-    /** A reason of this kind. An argument that is not a reason itself is taken as text. */
+    /** Creates a reason with this code. Arguments that are not reasons are converted to plain text. */
     public Reason of(Object... arguments) {
         List<Reason> all = Arrays.stream(arguments)
                 .map(argument -> argument instanceof Reason reason ? reason : Reason.plain(String.valueOf(argument)))

@@ -86,7 +86,10 @@ public record FixedRecipeKeys(Map<String, String> values) {
         return differences;
     }
 
-    /** A folder may hold a copy of a hub model. */
+    /**
+     * Returns whether one {@code model.init} value is a hub name and the other a local folder, which may be a copy of
+     * the same model.
+     */
     private static boolean maybeSameModel(String key, String requested, String recorded) {
         List<String> both = List.of(requested, recorded);
         return key.equals(INIT)

@@ -52,17 +52,22 @@ public final class KeptInputs {
                 RecipeReader.parse(smallText(run.resolve(RECIPE)), RECIPE), RECIPE, run, Overrides.none(), false);
     }
 
-    /** Whether the ledger in a folder has a line. Until then, the run may be started again with other inputs. */
+    /**
+     * Returns whether the run's ledger is non-empty. A run with an empty ledger may be restarted with different inputs.
+     */
     public static boolean hasBegun(Path run) {
         return run.resolve("ledger.jsonl").toFile().length() > 0;
     }
 
-    /** A run's starting weights; empty if it keeps none, or if a standby node has copied only some of them. */
+    /**
+     * Returns the run's copy of its initial weights. Returns empty if there is no copy, or if it is incomplete on a
+     * standby node.
+     */
     public static Optional<Path> start(Path run) {
         return Optional.of(run.resolve(START)).filter(KeptInputs::hasWeights);
     }
 
-    /** A run's tokenizer, if it keeps one. */
+    /** Returns the run's copy of its tokenizer, if there is one. */
     public static Optional<Path> tokenizer(Path run) {
         return Optional.of(run.resolve(TOKENIZER)).filter(copy -> Stream.of("tokenizer.json", "vocab.json")
                 .map(copy::resolve)
@@ -88,7 +93,7 @@ public final class KeptInputs {
         }
     }
 
-    /** The keys of a resolved recipe whose files the run in a folder no longer opens. */
+    /** Returns the recipe keys whose source files the run no longer needs, because it has its own copies. */
     public static Set<String> replacedKeys(String resolvedYaml, Path run) {
         RecipeValues values =
                 RecipeReader.values(RecipeReader.parse(resolvedYaml, RECIPE), RECIPE, run, Overrides.none(), false);
@@ -101,7 +106,10 @@ public final class KeptInputs {
         return keys;
     }
 
-    /** Makes a training recipe use the copies of the run in {@code dir}. A fork uses those of its parent until it has begun. */
+    /**
+     * Redirects a training recipe's input paths to the copies in the run folder {@code dir}. A fork that has not
+     * started yet uses its parent's copies.
+     */
     static void apply(RecipeValues values, Path dir) {
         String parent = values.text("fork.run");
         Path run = (parent == null || hasBegun(dir) ? dir : Path.of(parent))
@@ -120,7 +128,7 @@ public final class KeptInputs {
     private void apply() throws IOException {
         boolean tunes = values.kind().isFineTuning();
         if (tunes && !Files.exists(run.resolve("examples/rows.json"))) {
-            // Missing rows must be re-encoded from the source files.
+            // The tokenized examples are missing and must be rebuilt from the source files.
             return;
         }
         String key = tunes ? INIT : "model.config";
@@ -134,7 +142,8 @@ public final class KeptInputs {
             start(run).ifPresent(copy -> use(INIT, copy));
         }
         tokenizer(run).ifPresent(copy -> use("model.tokenizer", copy));
-        // The rows already contain the reference log-probabilities, so the reference model is not looked up.
+        // The tokenized examples already include the reference log-probabilities, so the reference model is not
+        // resolved.
         use("dpo.reference", recorded.get("dpo.reference"));
     }
 
@@ -155,7 +164,7 @@ public final class KeptInputs {
             return requested != null && recordedValue != null;
         }
         Path path = Path.of(requested.toString());
-        // a relative path such as models/base reads as a hub name once it is deleted
+        // A relative path such as models/base is parsed as a hub name once the folder is deleted.
         return recordedValue instanceof String original
                 && !S3Url.isUrl(requested.toString())
                 && (requested instanceof HubName
@@ -207,7 +216,7 @@ public final class KeptInputs {
         return Files.readString(file);
     }
 
-    /** One field of the object in a file. The other fields are not kept in memory. */
+    /** Reads one top-level field of a JSON file without keeping the other fields in memory. */
     private static JsonNode field(Path file, String name) throws IOException {
         return JSON.reader().at("/" + name).forType(JsonNode.class).readValue(file.toFile());
     }

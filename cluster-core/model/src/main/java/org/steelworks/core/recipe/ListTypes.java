@@ -96,7 +96,7 @@ final class ListTypes {
         }
     }
 
-    /** Exactly two decay rates. */
+    /** The optimizer's two beta coefficients. */
     record Betas() implements ValueType {
         private static final Decimal RATE = new Decimal(0, false, 1);
 

@@ -108,7 +108,7 @@ final class LoraKeys {
         }
     }
 
-    /** Synchronized so that concurrent submits build one table at a time. */
+    /** Synchronized so that concurrent job submissions build only one parameter table at a time. */
     private static synchronized boolean isInFeedForward(ModelSpec model, String target) {
         return ParameterTable.of(model).parameters().stream()
                 .map(parameter -> "." + parameter.name() + ".")

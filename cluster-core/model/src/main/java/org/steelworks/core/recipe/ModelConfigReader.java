@@ -24,11 +24,12 @@ public final class ModelConfigReader {
     }
 
     /**
-     * Reads a configuration. One is read at a time, because the largest takes tens of megabytes while it is checked.
+     * Parses a configuration. Synchronized to bound memory use, because validating the largest model takes tens of
+     * megabytes.
      *
-     * @param json text of the file
-     * @param sourceName path of the file, named in errors
-     * @throws IllegalArgumentException naming file, key, value and what is expected
+     * @param json the file's content
+     * @param sourceName the file's path, for error messages
+     * @throws IllegalArgumentException naming the file, the key, and the actual and expected values
      */
     public static synchronized ModelSpec read(String json, String sourceName) {
         if (!(CanonicalJson.read(json, sourceName) instanceof ObjectNode config)) {

@@ -12,7 +12,7 @@ public final class NearestName {
         return within(Math.max(2, typed.length() / 3), typed, known);
     }
 
-    /** The nearest of the known names, however far it is; null if there are none. */
+    /** Returns the closest known name regardless of distance, or null if there are no known names. */
     public static String atAnyDistance(String typed, Collection<String> known) {
         return within(Integer.MAX_VALUE - 1, typed, known).orElse(null);
     }

@@ -22,7 +22,7 @@ import org.steelworks.core.recipe.YamlValue.Scalar;
 import org.steelworks.core.s3.S3Url;
 import org.steelworks.core.spec.PrepareSpec;
 
-/** Types of keys that name files, models or programs. */
+/** Value types for recipe keys that refer to files, models or programs. */
 final class PathTypes {
     private PathTypes() {}
 
@@ -130,7 +130,9 @@ final class PathTypes {
         }
     }
 
-    /** A possibly empty command line. Words that name a file in the recipe's folder become absolute paths. */
+    /**
+     * A command line, possibly empty. Arguments that name a file in the recipe's folder are resolved to absolute paths.
+     */
     record Command() implements ValueType {
         private static final Texts WORDS = new Texts();
 

@@ -25,7 +25,9 @@ public record Recipe(RunSpec spec, List<Setting> settings, List<Recipe> stages) 
         stages = List.copyOf(stages);
     }
 
-    /** Returns the spec of a training recipe. This and the next three accessors refuse a recipe of another kind. */
+    /**
+     * Returns the spec of a training recipe. This and the next three accessors throw if the recipe is of another kind.
+     */
     public RunSpec.Training training() {
         return specAs(RunSpec.Training.class, "pretrain, sft, dpo or grpo");
     }

@@ -36,7 +36,7 @@ public record RecipeProblem(Code code, String place, String key, String what, St
         return place + ": " + (key.isEmpty() ? "" : key + ": ") + what + ". " + hint + " [" + code.number() + "]";
     }
 
-    /** The same problem in a stage of a pipeline; stages count from 1. */
+    /** Returns a copy whose key is prefixed with the given pipeline stage, numbered from 1. */
     public RecipeProblem ofStage(int number) {
         return new RecipeProblem(
                 code, place, RecipeKeys.STAGES + "." + number + (key.isEmpty() ? "" : "." + key), what, hint);

@@ -45,7 +45,9 @@ public final class RecipeReader {
     private final Function<ModelSource, String> templates;
     private final HubModels hub;
     private final S3Keys.MetadataFetcher s3;
-    /** The folder of the run whose {@link KeptInputs} are used; null for the recipe's folder. */
+    /**
+     * The run folder that holds the saved copies of inputs ({@link KeptInputs}), or null to use the recipe's folder.
+     */
     private final Path run;
 
     /**
@@ -106,7 +108,7 @@ public final class RecipeReader {
     /**
      * Reads a recipe file.
      *
-     * @throws RecipeException when the file cannot be read or is refused
+     * @throws RecipeException if the file is unreadable or invalid
      */
     public Recipe read(Path file, Overrides overrides) {
         Path absolute = file.toAbsolutePath().normalize();
@@ -243,7 +245,7 @@ public final class RecipeReader {
         return new Source(root, file, baseFolder);
     }
 
-    /** Refuses a recipe of a kind that cannot be a stage. */
+    /** Throws if the recipe's kind is not allowed as a pipeline stage. */
     static void requireStage(YamlValue root) {
         if (root instanceof YamlValue.Fields fields
                 && fields.fields().containsKey("kind")
@@ -304,8 +306,8 @@ public final class RecipeReader {
     }
 
     /**
-     * Reads the fixed keys of a run's resolved recipe. Does not open the files that it names, since they may have
-     * moved.
+     * Reads the keys that cannot change on resume from a run's resolved recipe. Does not open the files that the recipe
+     * refers to, since they may have moved.
      *
      * @throws RecipeException if the recipe is invalid
      */

@@ -17,9 +17,9 @@ public sealed interface RecipeUse {
         DATA,
         /** Reads a model, its configuration or its tokenizer. */
         MODEL,
-        /** Reads a model, and adds scores to the run that it belongs to. */
+        /** Reads a model, and writes evaluation scores into the run that produced it. */
         SCORED_MODEL,
-        /** Reads a recipe of cleaning operators, and the models that it names. */
+        /** Reads a recipe of preprocessing operators, and the models that it refers to. */
         OPERATORS,
         /** Replays a run's steps, using everything that the run's recipe refers to. */
         VERIFIED_RUN,
@@ -43,10 +43,10 @@ public sealed interface RecipeUse {
     record Stored(String key, S3Url url, boolean writes) implements RecipeUse {}
 
     /**
-     * A program with its arguments.
+     * A command line.
      *
-     * @param written as in the recipe
-     * @param resolved as it would be run: a word that names a file in the recipe's folder is that file's absolute path
+     * @param written the arguments as written in the recipe
+     * @param resolved the arguments to execute, with files in the recipe's folder resolved to absolute paths
      */
     record Program(String key, List<String> written, List<String> resolved) implements RecipeUse {}
 }

@@ -15,7 +15,10 @@ import org.steelworks.core.spec.RunKind;
 
 /** Lists the paths and programs that a recipe and its stages refer to, without accessing files or the hub. */
 public final class RecipeUses {
-    /** Every key of type {@link PathTypes.PathText} needs an entry: its type does not say whether it is read or written. */
+    /**
+     * The purpose of each {@link PathTypes.PathText} key. Every such key needs an entry, because the type does not
+     * distinguish inputs from outputs.
+     */
     private static final Map<String, Purpose> PATHS = Map.of(
             "checkpoint.dir", Purpose.OUTPUT,
             "prepare.out", Purpose.OUTPUT,
@@ -25,7 +28,7 @@ public final class RecipeUses {
             "verify.run", Purpose.VERIFIED_RUN,
             "verify.checkpoints", Purpose.HELD_CHECKPOINTS);
 
-    /** Reads the stages of a pipeline that are files. */
+    /** Reads pipeline stages that are defined in separate files. */
     @FunctionalInterface
     public interface StageFiles {
         /** Gives the text of a file to {@code parser} and returns its result, or throws if the file may not be read. */
@@ -40,7 +43,7 @@ public final class RecipeUses {
     }
 
     /**
-     * Returns the uses in key declaration order.
+     * Returns the referenced resources in key declaration order.
      *
      * @param name the recipe's name in error messages
      * @param folder the base for relative paths

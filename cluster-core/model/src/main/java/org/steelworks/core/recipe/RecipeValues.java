@@ -52,7 +52,7 @@ final class RecipeValues {
         add("", root.place(), root);
     }
 
-    /** How many stages the file has. */
+    /** Returns the number of pipeline stages. */
     int stages() {
         return rawValues.get(RecipeKeys.STAGES) instanceof YamlValue.Items items
                 ? items.values().size()
@@ -215,7 +215,7 @@ final class RecipeValues {
         }
     }
 
-    /** The keys whose values are hub names, until {@link #pin} replaces those. */
+    /** Returns the keys whose values are hub names that {@link #pin} has not yet resolved. */
     List<HubUse> hubNames(RunKind kind) {
         List<HubUse> uses = new ArrayList<>();
         for (RecipeKey key : RecipeKeys.all()) {
@@ -234,7 +234,7 @@ final class RecipeValues {
         Map<HubName, HubName> commits = new HashMap<>();
         for (HubUse use : hubNames(kind)) {
             try {
-                // two keys with one name get one commit, even if the branch moves meanwhile
+                // Pin each name only once, so that keys sharing a name get the same commit even if the branch moves.
                 HubName name = hub.pin(new HubUse(use.key(), commits.getOrDefault(use.name(), use.name()), use.part()));
                 commits.put(use.name(), name);
                 pinned.put(use.key(), new HubUse(use.key(), name, use.part()));
@@ -257,13 +257,13 @@ final class RecipeValues {
         throwIfInvalid();
     }
 
-    /** The run reads {@code copy}, and the resolved recipe names {@code original}. */
+    /** Redirects a key to the local {@code copy}. The resolved recipe still records {@code original}. */
     void useCopy(String key, Object original, Object copy) {
         originals.put(key, original);
         values.put(key, copy);
     }
 
-    /** The keys whose values are a run's own copies. */
+    /** Returns the keys that were redirected to local copies. */
     Set<String> copiedKeys() {
         return Set.copyOf(originals.keySet());
     }

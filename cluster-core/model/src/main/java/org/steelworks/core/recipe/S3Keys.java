@@ -8,7 +8,7 @@ import org.steelworks.core.s3.S3Url;
 import org.steelworks.core.spec.DataSpec;
 import org.steelworks.core.spec.ExamplesSpec;
 
-/** The keys that may name inputs in S3. A run reads their copies in the {@link S3Cache}. */
+/** Handles recipe keys whose values may be S3 URLs. A run reads such inputs from the local {@link S3Cache}. */
 public final class S3Keys {
     private static final List<String> MODELS = List.of("model.config", "model.init", "model.tokenizer");
     private static final List<String> DATA = List.of("data.train", "data.validation", "prepare.in");

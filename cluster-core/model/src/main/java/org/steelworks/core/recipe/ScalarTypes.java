@@ -14,11 +14,11 @@ import java.util.Set;
 import org.steelworks.core.recipe.YamlValue.Scalar;
 import org.steelworks.core.spec.ClusterSpec;
 
-/** Types of keys that take one word, number or string. */
+/** Value types for scalar recipe keys. */
 final class ScalarTypes {
     private ScalarTypes() {}
 
-    /** One of a few words. */
+    /** One of a fixed set of strings. */
     record Choice(List<String> words) implements ValueType {
         @Override
         public Object read(YamlValue value, Path folder) throws WrongValue {
@@ -45,7 +45,7 @@ final class ScalarTypes {
         }
     }
 
-    /** A whole number in a range. */
+    /** An integer in an inclusive range. */
     record Whole(long min, long max) implements ValueType {
         @Override
         public Object read(YamlValue value, Path folder) throws WrongValue {
@@ -164,7 +164,7 @@ final class ScalarTypes {
         }
     }
 
-    /** Holders per bucket: {@code all} or a number. */
+    /** The number of replicas of each bucket: {@code all} or an integer. */
     record Replicas() implements ValueType {
         private static final Whole COUNT = new Whole(1, Integer.MAX_VALUE - 1);
 

@@ -22,7 +22,7 @@ public record Setting(String key, String text, Origin origin, HubUse hub, HubExc
         this(key, text, origin, null, null);
     }
 
-    /** The text of each setting by its key, in the same order. */
+    /** Maps each setting's key to its YAML value, preserving order. */
     public static Map<String, String> texts(List<Setting> settings) {
         Map<String, String> texts = new LinkedHashMap<>();
         settings.forEach(setting -> texts.put(setting.key(), setting.text()));

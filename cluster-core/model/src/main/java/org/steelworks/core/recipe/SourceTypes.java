@@ -24,7 +24,7 @@ import org.steelworks.core.spec.ExamplesSpec.Learn;
 import org.steelworks.core.spec.ExamplesSpec.Source;
 import org.steelworks.core.spec.Keyed;
 
-/** Types of keys that list training data with mixture weights. */
+/** Value types for recipe keys that list datasets with mixture weights. */
 final class SourceTypes {
     private SourceTypes() {}
 
@@ -172,7 +172,7 @@ final class SourceTypes {
         }
     }
 
-    /** The fields of a list element that names a path. */
+    /** Returns the fields of a list element. Throws if it has no {@code path} field. */
     private static Map<String, YamlValue.Field> withPath(YamlValue element) throws WrongValue {
         if (element instanceof YamlValue.Fields entry && entry.fields().containsKey("path")) {
             return entry.fields();

@@ -39,7 +39,7 @@ public final class TemplateDefault {
         return template != null && applies(recipe) ? with(recipe, template, OF_RUN) : recipe;
     }
 
-    /** The recipe and its stages as they were resolved by versions in which the default was always {@code qwen}. */
+    /** Applies the legacy default, which is always {@code qwen}, to the recipe and its stages. */
     public static Recipe ofEarlierVersions(Recipe recipe) {
         Recipe resolved = applies(recipe) ? with(recipe, ExamplesSpec.QWEN, OF_RUN) : recipe;
         return new Recipe(

@@ -5,7 +5,10 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.RunKind;
 
-/** Limits on the numbers of a training recipe that size a node's tables and buffers. {@code docs/reference/limits.md} lists them. */
+/**
+ * Upper bounds on the training settings that determine the size of a node's tables and buffers.
+ * {@code docs/reference/limits.md} lists them.
+ */
 final class TrainingLimits {
     private static final int MAX_GLOBAL_BATCH = 1 << 20;
     private static final int MAX_LEAVES = 1 << 16;
@@ -15,7 +18,10 @@ final class TrainingLimits {
 
     private TrainingLimits() {}
 
-    /** Refuses a recipe that exceeds a limit. Synchronized so that concurrent submits build one table at a time. */
+    /**
+     * Throws if a recipe exceeds a limit. Synchronized so that concurrent submissions build only one parameter table at
+     * a time.
+     */
     static synchronized void check(RunKind kind, RecipeValues values, ModelSpec model) {
         checkStep(kind, values);
         try {

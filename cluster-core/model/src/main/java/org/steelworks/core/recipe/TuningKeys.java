@@ -26,8 +26,8 @@ final class TuningKeys {
     }
 
     /**
-     * Checks the settings against the model. An MoE layer that mixes the whole sequence lets tokens see later tokens,
-     * and lets packed examples see each other.
+     * Checks the settings against the model. An MoE layer that mixes information across positions is not causal, and
+     * leaks information between packed examples.
      */
     static void checkModel(RunKind kind, RecipeValues values, ModelSpec spec) {
         boolean mixes = spec.feedForward().mixesPositions();
@@ -100,7 +100,7 @@ final class TuningKeys {
         return fields;
     }
 
-    /** @param word null for GRPO, whose prompts are never truncated */
+    /** @param word the value of {@code data.too_long}; null for GRPO, whose prompts are never truncated */
     private static TooLong tooLong(String word) {
         return word == null ? TooLong.DROP : Keyed.find(TooLong.class, word).orElseThrow();
     }

@@ -9,32 +9,34 @@ import org.steelworks.core.spec.ExamplesSpec.Source;
 import org.steelworks.core.spec.RunSpec;
 
 /**
- * Preserves how an existing run treats fine-tuning files without weights. A new run concatenates such files. Earlier
- * versions gave each file the weight 1 and wrote that into the resolved recipe.
+ * Keeps the default data mixture weights of existing fine-tuning runs. A new run concatenates data files that have no
+ * mixture weight. Earlier versions gave each file the weight 1 and wrote that into the resolved recipe.
  */
 public final class WeightDefault {
     private static final String TRAIN = "data.train";
     private static final String VALIDATION = "data.validation";
 
-    /** In a resolved list, either all files have a weight or none has, so the last one decides. */
+    /** In a resolved list, either all files have a mixture weight or none has, so only the last entry is checked. */
     private static final Pattern WEIGHTED = Pattern.compile(", weight: 1\\.0, learn: \\w+}]$");
 
     private WeightDefault() {}
 
-    /** Whether a recipe has several training or validation files without weights. */
+    /** Whether a recipe has several training or validation files without mixture weights. */
     public static boolean applies(Recipe recipe) {
         ExamplesSpec examples = recipe.spec() instanceof RunSpec.Training run ? run.examples() : null;
         return examples != null
                 && (Source.concatenated(examples.train()) || Source.concatenated(examples.validation()));
     }
 
-    /** Applies the default weights of the existing run that has these settings. */
+    /** Gives unweighted files the mixture weight 1 if the existing run's recipe did so. */
     public static Recipe ofRun(Recipe recipe, FixedRecipeKeys run) {
         return weighted(recipe, key -> WEIGHTED.matcher(run.values().getOrDefault(key, ""))
                 .find());
     }
 
-    /** The recipe and its stages as earlier versions resolved them. */
+    /**
+     * Resolves the recipe and its stages as earlier versions did, with the mixture weight 1 for each unweighted file.
+     */
     public static Recipe ofEarlierVersions(Recipe recipe) {
         Recipe resolved = weighted(recipe, key -> true);
         return new Recipe(

@@ -137,7 +137,7 @@ public final class YamlText {
                 default -> text;
             };
         } catch (JsonProcessingException | NumberFormatException e) {
-            // Such as .inf, which is a valid path or name. A reader that needs a number rejects NaN.
+            // A value like ".inf" is also a valid path or name. A caller that needs a number rejects the NaN.
             return Double.NaN;
         }
     }

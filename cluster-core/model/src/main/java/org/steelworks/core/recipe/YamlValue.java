@@ -30,8 +30,8 @@ public sealed interface YamlValue {
     /**
      * A string, number, boolean or null.
      *
-     * @param text as written; null for null
-     * @param value as YAML types it: String, Long, BigInteger, Double, Boolean or null
+     * @param text the source text, or null for a YAML null
+     * @param value the parsed value: String, Long, BigInteger, Double, Boolean or null
      */
     record Scalar(String text, Object value, Location place) implements YamlValue {
         @Override

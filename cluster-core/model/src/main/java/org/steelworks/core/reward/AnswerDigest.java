@@ -5,9 +5,10 @@ import java.util.List;
 import org.steelworks.core.digest.Digest128;
 
 /**
- * An additive digest of a step's answers and rewards. It is reduced together with the other per-leaf sums, so it does
- * not depend on which worker computed which leaf. Each prompt contributes 32-bit words, whose sum a double holds
- * exactly for millions of prompts. The first half of the digest covers the answers, and the second half the rewards.
+ * An additive digest of a step's sampled completions and their rewards. It is reduced together with the other per-leaf
+ * sums, so it does not depend on which worker computed which leaf. Each prompt contributes 32-bit words, whose sum a
+ * double holds exactly for millions of prompts. The first half of the digest covers the completions, and the second
+ * half the rewards.
  */
 public final class AnswerDigest {
     /** The number of 32-bit words in a digest. */
@@ -44,7 +45,7 @@ public final class AnswerDigest {
         return new double[] {answerHash >>> BITS, answerHash & MASK, rewardHash >>> BITS, rewardHash & MASK};
     }
 
-    /** The digest of a step from the sums over its prompts. */
+    /** Builds a step's digest from the element-wise sum of {@link #words} over its prompts. */
     public static Digest128 of(List<Double> sums) {
         return new Digest128(half(sums.get(0), sums.get(1)), half(sums.get(2), sums.get(3)));
     }

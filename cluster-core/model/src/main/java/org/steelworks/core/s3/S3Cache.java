@@ -4,7 +4,10 @@ import java.nio.file.Path;
 import java.util.Optional;
 import org.steelworks.core.hub.HubCache;
 
-/** Where a machine keeps its copies of S3 objects. A recipe's text has the URL, and its {@code RunSpec} the path of the copy. */
+/**
+ * The local cache of S3 objects. A recipe's text contains S3 URLs, and its parsed {@code RunSpec} contains the
+ * corresponding cache paths.
+ */
 public record S3Cache(Path root) {
     /** The environment variable that names the folder. */
     public static final String VARIABLE = "STEEL_S3_CACHE";

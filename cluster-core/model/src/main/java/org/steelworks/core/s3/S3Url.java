@@ -39,7 +39,11 @@ public record S3Url(String bucket, String key) {
         return text.regionMatches(true, 0, SCHEME, 0, SCHEME.length());
     }
 
-    /** Reads {@code s3://BUCKET/KEY}, with or without a final slash. Throws as the constructor does. */
+    /**
+     * Parses {@code s3://BUCKET/KEY}, with or without a trailing slash.
+     *
+     * @throws IllegalArgumentException if the URL is invalid
+     */
     public static S3Url parse(String text) {
         if (!isUrl(text)) {
             throw invalid("another scheme");
@@ -54,7 +58,10 @@ public record S3Url(String bucket, String key) {
         return new S3Url(parts[0], parts.length == 1 ? "" : parts[1].replaceFirst("/$", ""));
     }
 
-    /** The URL that was given where a path is expected. {@link Path} has turned its two slashes into one. */
+    /**
+     * Recovers an S3 URL that was parsed as a {@link Path}, which collapses the double slash. Returns empty for an
+     * ordinary path.
+     */
     public static Optional<S3Url> givenAs(Path path) {
         String text = (path + "/").replaceFirst("/", "//");
         return isUrl(text) ? Optional.of(parse(text)) : Optional.empty();

@@ -1,14 +1,14 @@
 package org.steelworks.core.spec;
 
 /**
- * The attention of every decoder layer.
+ * The attention configuration, shared by all decoder layers.
  *
- * @param heads query heads
- * @param kvHeads key and value heads; {@code heads} must be a multiple
- * @param headSize width of one head ({@code head_dim}); all heads together need not be as wide as the model
+ * @param heads the number of query heads
+ * @param kvHeads the number of key/value heads, which must divide {@code heads}
+ * @param headSize {@code head_dim}. Multiplied by the number of heads, it may differ from the hidden size
  * @param bias which projections have a bias
- * @param qkNorm whether each query head and key head passes an RMSNorm before the rotary embedding
- * @param window positions that a query sees ({@code sliding_window}); 0 for all
+ * @param qkNorm whether RMSNorm is applied to each query and key head before RoPE
+ * @param window the {@code sliding_window} size, or 0 for full attention
  */
 public record AttentionSpec(int heads, int kvHeads, int headSize, Bias bias, boolean qkNorm, int window) {
     /** Which projections have a bias. */

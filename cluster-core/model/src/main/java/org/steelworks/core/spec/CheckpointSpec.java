@@ -1,13 +1,13 @@
 package org.steelworks.core.spec;
 
 /**
- * When and where a run saves.
+ * The checkpoint settings of a run.
  *
- * @param dir folder of checkpoints, or null for {@code checkpoints} in the run's folder
- * @param everySteps steps between checkpoints; the last step is always saved
- * @param everyMinutes time after which a checkpoint is saved between those; 0 for never
- * @param keep newest checkpoints kept
- * @param keepEvery checkpoints at multiples of this step are never deleted; 0 for none
+ * @param dir the checkpoint folder, or null for {@code checkpoints} in the run's folder
+ * @param everySteps the interval in steps. The last step is always saved
+ * @param everyMinutes the time since the last checkpoint that triggers an additional one, or 0 to disable
+ * @param keep the number of recent checkpoints to keep
+ * @param keepEvery checkpoints at multiples of this step are never deleted, or 0 to disable
  * @param mirror the S3 URL to which the run is copied, or null
  */
 public record CheckpointSpec(
@@ -25,7 +25,10 @@ public record CheckpointSpec(
         return (long) Math.ceil(everyMinutes * 60e9);
     }
 
-    /** How many timed checkpoints a run of this duration keeps at most, besides the others. */
+    /**
+     * Returns the maximum number of timed checkpoints that a run of this duration retains, in addition to the
+     * step-based ones.
+     */
     public long timedKept(double runMinutes) {
         return everyMinutes == 0 ? 0 : (long) Math.min(keep, runMinutes / everyMinutes);
     }

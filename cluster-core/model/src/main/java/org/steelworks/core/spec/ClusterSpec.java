@@ -22,10 +22,16 @@ public record ClusterSpec(
     /** Every member holds every bucket. */
     public static final int ALL = Integer.MAX_VALUE;
 
-    /** The default on GPUs. The host updates each replica, and two are the fewest that survive the loss of a worker. */
+    /**
+     * The default replica count on GPUs. Each replica costs an optimizer update on the host, and two is the minimum
+     * that survives the loss of a worker.
+     */
     public static final int CUDA_REPLICAS = 2;
 
-    /** The default on GPUs, for the host's sums and optimizer. It is fixed, because results depend on it. */
+    /**
+     * The default CPU thread count of a GPU worker, used for gradient reduction and the optimizer. It is fixed because
+     * results depend on it.
+     */
     public static final int CUDA_THREADS = 8;
 
     public ClusterSpec {

@@ -29,7 +29,7 @@ public record DataSpec(List<ShardSource> train, List<ShardSource> validation, in
         }
     }
 
-    /** Tokens of one block. */
+    /** Returns the number of tokens per block: the inputs plus one for the shifted targets. */
     public int blockLength() {
         return sequenceLength + 1;
     }

@@ -48,7 +48,7 @@ public record EvaluationSpec(
     /** The data splits. Each benchmark defines its own default. */
     public static final List<String> SPLITS = List.of(DEFAULT_SPLIT, "dev", "val", "test");
 
-    /** All checkpoints of a run, as they appear. */
+    /** Evaluates every checkpoint of a run as it is published. */
     public static final String ALL = "all";
     /** The options for selecting a run's checkpoints. */
     public static final List<String> CHECKPOINTS = List.of("newest", ALL);

@@ -42,7 +42,7 @@ public record ExamplesSpec(
     public static final String QWEN = "qwen";
     /** The chat template that ships with the model. */
     public static final String MODEL = "model";
-    /** A format for base models that needs no special token but the end of text. */
+    /** A chat format for base models, whose only special token is end-of-text. */
     public static final String PLAIN = "plain";
 
     /** Chat formats. */
@@ -60,9 +60,9 @@ public record ExamplesSpec(
     /** What happens to an example that is longer than the sequence length. */
     public enum TooLong implements Keyed {
         DROP("drop"),
-        /** Messages are shortened, and the markers of their turns stay. */
+        /** Truncates the message contents and keeps the chat template's turn delimiters. */
         CUT("cut"),
-        /** Token sequences are shortened, markers included. */
+        /** Truncates the token sequences, including the turn delimiters. */
         LLAMA_FACTORY("llama-factory");
 
         private final String key;

@@ -1,6 +1,8 @@
 package org.steelworks.core.spec;
 
-/** How a decoder layer spreads tokens over experts ({@code FFN_type}). */
+/**
+ * The feed-forward type of a decoder layer ({@code FFN_type}): a dense MLP, or one of Steel-LLM's Soft MoE variants.
+ */
 public enum FeedForwardKind implements Keyed {
     RAW,
     SOFTMOE_V1,

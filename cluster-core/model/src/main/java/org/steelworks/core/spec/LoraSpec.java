@@ -4,10 +4,11 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A LoRA adapter, with the meaning that PEFT gives it: each target computes {@code x (W + alpha / rank * B A)^T}, and only A and B
- * are trained.
+ * A LoRA configuration with PEFT's semantics: each target computes {@code x (W + alpha / rank * B A)^T}, and only A and
+ * B are trained.
  *
- * @param targets names of linear layers. Each selects the layers whose name equals it or ends with it after a dot
+ * @param targets the target modules. Each matches the linear layers whose full name equals it or has it as a
+ *     dot-separated suffix
  */
 public record LoraSpec(int rank, double alpha, List<String> targets) {
     /** The linear layers of attention, by their names inside a decoder layer. */
@@ -23,12 +24,15 @@ public record LoraSpec(int rank, double alpha, List<String> targets) {
         targets = targets.stream().distinct().sorted().toList();
     }
 
-    /** An adapter on every linear layer that can have one. */
+    /** Creates a configuration that targets all supported linear layers. */
     public static LoraSpec onAll(ModelSpec model, int rank, double alpha) {
         return new LoraSpec(rank, alpha, adaptable(model)).inEveryLayer();
     }
 
-    /** The linear layers of a decoder layer that can have an adapter. Those of Steel-LLM's feed-forward variants cannot. */
+    /**
+     * Returns the linear modules of a decoder layer that support LoRA. Steel-LLM's MoE and SENet feed-forward layers do
+     * not.
+     */
     public static List<String> adaptable(ModelSpec model) {
         return model.feedForward().isSwiGlu() ? ALL : ATTENTION;
     }

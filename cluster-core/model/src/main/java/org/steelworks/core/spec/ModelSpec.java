@@ -55,12 +55,15 @@ public record ModelSpec(
         }
     }
 
-    /** Starts an untied Qwen2 model. The sizes, the heads and the feed-forward part have no default. */
+    /**
+     * Returns a builder with Qwen2's defaults and untied embeddings. The sizes, head counts and feed-forward block must
+     * be set.
+     */
     public static Builder builder() {
         return new Builder();
     }
 
-    /** A builder that starts with this model. Its head size stays as it is when the width changes. */
+    /** Returns a builder initialized from this model. The head size is not recomputed if the hidden size changes. */
     public Builder toBuilder() {
         return builder()
                 .family(family)
@@ -86,7 +89,7 @@ public record ModelSpec(
         return lora != null;
     }
 
-    /** The same model with this adapter, or with none for null. */
+    /** Returns a copy with this LoRA adapter, or without an adapter if it is null. */
     public ModelSpec withLora(LoraSpec adapter) {
         return toBuilder().lora(adapter).build();
     }
@@ -113,7 +116,10 @@ public record ModelSpec(
         return attention.window() == 0 ? maxPositionEmbeddings : Math.min(maxPositionEmbeddings, attention.window());
     }
 
-    /** For messages: the key that sets {@link #maxPositions}, with the reason where the key alone does not explain it. */
+    /**
+     * Returns the config key that limits {@link #maxPositions}, for error messages. Adds an explanation if the limit is
+     * the sliding window.
+     */
     public String maxPositionsKey() {
         return maxPositions() == maxPositionEmbeddings
                 ? "max_position_embeddings"

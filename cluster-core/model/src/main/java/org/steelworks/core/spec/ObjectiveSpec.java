@@ -98,7 +98,7 @@ public record ObjectiveSpec(int sampleLength, Method method) {
             listedEnds = List.copyOf(listedEnds);
         }
 
-        /** The settings of a recipe, before the starting model is read. */
+        /** Creates the settings without extra EOS tokens, which are unknown until the starting model is read. */
         public Grpo(
                 int completions,
                 int promptTokens,

@@ -4,18 +4,18 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * The rotary position embedding. Scaling divides frequencies by {@code factor}, so that a model reads longer sequences than
- * it was first trained on. Values that a kind of scaling does not use are neutral; the factory methods set them.
+ * The RoPE configuration. Scaling divides frequencies by {@code factor} to extend the context length. The factory
+ * methods set neutral values for the parameters that a scaling type does not use.
  *
- * @param theta base of the frequencies
+ * @param theta the frequency base
  * @param scaling {@code rope_type}
- * @param factor divides the scaled frequencies
+ * @param factor the divisor of the scaled frequencies
  * @param originalPositions {@code original_max_position_embeddings}
- * @param slowTurns a frequency with fewer turns over the original positions is scaled in full: {@code low_freq_factor}, or
- *     {@code beta_slow}
- * @param fastTurns one with more turns is not scaled: {@code high_freq_factor}, or {@code beta_fast}
- * @param attentionFactor multiplies cosines and sines
- * @param truncate whether yarn rounds the ends of its ramp to whole frequencies
+ * @param slowTurns {@code low_freq_factor} or {@code beta_slow}. Frequencies with fewer rotations over the original
+ *     context are fully scaled
+ * @param fastTurns {@code high_freq_factor} or {@code beta_fast}. Frequencies with more rotations are not scaled
+ * @param attentionFactor the multiplier of the cosine and sine values
+ * @param truncate whether YaRN rounds the bounds of its ramp to integer frequency indices
  */
 public record RopeSpec(
         double theta,
@@ -46,12 +46,12 @@ public record RopeSpec(
         }
     }
 
-    /** Frequencies that are not scaled. */
+    /** Creates a configuration without RoPE scaling. */
     public static RopeSpec unscaled(double theta) {
         return new RopeSpec(theta, Scaling.NONE, 1, 0, 0, 0, 1, false);
     }
 
-    /** All frequencies are scaled. */
+    /** Creates a configuration with linear scaling, which divides all frequencies by {@code factor}. */
     public static RopeSpec linear(double theta, double factor) {
         return new RopeSpec(theta, Scaling.LINEAR, factor, 0, 0, 0, 1, false);
     }
@@ -62,7 +62,7 @@ public record RopeSpec(
         return new RopeSpec(theta, Scaling.LLAMA3, factor, originalPositions, slowTurns, fastTurns, 1, false);
     }
 
-    /** The keys of {@code rope_scaling} with every default filled in; none where nothing is scaled. */
+    /** Returns the {@code rope_scaling} entries with defaults filled in, or an empty map if there is no scaling. */
     public Map<String, Object> scalingKeys() {
         Map<String, Object> keys = new LinkedHashMap<>();
         if (scaling != Scaling.NONE) {

@@ -30,7 +30,10 @@ public enum RunKind implements Keyed {
         return Keyed.find(RunKind.class, key);
     }
 
-    /** The kind of a stored job, or of one on another node. A kind that only a newer build knows counts as training. */
+    /**
+     * Parses the kind of a stored or remote job. An unknown kind, written by a newer build, is treated as
+     * {@link #PRETRAIN}.
+     */
     public static RunKind ofJob(String key) {
         return of(key).orElse(PRETRAIN);
     }

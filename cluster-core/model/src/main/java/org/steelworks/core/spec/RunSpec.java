@@ -97,7 +97,10 @@ public sealed interface RunSpec {
                     objective);
         }
 
-        /** Returns a copy for a job whose token is below the admin role. */
+        /**
+         * Returns a copy whose reward command runs without the node's access tokens, for a job submitted without the
+         * admin role.
+         */
         public Training asConfined() {
             return objective == null ? this : with(model, data, train, examples, objective.asConfined());
         }

@@ -135,7 +135,7 @@ public record TrainSpec(
         }
     }
 
-    /** Training with the default reduction, in fp32. */
+    /** Creates a spec that reduces gradients in fp32. */
     public TrainSpec(
             long steps,
             int globalBatch,
@@ -216,7 +216,7 @@ public record TrainSpec(
 
     /** Returns a copy that stops at step {@code last} and keeps the same learning rates. */
     public TrainSpec truncatedAt(long last) {
-        // the first call fixes the end of the decay
+        // The first call pins the decay length to the original step count.
         return withSteps(steps).withSteps(last);
     }
 
@@ -271,7 +271,7 @@ public record TrainSpec(
         return Collections.binarySearch(skipSamples, sample) >= 0;
     }
 
-    /** Sequences of one leaf. */
+    /** Returns the number of sequences per leaf. */
     public int leafSequences() {
         return microBatch * accumulate;
     }

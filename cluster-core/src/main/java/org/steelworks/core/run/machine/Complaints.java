@@ -8,8 +8,8 @@ import org.steelworks.core.generation.BlameRule;
 import org.steelworks.core.protocol.StepNotice;
 
 /**
- * Collects members' reports of an overdue step, to decide which member to blame. A round of complaints ends with a
- * generation change. Rounds accumulate while the same step stays overdue.
+ * Collects complaints (members' reports that a step has timed out) to identify the faulty member. A round of complaints
+ * ends with a generation change. The round count grows while the same step keeps timing out.
  */
 final class Complaints {
     /** How long complaints about a step are collected before a member is blamed. */

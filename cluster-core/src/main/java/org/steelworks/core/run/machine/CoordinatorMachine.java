@@ -74,7 +74,7 @@ public final class CoordinatorMachine {
     private Phase phase = Phase.WAITING;
     /** A worker that is to join after the step in progress, or null. */
     private Member joiner;
-    /** Whether the generation changes because a step or a member was late. */
+    /** Whether the current generation change was caused by a step or member timing out. */
     private boolean someoneLate;
 
     private long phaseStartNs;
@@ -169,8 +169,9 @@ public final class CoordinatorMachine {
     }
 
     /**
-     * Begins a chapter after {@code step}, because the workers have another fingerprint or later state is suspect.
-     * Later records are dropped. Allowed only while the run is waiting with no workers, or has a {@link Doubt}.
+     * Begins a chapter after {@code step}, because the workers' fingerprint has changed or later state may be corrupt.
+     * Later records are dropped. Allowed only while the run is waiting with no workers, or has a pending rollback
+     * ({@link Doubt}).
      */
     public void onChapter(long step) {
         if (workers.doubt() != null) {
@@ -249,7 +250,10 @@ public final class CoordinatorMachine {
         return workers.possibleHolders();
     }
 
-    /** A worker's process has crashed. Several crashes with no step between them, on any workers, fail the run. */
+    /**
+     * Handles a worker crash. The run fails after {@link #MAX_CONSECUTIVE_CRASHES} crashes, on any workers, with no
+     * step decided in between.
+     */
     public void onCrashed(Member member, Reason reason, long nowNs) {
         boolean countsAsCrash = workers.contains(member) && phase != Phase.WAITING && phase != Phase.ENDED;
         int crashes = countsAsCrash ? watch.crashed() : 0;
@@ -309,7 +313,10 @@ public final class CoordinatorMachine {
         endWith(ReasonCode.SUSPENDED.of(), nowNs);
     }
 
-    /** The run cannot continue, but its state is good: it saves the last decided step if it can, and then fails. */
+    /**
+     * Handles a fatal error that leaves the training state valid. Saves the last decided step if possible, then fails
+     * the run.
+     */
     public void onFailure(Reason reason, long nowNs) {
         if (phase == Phase.ENDED || intent.isFailing()) {
             return;
@@ -331,7 +338,8 @@ public final class CoordinatorMachine {
                 }
             }
             case FORMING, JOURNALING, RUNNING -> changeGeneration(reason, nowNs);
-            // STOPPING checks the intent once all reports have arrived. ENDING only has the checkpoint left to write.
+            // STOPPING handles the stop request once all reports have arrived. ENDING only has the checkpoint left to
+            // write.
             case STOPPING, ENDING, ENDED -> {}
         }
     }
@@ -380,7 +388,7 @@ public final class CoordinatorMachine {
         return phase == Phase.STOPPING && !someoneLate;
     }
 
-    /** A worker's answer to Stop. */
+    /** Handles a worker's reply to Stop. */
     public void onStopReport(Member member, long stoppedGeneration, StopReport report, long nowNs) {
         watch.markAlive(member);
         if (phase == Phase.STOPPING && stoppedGeneration == number() && round.isAsked(member)) {
@@ -397,7 +405,7 @@ public final class CoordinatorMachine {
         }
     }
 
-    /** All workers have stopped: decides where the next generation starts. */
+    /** Chooses the state from which the next generation starts, once all workers have stopped. */
     private void chooseStart(long nowNs) {
         planner.addReasonDetail(watch.blame(round));
         if (round.isEmpty()) {
@@ -558,7 +566,7 @@ public final class CoordinatorMachine {
         if (!completed && intent.isFailing()) {
             fail(intent.failure());
         } else if (!completed && intent.reason().is(ReasonCode.DRAIN_SAVE)) {
-            // drained workers waited for this checkpoint: the run continues without them
+            // This checkpoint was only for draining workers. Release them and resume training.
             intent.resume();
             workers.releaseAllDrained();
             changeGeneration(ReasonCode.TRAINING_RESUMES.of(step), Math.max(lastTickNs, phaseStartNs));
@@ -619,7 +627,7 @@ public final class CoordinatorMachine {
         return workers.doubt();
     }
 
-    /** A checkpoint of {@code step} is on disk and valid. */
+    /** Called when the checkpoint of {@code step} is on disk and valid. */
     public void onPublished(long step, long nowNs) {
         saves.onPublished(step, nowNs);
         tryEnd(nowNs);

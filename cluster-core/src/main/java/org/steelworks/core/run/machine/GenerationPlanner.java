@@ -20,7 +20,10 @@ import org.steelworks.core.generation.StopReport;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
-/** Plans the next generation from the answers to Stop: its members, its base, and who computes and holds what. */
+/**
+ * Plans the next generation from the workers' stop reports: its members, its starting state, and the assignment of
+ * leaves and buckets to members.
+ */
 final class GenerationPlanner {
     /** Where the next generation starts, or why there is none. */
     sealed interface Start {}
@@ -55,7 +58,10 @@ final class GenerationPlanner {
     private Reason reason = ReasonCode.RUN_STARTS.of();
 
     private List<Member> chosen = List.of();
-    /** How far leaf ranges are rotated, so that other workers compute a step that was not finite. */
+    /**
+     * The offset by which leaf ranges are rotated among members, so that a non-finite step is recomputed on different
+     * workers.
+     */
     private int rotation;
 
     private long skipStep = -1;
@@ -165,7 +171,7 @@ final class GenerationPlanner {
         form(base, recovery, recovery.step() - 1);
     }
 
-    /** Journals a generation that starts from a checkpoint or from the beginning. */
+    /** Journals a generation that starts from a checkpoint or from the initial weights. */
     void form(Base base, Reason baseReason) {
         List<BitSet> none = chosen.stream().map(m -> new BitSet()).toList();
         addReasonDetail(baseReason);

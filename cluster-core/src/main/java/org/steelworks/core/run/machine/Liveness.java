@@ -13,9 +13,9 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
 /**
- * Decides from heartbeats which workers are dead and which are hung. A worker without heartbeats is dead. A worker whose device
- * operation does not advance the progress counter is hung. Time is counted in ticks and heartbeats, so a pause of the coordinator
- * counts against nobody.
+ * Detects dead and hung workers from their heartbeats. A worker is dead if its heartbeats stop. It is hung if a device
+ * operation does not advance its progress counter. Timers advance only on ticks and heartbeats, so a pause of the
+ * coordinator does not time out any worker.
  */
 final class Liveness {
     /** The heartbeat timeout for one worker while others still send heartbeats. */
@@ -41,7 +41,9 @@ final class Liveness {
 
     /** A worker counts as responsive for this long after a message. */
     private static final long RECENT_NS = 1_000_000_000L;
-    /** Allocating memory can pause a whole JVM, so each byte of training state adds this much to the silence limits. */
+    /**
+     * Allocating memory can pause a whole JVM, so each byte of training state adds this much to the heartbeat timeouts.
+     */
     private static final long PAUSE_NS_PER_BYTE = 1;
 
     /** A worker that has to be replaced, and the reason. */
@@ -78,7 +80,7 @@ final class Liveness {
         workers.remove(member);
     }
 
-    /** Any message shows that its sender is alive. */
+    /** Resets a worker's heartbeat timers. Called for every message from the worker. */
     void markAlive(Member member) {
         Worker worker = workers.get(member);
         if (worker != null) {
@@ -108,7 +110,7 @@ final class Liveness {
         return before;
     }
 
-    /** A step needs every member, so all of them were alive when it was decided. */
+    /** Marks all members as alive, since deciding a step requires every member. */
     void stepDecided(List<Member> members) {
         stalls.completed();
         for (Member member : members) {
@@ -129,7 +131,7 @@ final class Liveness {
         }
     }
 
-    /** The time after which a single silent worker is dead. */
+    /** Returns the heartbeat timeout for one worker while others are responsive. */
     long silenceLimitNs() {
         return SILENT_NS + pauseNs;
     }

@@ -29,11 +29,11 @@ final class Membership {
     private final Liveness liveness;
     private final Notices notices;
     private final Set<Member> registered = new TreeSet<>();
-    /** After a restart of the coordinator: members that are still in the recovered generation. */
+    /** The members that re-registered after a coordinator restart and are still running the recovered generation. */
     private final Set<Member> residents = new HashSet<>();
-    /** Workers that are being drained and wait for a checkpoint, and why they leave. */
+    /** The workers being drained, each with its reason. They are released after the next checkpoint. */
     private final Map<Member, Reason> leaving = new TreeMap<>();
-    /** Members of the newest generation that receive state while they train. */
+    /** Members of the newest generation that are still receiving bucket state in the background. */
     private final Set<Member> settling = new HashSet<>();
 
     private final MissingHolders missing = new MissingHolders();
@@ -104,7 +104,7 @@ final class Membership {
                 .toList();
     }
 
-    /** Returns whether the worker is new. */
+    /** Registers a worker. Returns false if it was already registered. */
     boolean register(Member member) {
         if (missing.resolve(member)) {
             awaitsHolders = false;
@@ -118,7 +118,7 @@ final class Membership {
         return true;
     }
 
-    /** Returns whether the worker was registered. */
+    /** Removes a lost worker. Returns false if it was not registered. */
     boolean lose(Member member, Reason reason) {
         if (!registered.contains(member)) {
             return false;
@@ -184,7 +184,9 @@ final class Membership {
         residents.add(member);
     }
 
-    /** Whether all members of the recovered generation are still in it. */
+    /**
+     * Returns whether every member of the recovered generation has re-registered and is still running that generation.
+     */
     boolean areAllResident() {
         return generations.plan() != null && residents.containsAll(generations.members());
     }
@@ -221,7 +223,10 @@ final class Membership {
         leaving.clear();
     }
 
-    /** Whether every bucket has a holder that stays. Unknown, and so false, while the next generation is being journalled. */
+    /**
+     * Returns whether every bucket has a holder that is not being drained. Conservatively false while the next
+     * generation is being journalled.
+     */
     boolean othersHoldAll() {
         Generation generation = generations.plan().generation();
         return generation.number() == generations.number()
@@ -240,7 +245,7 @@ final class Membership {
         settling.addAll(lacking);
     }
 
-    /** A member has received its state. Returns whether all members have theirs now. */
+    /** Records that a member has received its state. Returns whether all state transfers are complete. */
     boolean settled(Member member) {
         settling.remove(member);
         return settling.isEmpty();
@@ -284,12 +289,12 @@ final class Membership {
 
     // ---- suspect state
 
-    /** Null unless replicas have differed since the last chapter began. */
+    /** Returns the pending rollback, or null if no replicas have diverged in this chapter. */
     Doubt doubt() {
         return doubt;
     }
 
-    /** A member has found that its replica differs from the primary's. Returns the reason for the rollback. */
+    /** Schedules a rollback because a member's replica differs from the primary's, and returns the reason. */
     Reason distrust(Member member, StepNotice.Differs notice) {
         Member primary = generations.members().get(notice.primary());
         long trusted = Math.max(0, notice.step() - settings.weightsDigestEvery());

@@ -8,13 +8,16 @@ import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.WorkerId;
 
 /**
- * Members that the coordinator has lost contact with, and whose processes may still hold the run's newest state. A machine that is cut
- * off looks exactly like one that is dead, so the run waits a limited time for them before it returns to an older state.
+ * Unreachable members whose processes may still hold the run's newest state. A network partition is indistinguishable
+ * from a dead machine, so the run waits a limited time for them before it rolls back.
  */
 final class MissingHolders {
-    /** Covers the removal of a machine from the cluster, the repair of a short outage and the machine's next join. */
+    /**
+     * The maximum wait. It is long enough for a machine to be removed from the cluster and to rejoin after a short
+     * outage.
+     */
     static final long WAIT_NS = 120_000_000_000L;
-    /** Once a worker of the same node has registered, the node is reachable, and its other workers follow within this time. */
+    /** The maximum wait for a missing worker once another worker on its node has registered. */
     static final long NODE_BACK_NS = 5_000_000_000L;
 
     /** For each missing member, the time waited while its node was reachable. */

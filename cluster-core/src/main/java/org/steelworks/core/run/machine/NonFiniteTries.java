@@ -6,8 +6,8 @@ import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.protocol.StepNotice;
 
 /**
- * Tracks the attempts at a step with non-finite sums. Identical bits in two attempts point to the data or the
- * mathematics, and differing bits point to a faulty device.
+ * Tracks retries of a step that produced NaN or infinity. Bit-identical results in two attempts indicate a data or
+ * numerical problem. Differing results indicate a faulty device.
  */
 final class NonFiniteTries {
     private static final int MAX_ATTEMPTS = 3;

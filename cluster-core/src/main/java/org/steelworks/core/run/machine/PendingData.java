@@ -8,7 +8,7 @@ final class PendingData {
     private boolean hasPending;
     private boolean feedMoved;
 
-    /** Where the newest change took effect. */
+    /** Returns the step and generation at which the newest change took effect. */
     DataPlace position() {
         return position;
     }
@@ -37,7 +37,7 @@ final class PendingData {
         feedMoved = moved;
     }
 
-    /** The waiting changes take effect with {@code generation}, after {@code step} at the earliest. */
+    /** Marks the pending changes as applied from {@code generation} on, after {@code step} at the earliest. */
     void takeEffect(long step, long generation) {
         hasPending = false;
         position = new DataPlace(Math.max(step, position.step()), generation);

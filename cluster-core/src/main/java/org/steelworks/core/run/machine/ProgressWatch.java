@@ -22,7 +22,10 @@ import org.steelworks.core.run.machine.RunNotice.Type;
  * blamed by their peers. It returns the reason for a new generation, which the {@link CoordinatorMachine} then forms.
  */
 final class ProgressWatch {
-    /** Work that decides no step is reported after this long, and then at twice this interval. */
+    /**
+     * The time without a decided step before a "still working" event is emitted. The event then repeats at twice this
+     * interval.
+     */
     private static final long REPORT_WORK_NS = 30_000_000_000L;
 
     private final CoordinatorPort port;
@@ -38,7 +41,7 @@ final class ProgressWatch {
     /** The newest heartbeat of each member of the newest generation. */
     private final Map<Member, StepNotice.Heartbeat> heartbeats = new TreeMap<>();
 
-    /** Machines that were reported as unreachable over TCP; each is named once. */
+    /** The nodes already reported as unreachable over TCP, so that each is reported only once. */
     private final Set<String> withoutTcp = new HashSet<>();
 
     private StragglerRule stragglers = new StragglerRule();
@@ -48,9 +51,9 @@ final class ProgressWatch {
     private long decidedNs;
 
     private long reportWorkNs;
-    /** When the fault occurred from which the run has not recovered yet, or -1. */
+    /** The start time of the unrecovered fault, or -1 if there is none. */
     private long faultNs = -1;
-    /** Whether a member may be to blame for the current generation change. */
+    /** Whether the current generation change follows a step timeout whose faulty member is yet to be identified. */
     private boolean blaming;
     /** Crashes of workers since the last decided step. */
     private int crashes;
@@ -112,7 +115,7 @@ final class ProgressWatch {
         standstill.elapsed(ns);
     }
 
-    /** The coordinator's own process was paused: that time counts against no member. */
+    /** Excludes a pause of the coordinator's process from the complaint collection window. */
     void paused(long ns) {
         complaints.paused(ns);
     }
@@ -123,7 +126,11 @@ final class ProgressWatch {
         liveness.markAlive(member);
     }
 
-    /** Any notice is a sign of life. Heartbeats and speed reports need no further handling. */
+    /**
+     * Marks the sender as alive, and handles heartbeats, timing reports and TCP outage reports.
+     *
+     * @param current whether the notice belongs to the active generation
+     */
     void onNotice(Member member, StepNotice notice, boolean current, long nowNs) {
         markAlive(member);
         if (notice instanceof StepNotice.Heartbeat beat) {
@@ -256,8 +263,8 @@ final class ProgressWatch {
     }
 
     /**
-     * Returns a reason to abandon the generation if its step is late: members have complained, or all are waiting for
-     * each other.
+     * Returns a reason to abandon the generation if its step has timed out: members have reported it overdue, or all
+     * are waiting for each other.
      */
     Optional<Reason> checkStep(boolean finished, long nowNs) {
         if (complaints.due(nowNs)) {
@@ -321,12 +328,18 @@ final class ProgressWatch {
         return ReasonCode.STEP_LATE.of(complaints.step());
     }
 
-    /** A worker that did not answer Stop explains the late step, so no other one is blamed. */
+    /**
+     * Cancels the search for a faulty member, because a worker that did not answer Stop already explains the step
+     * timeout.
+     */
     void dropBlame() {
         blaming = false;
     }
 
-    /** After a late step, expels the member that the complaints point to, if others can replace it. Returns the verdict. */
+    /**
+     * After a step timeout, expels the member that the complaints identify, if others can replace it. Returns an
+     * explanation of the decision.
+     */
     Reason blame(StopRound round) {
         if (!blaming || generations.plan() == null) {
             return Reason.NONE;

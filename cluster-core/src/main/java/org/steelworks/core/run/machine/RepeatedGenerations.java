@@ -34,7 +34,7 @@ final class RepeatedGenerations {
         return count % REPORT_INTERVAL == 0 ? ReasonCode.REPEATING.of(count, cause) : Reason.NONE;
     }
 
-    /** A step was decided. Steps that are replayed after a return to a checkpoint are not new. */
+    /** Resets the counts when a new step is decided. Steps replayed after a rollback do not reset them. */
     void decided(long step) {
         if (step > furthestStep) {
             furthestStep = step;

@@ -13,13 +13,16 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.machine.RunNotice.Type;
 
-/** The coordinator's decisions about checkpoints: which are due, which continue in a new generation, and which are tried again. */
+/**
+ * Decides, on the coordinator, when checkpoints are saved, which in-flight saves survive a generation change, and when
+ * failed saves are retried. A part is the file that one member writes for a checkpoint.
+ */
 public final class RunSaves {
     /**
      * A new generation's checkpoint plan.
      *
-     * @param snapshotBase whether it saves its base state
-     * @param since the oldest generation whose parts are still valid
+     * @param snapshotBase whether the generation saves the state that it starts from
+     * @param since the oldest generation whose checkpoint parts are still valid
      */
     record Start(boolean snapshotBase, long since) {}
 
@@ -30,7 +33,7 @@ public final class RunSaves {
     private final SaveParts parts = new SaveParts();
     private final SaveTimer timer;
     private GenerationPlan plan;
-    /** Writers and {@link Start#since} of the generation that this coordinator formed last. */
+    /** The members that write checkpoint parts in the last generation that this coordinator formed. */
     private List<Member> formedWriters = List.of();
 
     private long formedSince;
@@ -44,9 +47,9 @@ public final class RunSaves {
     }
 
     /**
-     * Plans a generation's saves. Saves under way continue if the same members write the same buckets.
+     * Plans a generation's saves. In-flight saves continue if the same members write the same buckets.
      *
-     * @param heldBuckets for each member, the buckets that it has at the base
+     * @param heldBuckets for each member, the buckets that it holds at the generation's starting step
      */
     Start plan(Generation generation, Base base, List<BitSet> heldBuckets, long lastStep) {
         boolean fromMembers = base.source() == Base.Source.MEMBERS;
@@ -76,7 +79,7 @@ public final class RunSaves {
         timer.onGeneration();
     }
 
-    /** A step was handed to the ledger. */
+    /** Called when a step is passed to the ledger. Marks its save as in flight if a checkpoint is due at that step. */
     void recorded(long step) {
         if ((settings.snapshotDue().test(step) || step == timer.targetStep()) && !parts.isClosed(step)) {
             retry.begun(step);
@@ -96,7 +99,7 @@ public final class RunSaves {
         return timer.targetStep() > decided && timer.targetStep() < plan.lastStep() ? timer.targetStep() : -1;
     }
 
-    /** A member has written its part of a checkpoint, or has failed to. */
+    /** Handles a member's report that it wrote, or failed to write, its part of a checkpoint. */
     public void onPart(WorkerProtocol.PartReport part, long nowNs) {
         parts.add(part);
         long overflow = parts.overflow();
@@ -110,7 +113,10 @@ public final class RunSaves {
         parts.takeReady().forEach(part -> port.part(part, isTimed(part.step(), nowNs)));
     }
 
-    /** A save at the start of a generation counts as timed when it takes the place of one. */
+    /**
+     * Returns whether a save counts as triggered by the timer. An unscheduled save of a generation's starting step
+     * counts only if the timer is also due.
+     */
     private boolean isTimed(long step, long nowNs) {
         return !isScheduled(step) && (step != plan.base().step() || timer.isDue(nowNs));
     }
@@ -171,7 +177,7 @@ public final class RunSaves {
         return plan == null ? 0 : plan.generation().number();
     }
 
-    /** Whether a failed save has to be tried again now, by a new generation. */
+    /** Returns whether the backoff after a failed save has elapsed. Retrying requires a new generation. */
     boolean isRetryDue(long nowNs) {
         return retry.due(nowNs);
     }
@@ -180,7 +186,7 @@ public final class RunSaves {
         return parts.isPublishing();
     }
 
-    /** Saves that have failed under this coordinator. */
+    /** Returns the number of failed saves since this coordinator started. */
     int failures() {
         return failures;
     }

@@ -17,7 +17,7 @@ import org.steelworks.core.protocol.WorkerProtocol;
  * arrive.
  */
 final class SaveParts {
-    /** Checkpoints that may wait for an earlier one to be published. */
+    /** The maximum number of checkpoints queued while an earlier one is being published. */
     static final int MAX_WAITING = 8;
 
     private final TreeMap<Long, Map<Member, WorkerProtocol.PartReport>> reported = new TreeMap<>();
@@ -41,12 +41,12 @@ final class SaveParts {
             reported.clear();
             abandoned.clear();
             openStep = -1;
-            // after a return to an older checkpoint, the newer one is damaged and is written again
+            // After a rollback to an older checkpoint, the newer one is damaged and must be written again.
             published = Math.min(newest, plan.base().step());
         }
     }
 
-    /** Whether the saves under way can be completed in a generation that starts after {@code base}. */
+    /** Returns whether the in-flight saves can complete in a generation that resumes from step {@code base}. */
     boolean canContinueAt(long base) {
         return abandoned.isEmpty() && reported.higherKey(base) == null;
     }
@@ -68,17 +68,17 @@ final class SaveParts {
                 .toList();
     }
 
-    /** The oldest waiting step if too many wait, otherwise -1. */
+    /** Returns the oldest queued step if the queue exceeds its limit, otherwise -1. */
     long overflow() {
         Long waiting = reported.higherKey(openStep);
         return reported.size() > MAX_WAITING + 1 && waiting != null ? waiting : -1;
     }
 
     /**
-     * Steps whose checkpoint cannot be completed because a member's part will never be reported.
+     * Returns the steps whose checkpoint cannot complete because this member's part will never be reported.
      *
-     * @param expected steps that are being saved, although perhaps no part of them was reported
-     * @param savedThrough last step for which the member has nothing left to report
+     * @param expected the steps being saved, including those with no reported part yet
+     * @param savedThrough the step up to which the member has sent all its reports
      */
     List<Long> lost(Member member, Set<Long> expected, long savedThrough) {
         if (!writers.contains(member)) {

@@ -91,7 +91,7 @@ final class SaveRetry {
         return failures > 0 || dueNs >= 0;
     }
 
-    /** Whether the next generation must save its base. */
+    /** Returns whether the next generation must save the state that it starts from. */
     boolean needsSave() {
         return hasFailed() || !inFlight.isEmpty();
     }

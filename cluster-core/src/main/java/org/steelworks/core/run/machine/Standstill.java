@@ -9,11 +9,11 @@ import org.steelworks.core.progress.Progress;
 import org.steelworks.core.progress.StallLimit;
 
 /**
- * Detects a generation whose members are all alive and all waiting, which means that a link or the feed is broken. While any
- * member works there is no standstill, however long the work takes.
+ * Detects a stalled generation: all members are alive but waiting, so a network link or the data feed is broken. The
+ * generation is not stalled while any member is working, however long the work takes.
  *
- * <p>Arriving bytes count as work while a generation forms, and until the exchange between its machines has been measured. After
- * that, a link that becomes many times slower than measured is treated as broken.
+ * <p>Received bytes count as progress while a generation forms, and until the gradient exchange between its machines
+ * has been timed. After that, a link that becomes many times slower than measured is treated as broken.
  */
 final class Standstill {
     /** The minimum idle timeout during a step. */
@@ -27,7 +27,7 @@ final class Standstill {
     static final long FORMING_NS = 10_000_000_000L;
 
     static final int WARMUP_STEPS = 5;
-    /** The feed reads from a disk and reports no progress, so members that wait for it get this many times the limit. */
+    /** The timeout multiplier while a member waits for data. The feed reads from disk and reports no progress. */
     private static final int DATA_FACTOR = 4;
     /** A member that is not ready in this many consecutive generations is expelled. */
     private static final int MAX_FORMING_ATTEMPTS = 3;
@@ -41,10 +41,10 @@ final class Standstill {
     private boolean isForming;
     private int formingTries;
     private long idleNs;
-    /** Time since a device worked. Unlike {@link #idleNs}, arriving bytes never reset it. */
+    /** The time since any member's device was last busy. Unlike {@link #idleNs}, it is not reset by received bytes. */
     private long withoutDeviceNs;
 
-    /** A generation starts to form. */
+    /** Called when a generation starts to form. */
     void onGeneration(List<Member> members) {
         Set<String> next = new HashSet<>();
         members.forEach(member -> next.add(member.worker().node()));
@@ -57,7 +57,7 @@ final class Standstill {
         restart();
     }
 
-    /** All members are ready. */
+    /** Called when all members are ready. */
     void formed() {
         isForming = false;
         formingTries = 0;

@@ -11,7 +11,7 @@ import org.steelworks.core.reason.ReasonCode;
  * Restores a coordinator's state from the journal and the run folder at start-up, and resets it when a chapter begins.
  */
 public final class Takeover {
-    /** After a restart of the coordinator, how long it waits for the members of the running generation. */
+    /** How long a restarted coordinator waits for the members of the running generation to register again. */
     private static final long RESIDENT_GRACE_NS = 2_000_000_000L;
 
     private final RunPlanSettings settings;
@@ -58,7 +58,8 @@ public final class Takeover {
     public void recover(GenerationPlan journalled, boolean stopWasRequested, boolean feedMoved) {
         data.feedMoved(feedMoved);
         generations.recover(journalled);
-        // The plan was journalled only after its base was recorded, so files with fewer steps are stale copies.
+        // A plan is journalled only after its starting step is in the ledger, so ledger files with fewer steps are
+        // stale copies.
         history.recover();
         saves.enter(journalled);
         watch.recover(Math.max(journalled.base().step(), history.accepted()));

@@ -18,14 +18,17 @@ final class HostRecipes {
     /** The least recently used comes first. */
     private final Map<RecipeText, RecipeFile> recipes = new LinkedHashMap<>(4, 0.75f, true);
 
-    /** Either the operators of an order, or the reason why this node cannot do it. The other is null. */
+    /**
+     * The recipe for a {@link UnitOrder}, or the reason why this node cannot process the order. Exactly one is
+     * non-null.
+     */
     record Check(OperatorRecipe recipe, String obstacle) {}
 
     HostRecipes(int capacity) {
         this.capacity = capacity;
     }
 
-    /** Checks that this node sees the order's files and models as they were planned. */
+    /** Checks that the order's files and models on this node match those recorded in the plan. */
     Check check(UnitOrder order) {
         try {
             Optional<String> obstacle = SharedFiles.obstacle(order);

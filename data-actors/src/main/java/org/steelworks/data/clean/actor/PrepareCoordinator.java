@@ -80,7 +80,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
                     Published,
                     StepFailed {}
 
-    /** Ends the run; units that are done stay done. */
+    /** Stops the run. Completed units are kept. */
     record Stop() implements Command {}
 
     private record Reported(UnitReport report) implements Command {}
@@ -128,15 +128,15 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
     private final ActorRef<UnitReport> reports;
     private final Map<String, ActorRef<?>> children = new HashMap<>();
     private final CleaningProgress progress;
-    /** Aborts the search tasks of this process, by attempt. */
+    /** The abort callbacks of the search tasks running in this process, keyed by attempt. */
     private final Map<String, Runnable> searches = new HashMap<>();
     /** Null until the search is planned. */
     private List<SearchStage> stages;
-    /** The stage whose tasks the tracker holds; null while it holds units. */
+    /** The current stage of the duplicate search, or null while units are still being cleaned. */
     private SearchStage stage;
 
     private int tasksDone;
-    /** Whether a thread prepares the next stage or publishes. */
+    /** Whether a background thread is preparing the next stage or publishing the result. */
     private boolean inStep;
 
     private Optional<PrepareFailure> pendingFailure = Optional.empty();
@@ -232,7 +232,10 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
         }
     }
 
-    /** A data node returns the tasks for which it has no thread. */
+    /**
+     * Returns the maximum number of concurrent search tasks per host. A data node without enough threads rejects the
+     * excess tasks.
+     */
     private int tasksPerHost() {
         int tasks = Math.min(SearchWork.MAX_CONCURRENT, stage.size());
         return flow == null ? tasks : Math.min(tasks, work.plan().spec().parallelism());
@@ -493,7 +496,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
         });
     }
 
-    /** Runs a step on a thread of its own. The run does not end before the step does. */
+    /** Runs a blocking task on a new thread. The run waits for the task before it ends. */
     private void step(String failed, Futures.Blocking<Command> step) {
         inStep = true;
         getContext().pipeToSelf(Futures.supply(task -> Daemons.start("prepare-step", task), step), (next, failure) -> {

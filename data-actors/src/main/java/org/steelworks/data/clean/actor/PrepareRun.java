@@ -37,10 +37,12 @@ import org.steelworks.data.read.unit.UnitLedger;
 import org.steelworks.data.read.unit.UnitStore;
 
 /**
- * A preprocessing job, which turns raw files into documents, a report, a quarantine and a trace.
+ * A preprocessing job, which turns raw files into cleaned documents. It also writes a report, a quarantine of rejected
+ * input and a trace of example documents.
  *
- * <p>The output does not depend on parallelism or interruptions. A restarted run resumes with the unfinished units, and
- * a completed run returns its stored report. Only one run at a time may use an output folder.
+ * <p>The output does not depend on parallelism or interruptions. A restarted run resumes with the unfinished units
+ * (ranges of input files), and a completed run returns its stored report. Only one run at a time may use an output
+ * folder.
  */
 public final class PrepareRun {
     private static final String LOCK = ".prepare.lock";
@@ -97,11 +99,11 @@ public final class PrepareRun {
 
     private void start(
             PrepareSpec spec, ActorSystem<?> system, ProgressListener listener, UnitStore store, UnitPlacement places) {
-        // a step may wait for a child process, and must not occupy a dispatcher meanwhile
+        // Use a dedicated thread, because planning may block on a child process and must not occupy a dispatcher.
         Daemons.start("prepare-begin", () -> begin(spec, system, listener, store, places));
     }
 
-    /** The report when the result is published, or a {@link PrepareFailure}. */
+    /** Completes with the report once the output is published, or fails with a {@link PrepareFailure}. */
     public CompletionStage<PrepareReport> report() {
         return report.minimalCompletionStage();
     }
@@ -175,7 +177,10 @@ public final class PrepareRun {
         }
     }
 
-    /** A finished result stays valid after the rules change, because shards and runs may have been made of it. */
+    /**
+     * Returns the report of an already completed run, if any. Output from an older version of the cleaning rules stays
+     * valid, because token shards and training runs may depend on it.
+     */
     private Optional<PrepareReport> findCompletedReport(PreparePlan plan, ProgressListener listener)
             throws IOException {
         Path out = plan.spec().out();

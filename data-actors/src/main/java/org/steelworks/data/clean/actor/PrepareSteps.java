@@ -15,7 +15,10 @@ import org.steelworks.data.clean.flow.SearchGroup;
 import org.steelworks.data.read.unit.UnitFolder;
 import org.steelworks.data.read.unit.UnitStore;
 
-/** The steps before and after a run's units that read users' files. They block. By default they run in this process. */
+/**
+ * The planning and publishing steps of a preprocessing job, which read user files. All methods block. By default they
+ * run in this process.
+ */
 public interface PrepareSteps {
     PrepareSteps IN_PROCESS = new PrepareSteps() {};
 

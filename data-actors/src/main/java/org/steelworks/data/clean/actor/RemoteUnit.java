@@ -13,8 +13,8 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 /**
  * Runs one attempt at a unit on a data node, forwards the node's reports, and stops after the final one.
  *
- * <p>The order is resent until then, to recover from lost messages. If the node terminates, the unit is returned. If
- * this actor terminates, the node aborts the attempt.
+ * <p>The request is resent periodically to recover from lost messages. If the node terminates, the unit is handed back
+ * for rescheduling. If this actor terminates, the node aborts the attempt.
  */
 final class RemoteUnit extends AbstractBehavior<RemoteUnit.Command> {
     /** Much longer than a round trip, and much shorter than an acceptable wait for a unit. */

@@ -11,7 +11,7 @@ import org.steelworks.data.read.unit.UnitFolder;
 final class SharedFiles {
     private SharedFiles() {}
 
-    /** Returns a sentence explaining why this node cannot run the order, or empty if it can. */
+    /** Returns the reason why this node cannot run the request, or empty if it can. */
     static Optional<String> obstacle(UnitOrder order) throws IOException {
         if (!order.unitFolder().isOwnedBy(order.owner())) {
             return Optional.of("the folder " + order.folder()

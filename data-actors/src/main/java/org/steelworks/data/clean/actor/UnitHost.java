@@ -29,20 +29,20 @@ import org.steelworks.data.clean.flow.PrepareFlow;
 import org.steelworks.data.read.unit.DurableStore;
 
 /**
- * Runs units and search tasks on a data node. Each node with the role {@code data} registers one host with the
- * receptionist.
+ * Runs preprocessing units and duplicate search tasks on a data node. Each node with the role {@code data} registers
+ * one host with Pekko's receptionist.
  *
  * <p>{@link Do} is idempotent: an attempt runs at most once, and a repeated request gets the stored result. If the
- * requester terminates, the attempt is aborted and forgotten.
+ * requester terminates, the attempt is aborted and discarded.
  *
- * <p>To bound memory, the host rejects orders once it runs as many units as it has threads. That limit is at least
+ * <p>To bound memory, the host rejects requests once it runs as many units as it has threads. That limit is at least
  * {@value #MIN_CONCURRENT_UNITS}.
  */
 public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
     /** The receptionist key of all hosts in the cluster. */
     public static final ServiceKey<Command> KEY = ServiceKey.create(Command.class, "unit-hosts");
 
-    /** Two units overlap I/O with cleaning. */
+    /** With two units in progress, one unit's I/O overlaps with the other's computation. */
     private static final int MIN_CONCURRENT_UNITS = 2;
 
     private static final int CACHED_RECIPES = 4;
@@ -56,7 +56,7 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
 
     private record Reported(UnitReport report) implements Command {}
 
-    /** The result of checking an order: either the recipe to run or the reason for refusing it. */
+    /** The result of validating a request: either the recipe to run or the rejection reason. */
     private record Checked(String attempt, OperatorRecipe recipe, String obstacle) implements Command {}
 
     private record UnitStopped(String attempt) implements Command {}
@@ -106,7 +106,10 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
         return create(threads, null);
     }
 
-    /** A host that opens no input or model file itself, unless {@code processes} is null. */
+    /**
+     * Creates a host that runs units in child processes, and so opens no input or model files itself. If
+     * {@code processes} is null, units run in this process.
+     */
     public static Behavior<Command> create(int threads, UnitProcesses processes) {
         return Behaviors.setup(context ->
                 Behaviors.withTimers(timers -> new UnitHost(context, timers, threads, processes, System::nanoTime)));
@@ -195,7 +198,7 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
     private void startInChild(Attempt attempt) {
         UnitOrder order = attempt.order.order();
         String name = order.attempt();
-        // processes cannot share a thread pool, so each unit gets its share when it starts
+        // Processes cannot share a thread pool, so each unit is given a fixed thread count when it starts.
         int share = (threads + running.size() - 1) / running.size();
         getContext()
                 .pipeToSelf(
@@ -241,7 +244,7 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
             }
             return this;
         }
-        // Free the slot before the requester receives the result and sends the next order.
+        // Free the slot before the requester receives the result and sends the next request.
         running.remove(reported.report().attempt());
         if (attempt != null) {
             end(attempt, reported.report());

@@ -29,9 +29,10 @@ import org.steelworks.text.encoding.Encoding;
  */
 record UnitOrder(String attempt, String owner, String folder, Rules rules, Piece piece, SearchTask search) {
     /**
-     * How the unit's records are read and cleaned.
+     * The settings for reading and cleaning the unit's records.
      *
      * @param recipeDigest the digest of the recipe's text and model files
+     * @param set the name of the input set
      */
     record Rules(
             RecipeText recipe,
@@ -77,7 +78,10 @@ record UnitOrder(String attempt, String owner, String folder, Rules rules, Piece
                 null);
     }
 
-    /** On data nodes, all input sets have the same recipe. */
+    /**
+     * Creates the request for a search task. It uses the first input set, because on data nodes all sets have the same
+     * recipe.
+     */
     static UnitOrder of(
             PreparePlan plan, UnitFolder folder, RecipeText recipe, SearchTask task, String owner, String attempt) {
         return new UnitOrder(

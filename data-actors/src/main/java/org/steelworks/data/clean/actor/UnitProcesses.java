@@ -6,13 +6,14 @@ import java.util.function.LongConsumer;
 
 /** The child processes that run a {@link UnitHost}'s units. Thread-safe. */
 public interface UnitProcesses {
-    /** How many units run at a time. */
+    /** Returns the maximum number of concurrent units. */
     int parallel();
 
     /**
-     * Calls {@link UnitWork#run} on a copy of the work in a child. Returns at once, and completes when the child writes no more.
+     * Calls {@link UnitWork#run} on a copy of the work in a child process, without blocking. The result completes only
+     * after the child has stopped writing output.
      *
-     * @param cancelled polled while the unit waits or runs
+     * @param cancelled polled while the unit is queued or running
      */
     CompletionStage<UnitWork.Result> start(UnitWork work, LongConsumer bytesRead, BooleanSupplier cancelled);
 }

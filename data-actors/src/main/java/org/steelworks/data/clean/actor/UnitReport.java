@@ -13,7 +13,7 @@ sealed interface UnitReport extends WireMessage {
     /** The number of the unit's bytes read from disk so far. */
     record Read(String attempt, long bytes) implements UnitReport {}
 
-    /** The unit's files are in place. */
+    /** The unit's output files are complete. */
     record Done(String attempt, UnitTally tally) implements UnitReport {}
 
     /** Processing failed with the error message {@code reason}. */

@@ -17,7 +17,10 @@ public final class UnitWork {
     private final UnitOrder order;
     private final int threads;
 
-    /** Either the tally of the finished unit, or the reason why this node cannot do it. The other is null. */
+    /**
+     * Either the statistics of the finished unit, or the reason why this node cannot process it. The other field is
+     * null.
+     */
     public record Result(UnitTally tally, String obstacle) {
         UnitReport report(String attempt) {
             return obstacle == null
@@ -31,7 +34,7 @@ public final class UnitWork {
         this.threads = threads;
     }
 
-    /** What the work does, for error messages. */
+    /** Describes the work for error messages. */
     public String activity() {
         return order.search() == null
                 ? "cleaning " + order.piece().path()
@@ -39,9 +42,9 @@ public final class UnitWork {
     }
 
     /**
-     * Blocks until the unit's files are in place.
+     * Runs the work and blocks until its output files are complete.
      *
-     * @param bytesRead receives the total so far
+     * @param bytesRead receives the cumulative number of bytes read
      */
     public Result run(ActorSystem<?> system, LongConsumer bytesRead) throws IOException {
         HostRecipes.Check check = RECIPES.check(order);

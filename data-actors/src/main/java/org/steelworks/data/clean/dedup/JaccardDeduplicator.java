@@ -5,13 +5,13 @@ import org.steelworks.data.clean.Deduplicator;
 import org.steelworks.data.clean.Likeness;
 
 /**
- * Drops a document if its set of {@link WordShingles shingles} resembles that of an earlier document that is kept. Bands
- * of MinHash values (Broder 1997) find the candidates, and the Jaccard similarity of the two sets decides.
+ * Drops a document if its set of {@link WordShingles shingles} is similar to that of an earlier kept document. MinHash
+ * LSH (Broder 1997) finds candidate pairs, which are then verified by Jaccard similarity.
  *
- * <p>A signature holds the number of distinct shingles, the keys that find candidates, and the smallest 32-bit hashes of
- * the shingles in ascending order, two in each long.
+ * <p>A signature holds the number of distinct shingles, the LSH keys, and the smallest 32-bit shingle hashes in
+ * ascending order, packed two per long.
  *
- * @param threshold the least similarity of a duplicate
+ * @param threshold the minimum Jaccard similarity of a duplicate
  */
 public record JaccardDeduplicator(double threshold) implements Deduplicator {
     public static final String NAME = "document_jaccard_deduplicator";
@@ -21,7 +21,10 @@ public record JaccardDeduplicator(double threshold) implements Deduplicator {
 
     private static final int ROWS = 4;
 
-    /** One more key stands for the whole set. It finds an exact copy even if all its bands are crowded. */
+    /**
+     * One key per band, plus a hash of all shingles. The extra key finds an exact copy even if all its LSH buckets are
+     * overfull.
+     */
     private static final int KEYS = BANDS + 1;
 
     private static final int HEADER = 1 + KEYS;
@@ -29,7 +32,7 @@ public record JaccardDeduplicator(double threshold) implements Deduplicator {
     /** Larger sets are compared by a sample of this size, which has a standard error of at most 0.016. */
     private static final int SAMPLE_SIZE = 1024;
 
-    /** Multiplies the shingle weight for texts with few distinct tokens. */
+    /** Makes the shingles this many times longer for texts with few distinct tokens. */
     private static final int MONOTONOUS_WEIGHT_FACTOR = 4;
 
     public JaccardDeduplicator {
@@ -141,7 +144,7 @@ public record JaccardDeduplicator(double threshold) implements Deduplicator {
                 j++;
             }
         }
-        // Nothing is known about hashes above the end of a sample.
+        // If a set was truncated to a sample, estimate the union only over the hash range that both signatures cover.
         boolean sampleEnded = (i == sizeA && a[0] > SAMPLE_SIZE) || (j == sizeB && b[0] > SAMPLE_SIZE);
         int union = (sampleEnded ? i + j : sizeA + sizeB) - shared;
         return shared >= threshold * union;

@@ -161,7 +161,7 @@ final class Shingles {
         sink.accept(utf8, 0, tokens == 0 ? 0 : ends[tokens - 1]);
     }
 
-    /** As {@link #forEach}, without the last. */
+    /** Like {@link #forEach}, but omits the last shingle. */
     void forEachButLast(int window, Sink sink) {
         for (int i = 0; i + window < tokens; i++) {
             sink.accept(utf8, starts[i], ends[i + window - 1]);

@@ -5,12 +5,17 @@ import org.steelworks.text.PythonCharacters;
 import org.steelworks.text.PythonText;
 
 /**
- * Hashes of the shingles of a text in any script. A token is a word, an arithmetic operator, or one character of a script
- * that is written without spaces. Case, blanks and other punctuation are ignored. A shingle is the shortest run of tokens
- * that reaches a given weight, so that it says about as much in a table of digits as in English or Chinese.
+ * Hashes the shingles (token n-grams) of a text in any script. A token is a word, an arithmetic operator, or one
+ * character of a script that is written without spaces. Case, whitespace and other punctuation are ignored.
+ *
+ * <p>Each token has a weight, and a shingle is the shortest run of tokens that reaches a target weight. A shingle
+ * therefore carries about the same information in a table of digits as in English or Chinese.
  */
 final class WordShingles {
-    /** Three long words, four Chinese characters, six Thai letters or twelve single digits. */
+    /**
+     * The default target weight of a shingle: three long words, four Chinese characters, six Thai letters or twelve
+     * single digits.
+     */
     static final int WEIGHT = 12;
 
     /** A word's weight is its length, capped at this value. */
@@ -60,7 +65,7 @@ final class WordShingles {
     private static byte[] kinds() {
         byte[] kinds = new byte[0x10000];
         Arrays.fill(kinds, 0x80, kinds.length, (byte) IN_WORD);
-        // Thai, Lao, Tibetan and Burmese; Khmer; both halves of a character outside the basic plane
+        // Thai, Lao, Tibetan and Burmese; Khmer; UTF-16 surrogates
         Arrays.fill(kinds, 0x0E00, 0x10A0, (byte) UNSPACED_LETTER);
         Arrays.fill(kinds, 0x1780, 0x1800, (byte) UNSPACED_LETTER);
         Arrays.fill(kinds, 0xD800, 0xE000, (byte) UNSPACED_LETTER);
@@ -87,7 +92,10 @@ final class WordShingles {
         weights[count++] = (byte) weight;
     }
 
-    /** Whether a few different tokens make up the text: two tokens drawn from it are equal unusually often. */
+    /**
+     * Whether the text has low token diversity: two random tokens are equal with an estimated probability of at least 1
+     * / {@link #FEW_TOKENS}.
+     */
     boolean isMonotonous() {
         long[] counts = new long[1 << Byte.SIZE];
         for (int i = 0; i < count; i++) {
@@ -100,7 +108,10 @@ final class WordShingles {
         return equal * FEW_TOKENS >= (double) count * count;
     }
 
-    /** Returns the shingle hashes in order, including repeats. A text lighter than {@code weight} gives one shingle. */
+    /**
+     * Returns the shingle hashes in order, including repeats. A text whose total weight is below {@code weight} gives
+     * one shingle.
+     */
     long[] hashes(int weight) {
         long[] hashes = new long[count];
         int shingles = 0;

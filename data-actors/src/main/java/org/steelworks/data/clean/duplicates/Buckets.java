@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * A file of small sets of document numbers. Each set starts with the bitwise complement of its first document, followed
- * by the others.
+ * Reads and writes a file of buckets, which are small sets of document numbers. Each bucket starts with the bitwise
+ * complement of its first document, followed by the other documents.
  */
 final class Buckets {
     static final String FILE = "buckets";

@@ -6,8 +6,8 @@ import java.util.stream.IntStream;
 import org.steelworks.data.clean.Likeness;
 
 /**
- * Bit masks for finding near hashes. If two hashes differ in at most d bits, they agree in all but d blocks. There is
- * one mask for each choice of agreeing blocks.
+ * Bit masks for finding hashes within a Hamming distance d. A hash is split into blocks of bits, and two hashes within
+ * distance d differ in at most d blocks. There is one mask for each choice of matching blocks.
  */
 final class HashBlocks {
     private HashBlocks() {}
@@ -18,7 +18,10 @@ final class HashBlocks {
         return masks;
     }
 
-    /** The blocks that a mask skips before its last block. Hashes that also agree in one of them meet under an earlier mask. */
+    /**
+     * Returns the blocks below the mask's highest block that are not in the mask. If two hashes also match in one of
+     * them, an earlier mask already finds the pair.
+     */
     static long[] skipped(Likeness.Near near, long mask) {
         return IntStream.range(0, near.blocks())
                 .mapToLong(block -> bits(block, near.blocks()))

@@ -10,10 +10,11 @@ import org.steelworks.data.clean.Deduplicator;
 import org.steelworks.data.clean.Likeness;
 
 /**
- * Stores one deduplicator's keys by column, so that sorting by one key does not read whole signatures.
+ * Stores one deduplicator's lookup keys, such as LSH band hashes, by column, so that sorting by one key does not read
+ * whole signatures.
  *
- * <p>There is one file per slice of the signature files. It consists of blocks of documents, each in column-major
- * order. {@link Likeness.Verified} adds a column with the position and length of each signature.
+ * <p>There is one file per slice (a run of consecutive signature files). It consists of blocks of documents, each in
+ * column-major order. {@link Likeness.Verified} adds a column with the position and length of each signature.
  */
 final class KeyTable {
     private static final String FILE = "keys";
@@ -124,7 +125,7 @@ final class KeyTable {
         }
     }
 
-    /** Reads one key of all documents, in their order. */
+    /** Reads one key column in document order. */
     void read(int key, Sink sink) throws IOException {
         long[] column = new long[(int) Math.min(blockDocuments, source.documents()) * width];
         long[] record = new long[width + 1];

@@ -20,7 +20,7 @@ final class LongFile implements Closeable {
         this.channel = FileChannel.open(file);
     }
 
-    /** Fills the start of an array. */
+    /** Reads {@code count} longs at {@code position} into the start of {@code into}. */
     void read(long position, long[] into, int count) throws IOException {
         if (bytes.capacity() < count * Long.BYTES) {
             bytes = ByteBuffer.allocate(count * Long.BYTES);

@@ -6,7 +6,10 @@ import java.nio.file.Path;
 import java.util.Collections;
 import java.util.Map;
 
-/** The result of one deduplicator: a bit for each document that it drops, and the first pairs of each part of the inputs. */
+/**
+ * The result of one deduplicator: a bitmap of the dropped documents, and a few example (dropped, kept) pairs for each
+ * input part.
+ */
 final class Marks implements Closeable {
     private static final String BITS = "dropped";
     private static final String PAIRS = "pairs";
@@ -28,7 +31,7 @@ final class Marks implements Closeable {
                 new MappedLongs(folder.resolve(BITS), source.documents() / Long.SIZE + 1));
     }
 
-    /** Opens what was {@link #save saved}. Any thread may then read it. */
+    /** Opens a {@link #save saved} result read-only. The returned instance is thread-safe. */
     static Marks open(Path folder, SignatureSource source) throws IOException {
         DroppedPairs pairs = new DroppedPairs(source.parts(), Duplicates.MAX_PAIRS);
         pairs.read(folder.resolve(PAIRS));

@@ -5,8 +5,9 @@ import java.util.Arrays;
 import org.steelworks.data.clean.Likeness;
 
 /**
- * Hashes that agree in the bits of a mask: each new one is compared with all before it. A near pair is written only under its first
- * mask, and only if the pairs written so far do not connect it. Not thread-safe.
+ * Finds near-duplicate pairs among hashes that are equal under a mask, by comparing each new hash with all earlier
+ * ones. To avoid redundant output, a pair is written only for the first mask that it matches, and only if earlier pairs
+ * do not already connect its documents. Not thread-safe.
  */
 final class NearGroup {
     private final int distance;

@@ -4,7 +4,7 @@ package org.steelworks.data.clean.duplicates;
 public final class Ranges {
     private final long[] ends;
 
-    /** @param ends the first number after each range; at least one */
+    /** @param ends the exclusive end of each range; must not be empty */
     public Ranges(long... ends) {
         this.ends = ends.clone();
     }

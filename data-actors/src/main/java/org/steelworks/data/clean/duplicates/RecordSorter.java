@@ -29,7 +29,7 @@ final class RecordSorter implements Closeable {
     private Path file;
     private LongWriter writer;
     private LongFile reader;
-    /** The runs in the file. Each has {@link #capacity} longs. */
+    /** The number of runs in the spill file. Each has {@link #capacity} longs. */
     private int runs;
 
     private int used;

@@ -11,7 +11,7 @@ import org.agrona.CloseHelper;
 import org.steelworks.data.clean.Likeness;
 import org.steelworks.data.clean.duplicates.SearchStage.Step;
 
-/** One attempt at a task of the search. {@link SearchStage.Step} says what each kind of task does. */
+/** Runs one attempt at a task of the duplicate search. {@link SearchStage.Step} describes each kind of task. */
 final class SearchAttempt {
     /** The file that lists each distinct hash with its first document. */
     private static final String DISTINCT = "distinct";
@@ -54,7 +54,7 @@ final class SearchAttempt {
         return search.results(deduplicator, step);
     }
 
-    /** This task's consecutive share of the numbers below {@code total}. */
+    /** Returns this task's contiguous slice of the indices 0 to {@code total - 1}. */
     private int[] share(int total) {
         int tasks = task.stage().size();
         return IntStream.range(task.number() * total / tasks, (task.number() + 1) * total / tasks)
@@ -112,7 +112,7 @@ final class SearchAttempt {
         }
     }
 
-    /** Hashes that agree in the mask's bits are adjacent when they are sorted by those bits. */
+    /** Sorts the hashes by their masked bits, and compares the hashes within each group that agrees in those bits. */
     private void compareUnder(long mask, LongFile.Cursor distinct, NearGroup group) throws IOException {
         try (RecordSorter sorter = new RecordSorter(folder, 3, 1, memoryLongs)) {
             while (distinct.hasNext()) {
@@ -130,7 +130,10 @@ final class SearchAttempt {
         }
     }
 
-    /** Documents that no chain of buckets connects cannot affect each other, so they can be decided separately. */
+    /**
+     * Partitions the buckets by connected component. Documents in different components cannot affect each other, so the
+     * partitions are verified independently.
+     */
     private void partition() throws IOException {
         int count = results(Step.VERIFY).size();
         List<LongWriter> partitions = new ArrayList<>();

@@ -13,8 +13,8 @@ import org.steelworks.core.io.Disk;
 import org.steelworks.data.read.unit.UnitFolder;
 
 /**
- * The state of a duplicate search. An attempt at a task writes a folder of its own, and renames it at the end. A task is therefore
- * done if its folder exists, and an attempt that was given up cannot damage a result.
+ * The on-disk state of a duplicate search. Each attempt at a task writes to a temporary folder and renames it on
+ * success. A task is therefore complete if its folder exists, and an abandoned attempt cannot corrupt a result.
  */
 public record SearchFolder(Path root) {
     /** Writes the files of a task into a folder. */
@@ -22,7 +22,10 @@ public record SearchFolder(Path root) {
         void write(Path folder) throws IOException;
     }
 
-    /** Raise the number in the name if files or the division into tasks change. */
+    /**
+     * Returns the search folder. Increment the version in its name if the file formats or the division into tasks
+     * change.
+     */
     public static SearchFolder of(UnitFolder units) {
         return new SearchFolder(units.folder().resolve("search-1"));
     }
@@ -36,9 +39,10 @@ public record SearchFolder(Path root) {
     }
 
     /**
-     * Removes unfinished attempts and the results that no stage reads any more. Call it while no wanted attempt is running.
+     * Deletes unfinished attempts and the results that no later stage reads. Call it only when every attempt has
+     * finished or been abandoned.
      *
-     * @return the missing tasks of the next stage; empty if the search is complete
+     * @return the incomplete tasks of the next stage; empty if the search is complete
      */
     public List<SearchTask> advance(List<SearchStage> stages) throws IOException {
         Set<String> present;

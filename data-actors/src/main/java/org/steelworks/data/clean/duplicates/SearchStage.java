@@ -11,13 +11,16 @@ import java.util.stream.IntStream;
  * @param size the number of tasks
  */
 public record SearchStage(int group, int deduplicator, Step step, int size) {
-    /** What the tasks of a stage do, in the order of the stages. */
+    /** The kinds of stage, in execution order. */
     public enum Step {
         /** Copies the keys out of a range of signature files. */
         KEYS,
-        /** Sorts some of the keys, and writes the buckets of documents that share one. */
+        /**
+         * Sorts the documents by a subset of the signature keys, and writes one bucket for each group of documents with
+         * an equal key.
+         */
         SORT,
-        /** Finds the pairs of near hashes under some of the masks. */
+        /** Finds pairs of hashes within the Hamming distance limit, for a subset of the bit masks. */
         NEAR,
         /** Divides the buckets into partitions that have no document in common. */
         PARTITION,

@@ -3,12 +3,12 @@ package org.steelworks.data.clean.duplicates;
 import java.util.Locale;
 
 /**
- * A piece of the duplicate search. It reads the results of earlier stages, and writes a folder of its own.
+ * One task of the duplicate search. It reads the results of earlier stages and writes its own result folder.
  *
- * @param number within its stage, from 0
+ * @param number the 0-based index within the stage
  */
 public record SearchTask(SearchStage stage, int number) {
-    /** The name of its folder. */
+    /** Returns the name of the task's result folder. */
     public String name() {
         return stage.group() + "-" + stage.deduplicator() + "-"
                 + stage.step().name().toLowerCase(Locale.ROOT) + "-" + number;

@@ -6,7 +6,10 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** Reads signatures in place. It keeps recent ones, because crowded buckets ask for the same again and again. Not thread-safe. */
+/**
+ * Reads document signatures from their files through an LRU cache, because large buckets look up the same signatures
+ * repeatedly. Not thread-safe.
+ */
 final class SignatureCache implements Closeable {
     private static final int OPEN_FILES = 6;
     private static final int SIGNATURES = 1024;

@@ -96,12 +96,12 @@ public final class Signatures {
             return buffer[position];
         }
 
-        /** An array that starts with one signature of the document read last. */
+        /** Returns a reused buffer that starts with the current document's signature for this deduplicator. */
         long[] signature(int deduplicator) {
             return signatures[deduplicator];
         }
 
-        /** The position of that signature in the file, in longs. */
+        /** Returns the file offset, in longs, of the current document's signature for this deduplicator. */
         long start(int deduplicator) {
             return starts[deduplicator];
         }

@@ -6,10 +6,10 @@ import java.nio.file.Path;
 import org.steelworks.data.clean.Likeness;
 
 /**
- * Finds the documents that resemble an earlier document that is kept. Documents with an equal key form a bucket. They are
- * then decided in input order, and each is compared with the kept documents of its buckets. A dropped document never
- * enters a bucket, so there are no chains, and each of many copies needs one comparison. An instance searches one
- * partition of the buckets. Not thread-safe.
+ * Finds near-duplicates by verifying candidate pairs. Documents with an equal signature key form a bucket of
+ * candidates. Documents are processed in input order, and each is compared with the earlier kept documents in its
+ * buckets. A dropped document is never added to a bucket, so matches are not transitive, and each of many copies needs
+ * only one comparison. An instance searches one partition of the buckets. Not thread-safe.
  */
 final class VerifiedSearch {
     /** The number of recent kept documents stored per bucket. Larger buckets are caused by shared boilerplate. */
@@ -25,7 +25,7 @@ final class VerifiedSearch {
     private final SignatureCache signatures;
     private final long[] compared = new long[MAX_COMPARISONS];
 
-    /** For each bucket, the number of its kept documents and a ring of the most recent ones. */
+    /** For each bucket, the number of its kept documents and a ring buffer of the most recent ones. */
     private MappedLongs buckets;
 
     /** Where the bucket that is being read starts and ends in {@link #buckets}. */

@@ -4,7 +4,7 @@ package org.steelworks.data.clean.evidence;
  * A document that a mapper changed or a filter dropped.
  *
  * @param source the document's file
- * @param index the document's index in the file, or in the unit for a unit's evidence
+ * @param index the document's index in the file, or in its work unit until the units are merged
  * @param before an excerpt of the operator's input
  * @param after the corresponding excerpt of its output, or null for a filter
  */

@@ -91,7 +91,8 @@ public final class EvidenceCollector implements OperatorRecipe.Observer {
     }
 
     /**
-     * Swallows failures. Only a batch's first dropped document is checked, so quarantining it would depend on batching.
+     * Whether the filter keeps the text. An exception counts as a drop and is not propagated. Only a batch's first
+     * dropped document is checked, so quarantining it would make the output depend on batching.
      */
     private static boolean keeps(Filter filter, String text) {
         try {

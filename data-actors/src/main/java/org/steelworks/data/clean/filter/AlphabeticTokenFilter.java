@@ -4,7 +4,7 @@ import java.util.function.ToIntFunction;
 import org.steelworks.data.clean.StatisticRange;
 import org.steelworks.text.PythonCharacters;
 
-/** Keeps texts by their number of letters divided by their number of tokens ({@code alpha_token_ratio}). */
+/** Filters texts by their ratio of letters to tokens ({@code alpha_token_ratio}). */
 public final class AlphabeticTokenFilter extends RangeFilter {
     public static final String NAME = "alphanumeric_filter";
 

@@ -3,7 +3,7 @@ package org.steelworks.data.clean.filter;
 import org.steelworks.data.clean.StatisticRange;
 import org.steelworks.text.PythonCharacters;
 
-/** Keeps texts by the share of their code points that are letters or numbers ({@code alnum_ratio}). */
+/** Filters texts by the fraction of code points that are alphanumeric ({@code alnum_ratio}). */
 public final class AlphanumericFilter extends RangeFilter {
     public static final String NAME = "alphanumeric_filter";
 

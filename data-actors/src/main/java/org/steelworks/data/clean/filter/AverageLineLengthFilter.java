@@ -3,7 +3,7 @@ package org.steelworks.data.clean.filter;
 import org.steelworks.data.clean.StatisticRange;
 import org.steelworks.text.PythonText;
 
-/** Keeps texts by their number of code points, line ends included, divided by their number of lines ({@code avg_line_length}). */
+/** Filters texts by their average line length in code points, including line terminators ({@code avg_line_length}). */
 public final class AverageLineLengthFilter extends RangeFilter {
     public static final String NAME = "average_line_length_filter";
 

@@ -4,9 +4,9 @@ import java.util.Arrays;
 import org.steelworks.data.clean.StatisticRange;
 
 /**
- * Keeps texts by the share of repeated character n-grams ({@code char_rep_ratio}). Of the frequencies of the D distinct
- * n-grams, of which R occur twice or more, the k = min(floor(sqrt D), R) largest are added and divided by the number of
- * n-grams; a text shorter than n has 0.
+ * Filters texts by their character n-gram repetition ratio ({@code char_rep_ratio}). The ratio is the total count of
+ * the k most frequent n-grams divided by the number of all n-grams. Here k = min(floor(sqrt(D)), R), where D is the
+ * number of distinct n-grams and R the number that occur more than once. The ratio is 0 for a text shorter than n.
  */
 public final class CharacterRepetitionFilter extends RangeFilter {
     public static final String NAME = "character_repetition_filter";

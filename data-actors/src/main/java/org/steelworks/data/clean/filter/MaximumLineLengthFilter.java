@@ -3,7 +3,10 @@ package org.steelworks.data.clean.filter;
 import org.steelworks.data.clean.StatisticRange;
 import org.steelworks.text.PythonText;
 
-/** Keeps texts by the code points of their longest line, its end left out ({@code max_line_length}). */
+/**
+ * Filters texts by the length of their longest line in code points, excluding the line terminator
+ * ({@code max_line_length}).
+ */
 public final class MaximumLineLengthFilter extends RangeFilter {
     public static final String NAME = "maximum_line_length_filter";
 

@@ -14,7 +14,7 @@ import org.steelworks.text.SpecialCharacters;
 final class ModelWords {
     private ModelWords() {}
 
-    /** How many words have a character that is not special. */
+    /** Counts the words that contain at least one non-special character. */
     static int count(WordSplitter split, String text) {
         int[] count = {0};
         split.forEachWord(text, word -> {

@@ -6,8 +6,8 @@ import java.util.function.ToDoubleFunction;
 import org.steelworks.data.clean.StatisticRange;
 
 /**
- * Keeps texts by how likely a language model finds them ({@code perplexity}, smaller is likelier). The value is rounded
- * to one decimal before it is compared: the exact decimal value of the double, ties to even.
+ * Filters texts by their perplexity under a language model ({@code perplexity}). Before the comparison, the double's
+ * exact value is rounded half-even to one decimal.
  */
 public final class PerplexityFilter extends RangeFilter {
     public static final String NAME = "perplexity_filter";

@@ -9,14 +9,18 @@ import org.steelworks.text.PythonCharacters;
 import org.steelworks.text.Verbatim;
 
 /**
- * Measures a filter's ratio on the prose of a text. Each piece of code, formula or table ({@link Verbatim}) counts as one
- * word, and each number or run of blanks as one character. If less than half of the text is prose, the ratio shrinks in
- * proportion, so that a few headings do not decide about a long listing. It also shrinks for a very short text.
+ * Wraps a ratio filter so that it measures only the prose in a text. Each span of code, formula or table
+ * ({@link Verbatim}) is replaced by one placeholder word. Each number or run of white space is collapsed to one
+ * character. If less than half of the text is prose, the ratio is scaled down proportionally, so that a few headings
+ * cannot cause a long code listing to be dropped. The ratio is also scaled down for very short texts.
  */
 public final class ProseOnlyFilter extends RangeFilter {
     private static final int WORD_LETTERS = 5;
 
-    /** Smooths the ratio as if this many clean characters were added, because a few marks dominate a short sentence. */
+    /**
+     * Smooths the ratio as if this many ordinary characters were added, because a few punctuation marks would dominate
+     * a short sentence.
+     */
     private static final int SMOOTHING_CHARS = 10;
 
     /** A text with more visible characters per letter or digit than this is not code, whatever its layout. */
@@ -66,7 +70,7 @@ public final class ProseOnlyFilter extends RangeFilter {
         int parts = 0;
         for (int i = 0; i < chars.length; i++) {
             if (i == next) {
-                // the words differ, so that they are not repetitions
+                // Vary the placeholder words so that they do not count as repetition.
                 int letters = ++parts * 0x9E3779B9;
                 for (int k = 0; k < WORD_LETTERS; k++) {
                     out.append((char) ('a' + (letters >>> (28 - 4 * k) & 15)));

@@ -3,7 +3,7 @@ package org.steelworks.data.clean.filter;
 import org.steelworks.data.clean.Filter;
 import org.steelworks.data.clean.StatisticRange;
 
-/** Base class of filters that keep a range of one statistic. Subclasses compute the statistic. */
+/** Base class of filters that keep a text if one statistic lies within a range. Subclasses compute the statistic. */
 abstract class RangeFilter implements Filter {
     private final String name;
     private final StatisticRange range;

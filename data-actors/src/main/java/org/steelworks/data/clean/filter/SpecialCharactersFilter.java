@@ -3,7 +3,7 @@ package org.steelworks.data.clean.filter;
 import org.steelworks.data.clean.StatisticRange;
 import org.steelworks.text.SpecialCharacters;
 
-/** Keeps texts by the share of their code points that are special characters ({@code special_char_ratio}). */
+/** Filters texts by the fraction of code points that are special characters ({@code special_char_ratio}). */
 public final class SpecialCharactersFilter extends RangeFilter {
     public static final String NAME = "special_characters_filter";
 

@@ -2,7 +2,7 @@ package org.steelworks.data.clean.filter;
 
 import org.steelworks.data.clean.StatisticRange;
 
-/** Keeps texts by their number of code points ({@code text_len}). */
+/** Filters texts by their length in code points ({@code text_len}). */
 public final class TextLengthFilter extends RangeFilter {
     public static final String NAME = "text_length_filter";
 
@@ -14,9 +14,10 @@ public final class TextLengthFilter extends RangeFilter {
     }
 
     /**
-     * Both bounds inclusive.
+     * Both bounds are inclusive.
      *
-     * @param splitLen text files are split into shorter documents, even if longer documents are kept
+     * @param splitLen the maximum length of the documents into which text files are split, even if {@code maxLen} is
+     *     larger
      */
     public TextLengthFilter(long minLen, long maxLen, long splitLen) {
         super(NAME, new StatisticRange("text_len", "min_len", minLen, "max_len", maxLen));

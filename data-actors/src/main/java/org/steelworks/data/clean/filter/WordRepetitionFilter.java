@@ -4,7 +4,10 @@ import java.util.function.Function;
 import org.steelworks.data.clean.StatisticRange;
 import org.steelworks.data.clean.WordSplitter;
 
-/** Keeps texts by the share of their word n-grams that occur twice or more ({@code word_rep_ratio}); fewer than n words have 0. */
+/**
+ * Filters texts by the fraction of word n-grams that occur more than once ({@code word_rep_ratio}). The ratio is 0 for
+ * a text with fewer than n words.
+ */
 public final class WordRepetitionFilter extends RangeFilter {
     public static final String NAME = "word_repetition_filter";
 

@@ -20,7 +20,7 @@ final class Words {
         words = new Numbering(text.length / 2);
     }
 
-    /** How many words of the text have a character that is not special. */
+    /** Counts the words that contain at least one non-special character. */
     static int count(String text) {
         char[] chars = text.toCharArray();
         int count = 0;

@@ -4,7 +4,7 @@ import java.util.function.ToIntFunction;
 import org.steelworks.data.clean.StatisticRange;
 import org.steelworks.data.clean.WordSplitter;
 
-/** Keeps texts by their number of words ({@code num_words}). */
+/** Filters texts by their word count ({@code num_words}). */
 public final class WordsNumFilter extends RangeFilter {
     public static final String NAME = "words_num_filter";
 

@@ -17,7 +17,7 @@ import org.steelworks.data.read.unit.Unit;
 import org.steelworks.data.read.unit.UnitFolder;
 import org.steelworks.data.read.unit.UnitTally;
 
-/** Looks up the result of the duplicate search by unit. Thread-safe until closed. */
+/** Looks up the results of the duplicate search by work unit. Thread-safe until closed. */
 final class Deduplication implements Closeable {
     private final PreparePlan plan;
     private final UnitFolder folder;
@@ -74,7 +74,7 @@ final class Deduplication implements Closeable {
         return folder.part(unit.number(), UnitFolder.Part.SIGNATURES);
     }
 
-    /** The signatures of a unit that {@link #mayHaveDuplicates may have} duplicates. */
+    /** Opens a unit's signature file. Requires {@link #mayHaveDuplicates} to be true for the unit. */
     Signatures.Reader signatures(Unit unit) throws IOException {
         return new Signatures.Reader(signatureFile(unit), members.get(unit.number()).group.deduplicators);
     }

@@ -43,7 +43,7 @@ final class DigestedOutput extends FilterOutputStream {
         super(out);
     }
 
-    /** Digests what the file already contains. Call it before the first write. */
+    /** Hashes the existing content of a file that is being appended to. Call it before the first write. */
     void resumeAfter(Path file) throws IOException {
         Files.copy(file, new DigestOutputStream(OutputStream.nullOutputStream(), sha256));
     }

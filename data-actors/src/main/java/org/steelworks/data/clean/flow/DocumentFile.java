@@ -16,8 +16,9 @@ import org.steelworks.data.read.unit.UnitFolder;
 import org.steelworks.data.read.unit.UnitStore;
 
 /**
- * Writes the documents of one input set in parts. After each part it records its position and deletes that part's unit files. The
- * disk therefore holds only one part twice, and a kill loses only one part.
+ * Concatenates the work units of one input set into its output file, in parts of several units. After each part, it
+ * checkpoints its position and deletes that part's unit files. At most one part is therefore duplicated on disk, and a
+ * crash loses at most one part of progress.
  */
 final class DocumentFile {
     /** The size of a part, as a multiple of the unit size. */
@@ -32,10 +33,10 @@ final class DocumentFile {
     private final StateFile<Position> state;
 
     /**
-     * The durably written part of the file.
+     * The progress that is durably written.
      *
      * @param duplicateBytes the bytes of dropped text, by deduplicator name
-     * @param output null until the file is complete
+     * @param output the file's name, size and digest, or null until the file is complete
      */
     record Position(int units, long bytes, Map<String, Long> duplicateBytes, PrepareReport.Output output) {}
 
@@ -50,9 +51,10 @@ final class DocumentFile {
     }
 
     /**
-     * Completes the file, and returns the last position.
+     * Writes the rest of the file and returns the final position.
      *
-     * @param written receives the number of units of each part, those of earlier runs included
+     * @param written a progress callback that receives the number of units in each completed part, including parts
+     *     written by earlier runs
      */
     Position write(UnitLines lines, IntConsumer written) throws IOException {
         Position position = state.read().orElse(new Position(0, 0, Map.of(), null));

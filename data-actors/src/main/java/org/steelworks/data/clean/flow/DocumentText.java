@@ -2,9 +2,11 @@ package org.steelworks.data.clean.flow;
 
 import org.steelworks.text.CharBuilder;
 
-/** The line of a cleaned document, as Python's {@code json.dumps({"text": text}, ensure_ascii=False)} writes it. */
+/**
+ * Formats a cleaned document as a JSON line, matching Python's {@code json.dumps({"text": text}, ensure_ascii=False)}.
+ */
 final class DocumentText {
-    /** The bytes of a line without its text. */
+    /** The per-line JSON overhead in bytes. */
     static final int FRAME_BYTES = "{\"text\": \"\"}\n".length();
 
     private static final char[] HEX = "0123456789abcdef".toCharArray();

@@ -27,7 +27,7 @@ public record DroppedText(long keptBytes, List<Cause> causes) {
     public static final String OPTION = "--skip-operator";
 
     private static final double WARNING_SHARE = 0.1;
-    /** The minimum share of the text for showing a cause other than the largest. */
+    /** The minimum fraction of all text that an operator must drop to be listed. The largest cause is always listed. */
     private static final double MIN_CAUSE_SHARE = 0.02;
 
     private static final int EXCERPT_LENGTH = 80;
@@ -134,9 +134,9 @@ public record DroppedText(long keptBytes, List<Cause> causes) {
     }
 
     /**
-     * The lines for the console; none unless more than a tenth of the text was dropped.
+     * Returns the warning lines for the console. Empty unless more than a tenth of the text was dropped.
      *
-     * @param advice says how to skip operators, given the option with their names
+     * @param advice builds the hint from an option string such as {@code --skip-operator a,b}
      */
     public List<String> warning(Function<String, String> advice) {
         List<String> lines = new ArrayList<>();

@@ -105,7 +105,7 @@ final class Histogram {
         page.add("<text x='%d' y='11' text-anchor=middle>%s</text>", x, number(value));
     }
 
-    /** Whole numbers with thousands separators, others with four significant digits. */
+    /** Formats integers with thousands separators, and other values with four significant digits. */
     static String number(double value) {
         return value == Math.rint(value) && Math.abs(value) < 1e15
                 ? String.format(Locale.ROOT, "%,d", (long) value)

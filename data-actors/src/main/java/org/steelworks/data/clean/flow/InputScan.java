@@ -100,7 +100,10 @@ record InputScan(List<InputFile> files, List<String> notes) {
             }
         }
 
-        /** Steel-LLM's data sets are read whole, as its scripts read them. */
+        /**
+         * Lists the files to read. Under the corrected rules, generic formats exclude held-out files. Steel-LLM formats
+         * keep them, matching its scripts.
+         */
         private List<Path> paths(Path root) throws IOException {
             List<Path> all = FolderFiles.of(root, NameRule.of(inputs.format(), rules), skipped);
             boolean ordinary =

@@ -31,7 +31,7 @@ public record InputSet(
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,99}");
     private static final Set<String> RESERVED_NAMES = Set.of("quarantine", "trace", "events");
 
-    /** A set whose plain records keep their text in {@code text}. */
+    /** Creates a set that reads each record's {@code text} field and uses the default text file settings. */
     public InputSet(String name, List<Path> paths, RawFormat format, OperatorRecipe recipe, String recipeDigest) {
         this(name, paths, format, TextField.TEXT, TextFiles.DEFAULT, recipe, recipeDigest);
     }

@@ -67,7 +67,10 @@ public record PreparePlan(
                 SizeWarnings.peakBytes(spec, units));
     }
 
-    /** The same plan with these operators. Its sets must have one recipe; they then share its model files, which are checked once. */
+    /**
+     * Returns a copy that uses these operators. All input sets must use the same recipe. They share its model files, so
+     * each file is checked only once.
+     */
     public PreparePlan withOperators(List<Operator> operators) {
         OperatorRecipe first = spec.sets().get(0).recipe();
         OperatorRecipe recipe = new OperatorRecipe(first.name(), operators, first.models());
@@ -96,7 +99,7 @@ public record PreparePlan(
         return new PreparePlan(spec, others, digest, earlierDigests, notes, peakBytes);
     }
 
-    /** Reads the tallies of all units, which must be done. */
+    /** Reads the document counts of all work units, which must all be complete. */
     Map<Integer, UnitTally> tallies(UnitFolder folder) throws IOException {
         Map<Integer, UnitTally> tallies = UnitLedger.tallies(folder, digest);
         if (tallies.size() != units.size()) {
@@ -106,7 +109,7 @@ public record PreparePlan(
         return tallies;
     }
 
-    /** Bytes of all units. */
+    /** Returns the total input size in bytes. */
     public long bytes() {
         return units.stream().mapToLong(Unit::bytes).sum();
     }

@@ -76,7 +76,7 @@ public record PrepareReport(
      */
     public record Output(String file, long bytes, String sha256) {}
 
-    /** Documents that the recipes dropped. */
+    /** Returns the number of documents that the recipes dropped. */
     public long dropped() {
         return total.documents() - total.kept();
     }

@@ -19,7 +19,7 @@ public interface ProgressListener {
      */
     default void notice(Reason reason) {}
 
-    /** A listener for a console, which prints the notices. */
+    /** Creates a listener that passes notices to {@code print} and forwards updates to {@code progress}. */
     static ProgressListener of(Consumer<String> print, ProgressListener progress) {
         return new ProgressListener() {
             @Override

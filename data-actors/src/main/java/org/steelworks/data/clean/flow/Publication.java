@@ -21,8 +21,9 @@ import org.steelworks.data.read.unit.UnitStore;
 import org.steelworks.data.read.unit.UnitTally;
 
 /**
- * The last step of preprocessing, after the duplicate search. It first writes everything that needs the signatures, so
- * that they can be deleted before the documents are copied. The report is published last.
+ * Writes the final output of a preprocessing job after deduplication. Outputs that need the deduplication signatures
+ * are written first, so that the signatures can be deleted before the documents are copied. The report is published
+ * last.
  */
 public final class Publication {
     /** The maximum number of input sets written concurrently. */

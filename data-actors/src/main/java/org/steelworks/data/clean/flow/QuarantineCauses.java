@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 import org.steelworks.data.read.unit.Unit;
 import org.steelworks.data.read.unit.UnitFolder;
 
-/** Why records are in quarantine, counted by cause. */
+/** Counts quarantined (unreadable) records by cause. */
 final class QuarantineCauses {
     /** Reasons that differ only in their numbers count as one cause. */
     private static final Pattern NUMBERS = Pattern.compile("[0-9]+");

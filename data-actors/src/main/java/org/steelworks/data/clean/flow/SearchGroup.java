@@ -26,10 +26,10 @@ public final class SearchGroup {
     private final Ranges contents;
 
     /**
-     * A unit of the group.
+     * A work unit in the group.
      *
-     * @param end the number of documents in this unit and all before it
-     * @param oneText whether its documents are parts of one text
+     * @param end the cumulative document count up to and including this unit
+     * @param oneText whether the unit's documents are chunks of a single source text
      */
     record Member(int unit, int set, long end, boolean oneText) {}
 
@@ -40,7 +40,7 @@ public final class SearchGroup {
         this.contents = new Ranges(members.stream().mapToLong(Member::end).toArray());
     }
 
-    /** The deduplicators of each group of a plan, by the group's number. */
+    /** Returns the deduplicators of each group in the plan, indexed by group number. */
     public static List<List<Deduplicator>> deduplicators(PreparePlan plan) {
         return plan.spec().sets().stream()
                 .map(set -> set.recipe().deduplicators())
@@ -73,7 +73,7 @@ public final class SearchGroup {
     public static List<SearchStage> plan(PreparePlan plan, UnitFolder folder, UnitStore store) throws IOException {
         List<SearchStage> stages = new ArrayList<>();
         for (SearchGroup group : of(plan, plan.tallies(folder))) {
-            // the scratch files of a search that an earlier release left unfinished
+            // Remove the scratch files of an unfinished search from an earlier release.
             new UnitFolder(folder.folder().resolve("duplicates-" + group.number)).remove();
             file(folder, group.number).write(group.members.toArray(Member[]::new), store);
             stages.addAll(group.search(folder).stages());
@@ -81,7 +81,7 @@ public final class SearchGroup {
         return stages;
     }
 
-    /** The search of a stored group. */
+    /** Loads a stored group and returns its duplicate search. */
     public static DuplicateSearch open(UnitFolder folder, int number, List<Deduplicator> deduplicators)
             throws IOException {
         StateFile<Member[]> file = file(folder, number);
@@ -94,7 +94,10 @@ public final class SearchGroup {
         return new StateFile<>(folder, "group-" + number + ".json", Member[].class);
     }
 
-    /** The parts of the search are the input sets by number. A set of another group is an empty part. */
+    /**
+     * Creates the duplicate search, with one part per input set index. Sets that belong to another group have an empty
+     * part.
+     */
     DuplicateSearch search(UnitFolder folder) {
         long[] setEnds = new long[members.get(members.size() - 1).set() + 1];
         members.forEach(member -> setEnds[member.set()] = member.end());

@@ -20,7 +20,7 @@ import org.steelworks.data.read.unit.Unit;
 import org.steelworks.data.read.unit.UnitFolder;
 import org.steelworks.data.read.unit.UnitTally;
 
-/** Gathers an input set's operator evidence and example duplicate pairs for the report. */
+/** Collects an input set's operator statistics, example documents and example duplicate pairs for the report. */
 final class SetEvidence {
 
     private final PreparePlan plan;

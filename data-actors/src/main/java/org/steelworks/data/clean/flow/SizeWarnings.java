@@ -22,7 +22,10 @@ public final class SizeWarnings {
     private static final long HUGE_UNIT_BYTES = 1_000_000_000;
     /** The usual ratio of text to its compressed size. */
     private static final double COMPRESSION = 3;
-    /** Signatures and search files per byte of text. A Chinese character of 3 bytes gives a shingle of 4. */
+    /**
+     * The bytes of signatures and scratch files per byte of text. For example, a 3-byte Chinese character produces a
+     * 4-byte shingle.
+     */
     private static final double VERIFIED_SEARCH = 1.5;
 
     private static final double OTHER_SEARCH = 0.2;

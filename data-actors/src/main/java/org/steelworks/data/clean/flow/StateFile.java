@@ -34,7 +34,7 @@ record StateFile<T>(UnitFolder folder, String name, Class<T> type) {
         store.publish(tempFile, folder.folder().resolve(name));
     }
 
-    /** The failure for state from which the job cannot resume. */
+    /** Creates the exception for corrupt state that the job cannot resume from. */
     static PrepareFailure damaged(UnitFolder folder, String cause) {
         return new PrepareFailure(cause + "; remove the folder " + folder.folder() + " to clean everything again");
     }

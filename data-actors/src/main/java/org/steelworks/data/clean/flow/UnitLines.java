@@ -33,7 +33,11 @@ final class UnitLines {
         this.duplicates = duplicates;
     }
 
-    /** @param duplicateBytes counts the text that is left out, by the name of the deduplicator */
+    /**
+     * Writes a unit's documents, omitting duplicates.
+     *
+     * @param duplicateBytes accumulates the bytes of dropped text per deduplicator name
+     */
     void documents(Unit unit, OutputStream out, Map<String, Long> duplicateBytes) throws IOException {
         if (duplicates.mayHaveDuplicates(unit)) {
             copyWithoutDuplicates(unit, out, duplicateBytes);
@@ -96,7 +100,7 @@ final class UnitLines {
         }
     }
 
-    /** The traces of all documents, or of the sample. */
+    /** Writes the traces of all documents, or of the sampled ones if sampling is enabled. */
     void traces(OutputStream out) throws IOException {
         UnitStarts starts = UnitStarts.of(plan, tallies, UnitTally::records);
         boolean all = plan.spec().tracesAll();

@@ -111,7 +111,7 @@ final class UnitOutput {
         return lines.getBytes(StandardCharsets.UTF_8);
     }
 
-    /** Makes the files durable under their names. */
+    /** Renames the files durably to their final names and returns the unit's counts. */
     UnitTally publish() throws IOException {
         for (int i = 0; i < parts.length; i++) {
             if (parts[i] == UnitFolder.Part.EVIDENCE) {

@@ -15,7 +15,7 @@ import org.steelworks.data.read.record.TextField;
 import org.steelworks.data.read.unit.InputFile;
 import org.steelworks.data.read.unit.Unit;
 
-/** The records of one unit in batches of bounded size. Not thread-safe. */
+/** Reads the records of one work unit in batches of bounded size. Not thread-safe. */
 final class UnitReader implements Closeable {
     private static final int BATCH_LINES = 128;
     private static final int BATCH_BYTES = 256 << 10;

@@ -14,7 +14,7 @@ public final class ProseOnlyMapper implements Mapper {
     /** Starts a placeholder. Unicode reserves this noncharacter for internal use. */
     private static final char MARK = 0xFDD0;
 
-    /** Two digits from the private use area follow the mark. */
+    /** The zero digit of a placeholder's index, which follows the marker as two private-use characters. */
     private static final char ZERO = 0xE000;
 
     private static final int BASE = 6400;
@@ -49,8 +49,8 @@ public final class ProseOnlyMapper implements Mapper {
     }
 
     /**
-     * Returns the characters to hide. Unicode repair must also fix line ends and encoding in code, so only the code's
-     * character references are hidden from it.
+     * Returns the character positions to replace with placeholders. Unicode repair must still fix line endings and
+     * encoding inside code, so it only has the ampersands of HTML entities masked.
      */
     private BitSet hidden(String text) {
         BitSet verbatim = Verbatim.of(text);
@@ -76,7 +76,10 @@ public final class ProseOnlyMapper implements Mapper {
         return out.append(text, copied, text.length()).toString();
     }
 
-    /** A part whose placeholder was removed, for example with an HTML comment, stays removed. */
+    /**
+     * Replaces the placeholders with their original text. If the mapper deleted a placeholder, for example inside an
+     * HTML comment, its text is dropped.
+     */
     private static String restore(String text, List<String> parts) {
         StringBuilder out = new StringBuilder(text.length());
         int copied = 0;

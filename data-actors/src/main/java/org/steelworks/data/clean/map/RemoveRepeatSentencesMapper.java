@@ -8,9 +8,9 @@ import org.steelworks.text.SentenceEnds;
 import org.steelworks.text.SentenceSplitter;
 
 /**
- * Deletes sentences that occurred earlier in the document, ignoring surrounding white space. In careful mode,
- * punctuation inside a number or word does not end a sentence ({@link SentenceEnds}), and special characters must match
- * too.
+ * Deletes sentences that occurred earlier in the document, ignoring surrounding white space. With {@code careful:
+ * true}, punctuation inside a number or word does not end a sentence ({@link SentenceEnds}), and sentences that differ
+ * in special characters are not duplicates.
  */
 public final class RemoveRepeatSentencesMapper implements Mapper {
     public static final String NAME = "remove_repeat_sentences_mapper";

@@ -8,7 +8,10 @@ import java.util.function.Consumer;
 
 /** The validated values of an operator's parameters, with defaults filled in. */
 final class Arguments {
-    /** Ends the name of every parameter that names a file, so that {@link OperatorRecipeReader#namedModels} finds it. */
+    /**
+     * The required suffix of every parameter whose value is a file path. {@link OperatorRecipeReader#namedModels}
+     * relies on it.
+     */
     static final String MODEL_SUFFIX = "_model";
 
     private final Map<String, Object> values = new HashMap<>();

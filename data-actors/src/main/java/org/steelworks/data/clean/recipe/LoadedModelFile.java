@@ -34,7 +34,7 @@ final class LoadedModelFile implements ModelFile {
 
     /** A file's metadata. It includes the inode's ctime, which cannot be reset like the modification time. */
     static final class Stamp {
-        /** As text, so that a stamp can be copied between processes. */
+        /** Stored as a string so that it can be copied between processes. */
         private final String attributes;
 
         private Stamp(Map<String, Object> attributes) {

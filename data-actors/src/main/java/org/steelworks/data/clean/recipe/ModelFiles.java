@@ -19,7 +19,7 @@ final class ModelFiles {
 
     private ModelFiles() {}
 
-    /** The parameter {@code lang}, which becomes a part of file names. */
+    /** Returns the {@code lang} parameter, after checking that it is safe to use in a file name. */
     static String language(Arguments arguments) {
         String lang = arguments.text("lang");
         if (!LANGUAGE.matcher(lang).matches()) {

@@ -34,7 +34,10 @@ public final class OperatorEntry {
         return parameters;
     }
 
-    /** The same entry with the parameter {@code prose_only}, which spares code, formulas and tables. */
+    /**
+     * Returns a copy with an added {@code prose_only} parameter, which makes the operator skip code, formulas and
+     * tables.
+     */
     OperatorEntry withProseOnly() {
         List<OperatorParameter> more = new ArrayList<>(parameters);
         more.add(OperatorParameter.flag(PROSE_ONLY, false, "Whether code, formulas and tables are left out."));

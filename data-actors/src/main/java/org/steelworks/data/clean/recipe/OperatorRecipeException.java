@@ -1,6 +1,6 @@
 package org.steelworks.data.clean.recipe;
 
-/** A recipe file that cannot be used; the message names the file, the line, what is wrong and what to write instead. */
+/** Thrown for an invalid recipe file. The message gives the file, the line, the error and a suggested fix. */
 public final class OperatorRecipeException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -13,7 +13,7 @@ public final class OperatorRecipeException extends RuntimeException {
         this.line = line;
     }
 
-    /** The file as it was named to the reader. */
+    /** Returns the file path as it was passed to the reader. */
     public String file() {
         return file;
     }

@@ -18,8 +18,9 @@ import org.steelworks.data.clean.Operator;
 import org.steelworks.data.clean.OperatorRecipe;
 
 /**
- * Reads Data-Juicer recipes strictly: an operator, parameter or key that is not known, a value of the wrong kind, or a
- * key given twice with different values is refused with its line and the nearest known name.
+ * A strict parser for Data-Juicer recipes. It rejects unknown operators, parameters and keys, values of the wrong type,
+ * and duplicate keys with different values. Errors give the line number, and suggest the closest match for an unknown
+ * name.
  */
 public final class OperatorRecipeReader {
     private static final String PROCESS = "process";
@@ -163,7 +164,7 @@ public final class OperatorRecipeReader {
     }
 
     /**
-     * The model files that the parameters of a recipe name. Opens none of them.
+     * Returns the model files that a recipe's parameters reference, without opening them.
      *
      * @throws OperatorRecipeException if the text has no list of operators
      */
@@ -211,7 +212,7 @@ public final class OperatorRecipeReader {
         return entries;
     }
 
-    /** Names the type of a string, because {@code "5"} and {@code 5} differ here. */
+    /** Describes a value for an error message. Strings are labelled, to distinguish {@code "5"} from {@code 5}. */
     private static String describe(YamlValue node) {
         if (node instanceof YamlValue.Scalar scalar) {
             return scalar.value() instanceof String text

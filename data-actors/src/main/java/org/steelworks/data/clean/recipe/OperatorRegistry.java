@@ -35,7 +35,10 @@ import org.steelworks.data.clean.map.WhitespaceNormalizationMapper;
 
 /** The operators a recipe can name, with parameters and defaults as in Data-Juicer. Immutable. */
 public final class OperatorRegistry {
-    /** The operators that would damage or drop code, formulas and tables, and can leave them out. */
+    /**
+     * The operators that accept {@code prose_only}, because they would otherwise damage or drop code, formulas and
+     * tables.
+     */
     private static final Set<String> FOR_PROSE = Set.of(
             CleanEmailMapper.NAME,
             CleanHtmlMapper.NAME,

@@ -32,7 +32,7 @@ final class PythiaTokens {
         return text;
     }
 
-    /** Read when first needed, kept for the life of the process. */
+    /** Lazily loads the tokenizer, once per process. */
     private static final class Loaded {
         static final Tokenizer TOKENIZER = load();
 

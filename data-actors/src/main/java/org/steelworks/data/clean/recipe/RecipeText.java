@@ -18,7 +18,7 @@ public record RecipeText(String file, String yaml, List<String> skipped) {
         this(file, yaml, List.of());
     }
 
-    /** Makes the operators, reading the model files that they need. */
+    /** Parses the recipe, creates its operators and loads their model files. */
     public OperatorRecipeReader.RecipeFile read() {
         return new OperatorRecipeReader(OperatorRegistry.standard())
                 .read(file, yaml)

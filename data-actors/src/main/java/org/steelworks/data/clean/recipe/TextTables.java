@@ -23,7 +23,10 @@ public final class TextTables {
         return new ChineseConversion(firstValues(PHRASES), firstValues(CHARACTERS));
     }
 
-    /** Lines of a key, a tab, and values separated by spaces, of which OpenCC takes the first. */
+    /**
+     * Parses an OpenCC dictionary. Each line holds a key, a tab and space-separated values. Like OpenCC, this uses only
+     * the first value.
+     */
     private static Map<String, String> firstValues(String resource) {
         Map<String, String> table = new HashMap<>();
         String[] lines = text(resource).split("\n");

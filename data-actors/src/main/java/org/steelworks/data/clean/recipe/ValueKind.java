@@ -18,7 +18,7 @@ public enum ValueKind {
         this.expected = expected;
     }
 
-    /** The kind in words, for messages and help. */
+    /** Returns a description of the type for error messages and help. */
     public String expected() {
         return expected;
     }

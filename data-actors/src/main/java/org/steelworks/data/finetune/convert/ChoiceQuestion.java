@@ -43,7 +43,7 @@ record ChoiceQuestion(String question, List<String> options, int answer) {
         return new ChoiceQuestion(question, options, answer);
     }
 
-    /** Parses LogiQA, with the keys of its table layout or of its second edition. The answer is a 0-based index. */
+    /** Parses LogiQA, in its tabular layout or that of LogiQA 2.0. The answer is a 0-based index. */
     static ChoiceQuestion numbered(JsonNode record) throws MalformedRecord {
         boolean secondEdition = record.has("text");
         String context = Conversation.requiredText(record, secondEdition ? "text" : "context");

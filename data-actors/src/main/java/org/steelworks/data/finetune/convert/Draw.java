@@ -10,7 +10,7 @@ import org.steelworks.data.order.PythonRandom;
 enum Draw {
     /** All examples, in input order. */
     ALL,
-    /** A sample of 70/340, which gives English the same share as in pretraining. */
+    /** A random sample of 70/340 of the examples, which gives English the same proportion as in pretraining. */
     ENGLISH_SHARE,
     /** A sample of 13,600 English preference pairs, to balance the Chinese ones. */
     ENGLISH_PAIRS,

@@ -15,7 +15,7 @@ record ExamReader(boolean reasoning) implements RawReader {
     /** The minimum length of a usable explanation, in characters. */
     private static final int MIN_EXPLANATION_CHARS = 10;
 
-    /** Begins the sentence that names the answer. */
+    /** Chinese for "therefore choose", which starts the sentence that states the answer. */
     private static final String THEREFORE = "故选";
 
     private static final String OMITTED = "略";

@@ -29,7 +29,7 @@ final class ExampleLine {
 
     private ExampleLine() {}
 
-    /** A question with its answer. */
+    /** Formats an instruction example in the Alpaca format. */
     static RawRecord instruction(String instruction, String output) {
         return line(object().put("instruction", instruction).put("input", "").put("output", output));
     }
@@ -39,7 +39,7 @@ final class ExampleLine {
         return line(object().set("conversations", turns));
     }
 
-    /** A question with a better and a worse answer. */
+    /** Formats a preference pair. */
     static RawRecord preference(String instruction, String chosen, String rejected) {
         return line(object().put("instruction", instruction)
                 .put("input", "")

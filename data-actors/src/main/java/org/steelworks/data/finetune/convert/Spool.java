@@ -48,7 +48,7 @@ final class Spool implements Closeable {
         return size;
     }
 
-    /** Ends the writing; lines can be read from then on. */
+    /** Flushes buffered writes. Call before reading any line. */
     void flush() throws IOException {
         out.flush();
     }

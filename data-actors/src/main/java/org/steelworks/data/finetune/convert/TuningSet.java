@@ -48,7 +48,7 @@ public enum TuningSet {
         this.columns = List.of(columns);
     }
 
-    /** Columns that several sets have. */
+    /** Column lists shared by several datasets. */
     private static final class Columns {
         static final String[] EXAM = {
             "q_main", "q_type", "option_a", "option_b", "option_c", "option_d", "std_ans", "answer_detail"
@@ -66,7 +66,7 @@ public enum TuningSet {
         return Arrays.stream(values()).filter(set -> set.key.equals(key)).findFirst();
     }
 
-    /** The names of all sets, with commas between them. */
+    /** Returns the comma-separated names of all datasets. */
     public static String keys() {
         return Arrays.stream(values()).map(TuningSet::key).collect(Collectors.joining(", "));
     }

@@ -6,8 +6,9 @@ import org.steelworks.data.read.record.RawReader;
 import org.steelworks.data.read.record.RawRecord;
 
 /**
- * UltraFeedback: pairs of answers, which are texts in {@code chosen_response} and {@code rejected_response}, or conversations
- * of the prompt and an answer in {@code chosen} and {@code rejected}.
+ * Reads UltraFeedback preference pairs. A record has either the strings {@code chosen_response} and
+ * {@code rejected_response}, or the message lists {@code chosen} and {@code rejected}, each with the prompt and a
+ * response.
  */
 final class UltraFeedbackReader implements RawReader {
     @Override

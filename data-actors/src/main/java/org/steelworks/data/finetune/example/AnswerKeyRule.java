@@ -6,12 +6,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A reward function's requirements on a row. All methods expect the reference answer in the row's optional
+ * Validates a dataset row's reference answer for a reward function. All methods expect it in the row's optional
  * {@code answer} field.
  */
 @FunctionalInterface
 public interface AnswerKeyRule {
-    /** For samples without rewards, and for reward programs. */
+    /** Accepts every row. Used if there is no reward, or if the reward is an external program. */
     AnswerKeyRule NONE = row -> "";
 
     /** Explains why the reward cannot use the reference answer, or returns an empty string if it can. */

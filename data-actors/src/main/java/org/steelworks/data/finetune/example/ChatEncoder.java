@@ -11,32 +11,33 @@ import org.steelworks.text.chat.Talk;
 /** Encodes conversations as token IDs in a model's chat format. Thread-safe. */
 interface ChatEncoder {
     /**
-     * The result of encoding.
+     * An encoded conversation.
      *
-     * @param samples one, unless the conversation had to be split
-     * @param writes tests whether a part of the conversation, given by its use and its text, is in a sample
-     * @param omitsText whether some text of a message is in no sample
+     * @param samples the training samples. There is one unless the conversation had to be split
+     * @param writes tests whether a field of the conversation, given by its use and text, was rendered into a sample
+     * @param omitsText whether the template dropped some message text from all samples
      */
     record Encoded(List<List<EncodedTurn>> samples, BiPredicate<Use, String> writes, boolean omitsText) {
-        /** The tokens of the longest sample. */
+        /** Returns the token count of the longest sample. */
         int length() {
             return samples.stream().mapToInt(EncodedTurn::length).max().orElse(0);
         }
     }
 
     /**
-     * Encodes a conversation that ends with an answer.
+     * Encodes a conversation that ends with an assistant turn.
      *
-     * @param trained for each answer that follows a question, whether it has a loss; further flags are ignored
+     * @param trained one flag per turn in {@link #answers}, true if that turn is included in the loss. Extra flags are
+     *     ignored
      * @param singleSample whether the result must be one sample, even if the template rewrites earlier turns
-     * @param limit after a sample with more tokens, only the last sample is encoded
+     * @param limit a token limit. Once a sample exceeds it, the remaining samples are skipped except the last
      */
     Encoded conversation(Talk talk, List<Boolean> trained, boolean singleSample, int limit);
 
-    /** Encodes a conversation up to where the assistant starts to answer, as one sample without a target. */
+    /** Encodes a conversation followed by the generation prompt, as one sample without a target. */
     Encoded prompt(Talk talk);
 
-    /** The indexes of the answers that follow a question. */
+    /** Returns the indexes of the assistant messages that come after the first user turn. */
     static List<Integer> answers(List<ChatMessage> messages) {
         List<Integer> answers = new ArrayList<>();
         boolean seenQuestion = false;

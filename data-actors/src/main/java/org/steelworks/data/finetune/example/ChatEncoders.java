@@ -21,9 +21,15 @@ import org.steelworks.text.tokens.ChatTemplateText;
 import org.steelworks.text.tokens.InvalidTokenizer;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** Finds the chat format that a recipe names, and refuses one whose special tokens the tokenizer lacks. */
+/**
+ * Creates the encoder for a recipe's chat template. Rejects a template that uses special tokens missing from the
+ * tokenizer.
+ */
 final class ChatEncoders {
-    /** How special tokens are usually spelled. The role lines of Zephyr and TinyLlama look the same, but are plain text. */
+    /**
+     * Matches the usual special-token syntax. Excludes the role headers of Zephyr and TinyLlama, which look the same
+     * but are plain text.
+     */
     private static final Pattern SPECIAL = Pattern.compile("(?!<\\|(?:system|user|assistant)\\|>\n)<\\|[^|<>\\s]+\\|>");
 
     private static final Talk PROBE_CONVERSATION = new Talk(
@@ -44,7 +50,8 @@ final class ChatEncoders {
                 return templateCoder(tokenizer, text, template, parseSpecialTokens, false);
             }
             ChatEncoder pieces = chatMl(tokenizer, name, known.get(), parseSpecialTokens);
-            // SentencePiece tokenizers put a space before each piece that is encoded alone
+            // Check that encoding segment by segment matches encoding the full text. SentencePiece prepends a space to
+            // each segment.
             int[] whole = tokenizer.encode(known.get().render(PROBE_CONVERSATION.messages()));
             List<EncodedTurn> turns = pieces.conversation(PROBE_CONVERSATION, List.of(true), false, Integer.MAX_VALUE)
                     .samples()

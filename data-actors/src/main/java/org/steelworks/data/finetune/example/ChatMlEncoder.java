@@ -11,8 +11,8 @@ import org.steelworks.text.chat.Talk;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
- * Encodes the {@link ChatTemplate} format piece by piece, like LLaMA-Factory, so that an answer's token IDs do not
- * depend on its question.
+ * Encodes ChatML ({@link ChatTemplate}) by tokenizing each segment separately, like LLaMA-Factory, so that a response's
+ * token IDs do not depend on its prompt.
  */
 final class ChatMlEncoder implements ChatEncoder {
 

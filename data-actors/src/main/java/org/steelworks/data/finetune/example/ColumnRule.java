@@ -11,12 +11,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.steelworks.text.chat.NormalizedKeys;
 
-/** Infers which columns of a table hold the prompt and the answer when their names are not the usual ones. */
+/** Infers which columns of a table hold the prompt and the answer when the column names are non-standard. */
 final class ColumnRule {
     private static final Pattern METADATA = Pattern.compile("(.*_)?(id|uuid|guid|idx|index|url|uri)|unnamed.*|#|no\\.?"
             + "|row|split|meta|metadata|timestamp|(created|updated)(_at)?|license|序号|编号");
 
-    /** These describe a document, but next to other columns they may be a prompt or an answer. */
+    /** Column names that are metadata in a table of documents. In other tables they may be a prompt or an answer. */
     private static final Pattern ABOUT_DOCUMENT =
             Pattern.compile("title|source|author|date|lang|language|file|filename|path|标题|来源|作者");
 
@@ -26,13 +26,17 @@ final class ColumnRule {
             + "|category|intent|sentiment|summary|translation|corrected|rewritten|result)(_text|_name)?"
             + "|标签|类别|分类|摘要|译文|答案|回答|输出");
 
-    /** A question cannot be answered without these, and the reader of the usual formats leaves them out. */
+    /**
+     * Names of passage and answer-option columns. The prompt needs them, but the standard format readers ignore them.
+     */
     private static final Pattern CONTEXT = Pattern.compile("passage|paragraph|options|choices|(option_)?[a-e]");
 
-    /** A column that is empty more often would make too many rows invalid. */
+    /**
+     * The minimum fraction of non-empty cells in a usable column. A sparser column would make too many rows invalid.
+     */
     private static final double MIN_FILLED = 0.95;
 
-    /** A text is at least this many times as long as the values that are derived from it. */
+    /** The first column is taken as the prompt if its mean length is at least this multiple of every other column's. */
     private static final double MIN_LENGTH_RATIO = 2;
 
     private record Column(String name, double meanLength, long distinct, boolean nested, boolean counts) {
@@ -42,10 +46,11 @@ final class ColumnRule {
     }
 
     /**
-     * The columns by role, as {@code data.fields} takes them.
+     * The inferred columns, in the syntax of {@code data.fields}.
      *
-     * @param prompt for documents, the column with their text; null if no column has text
-     * @param answer null for documents
+     * @param prompt the prompt column or template, the text column in a table of documents, or null if no column has
+     *     text
+     * @param answer the answer column or template, or null for a table of documents
      */
     record Roles(String prompt, String answer) {}
 
@@ -56,7 +61,11 @@ final class ColumnRule {
         return columns(rows).stream().anyMatch(column -> column.is(CONTEXT));
     }
 
-    /** @param answer the column that the user named, or null */
+    /**
+     * Infers the column roles from sample rows.
+     *
+     * @param answer the answer column specified by the user, or null
+     */
     static Roles of(List<JsonNode> rows, String answer) {
         List<Column> all = columns(rows);
         List<Column> columns = informative(all);
@@ -77,7 +86,7 @@ final class ColumnRule {
         List<Column> named =
                 columns.stream().filter(column -> column.is(ANSWER)).toList();
         if (!named.isEmpty() && named.size() < columns.size()) {
-            // label and label_text say the same, so neither may be in the prompt
+            // Keep all answer-like columns out of the prompt. Otherwise label would leak label_text.
             List<Column> prompt =
                     columns.stream().filter(column -> !named.contains(column)).toList();
             Column longest = Collections.max(named, Comparator.comparingDouble(Column::meanLength));
@@ -107,7 +116,7 @@ final class ColumnRule {
         List<Column> columns = all.stream()
                 .filter(column -> !column.is(METADATA) && !column.counts())
                 .toList();
-        // a constant answer stays, so that it is refused as such
+        // Keep a constant answer column, so that validation can report it later.
         List<Column> varying = columns.stream()
                 .filter(column -> column.distinct() > 1 || column.is(ANSWER))
                 .toList();

@@ -5,8 +5,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Truncates an overlong example turn by turn, like LLaMA-Factory. Prompts and answers lose their ends. The shorter of
- * the two is kept whole if it needs less than half of the token budget.
+ * Truncates an overlong example turn by turn, like LLaMA-Factory. Prompts and answers are truncated on the right. The
+ * shorter of the two is kept whole if it needs less than half of the token budget.
  */
 final class CutRule {
     private CutRule() {}

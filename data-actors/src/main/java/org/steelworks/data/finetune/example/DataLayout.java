@@ -35,7 +35,10 @@ public record DataLayout(List<Path> paths, Content content, Map<FieldRole, Strin
     private static final Pattern TABLE =
             Pattern.compile("(?i).*\\.(jsonl?|ndjson|parquet|arrow|feather|xls[xm]|csv|tsv)(\\.(gz|zst|bz2|xz|zip))?");
 
-    /** The sample has between half of this and this many rows, spread evenly, because files are often sorted. */
+    /**
+     * The maximum sample size. A large input yields at least half this many rows. They are evenly spaced, because files
+     * are often sorted.
+     */
     private static final int SAMPLE_ROWS = 512;
 
     /** The kinds of data. */
@@ -52,9 +55,9 @@ public record DataLayout(List<Path> paths, Content content, Map<FieldRole, Strin
     }
 
     /**
-     * Reads the files.
+     * Detects the layout from a sample of the files' rows.
      *
-     * @param named the columns that the user named
+     * @param named the columns specified by the user
      * @param rewarded whether the rows are prompts for a reward function, which need no answer
      */
     public static DataLayout of(List<Path> paths, Map<FieldRole, String> named, boolean rewarded) throws IOException {
@@ -75,7 +78,7 @@ public record DataLayout(List<Path> paths, Content content, Map<FieldRole, Strin
         }
         ColumnRule.Roles roles = ColumnRule.of(rows, named.get(FieldRole.ANSWER));
         if (roles.prompt() == null || isFaulty(rows, roles, named)) {
-            // the reader says what is wrong with the rows
+            // Treat the rows as questions, so that the row reader reports the error.
             return new DataLayout(paths, Content.QUESTIONS, named);
         }
         Map<FieldRole, String> fields = new EnumMap<>(FieldRole.class);
@@ -88,7 +91,10 @@ public record DataLayout(List<Path> paths, Content content, Map<FieldRole, Strin
         return new DataLayout(paths, documents ? Content.DOCUMENTS : Content.QUESTIONS, fields);
     }
 
-    /** Questions without answers and damaged conversations are not documents. */
+    /**
+     * Returns whether the rows are questions without answers or malformed conversations, which must not be treated as
+     * documents.
+     */
     private static boolean isFaulty(List<JsonNode> rows, ColumnRule.Roles roles, Map<FieldRole, String> named) {
         boolean isQuestionColumn = Turns.QUESTIONS.contains(NormalizedKeys.normalize(roles.prompt()));
         return named.isEmpty()
@@ -96,7 +102,7 @@ public record DataLayout(List<Path> paths, Content content, Map<FieldRole, Strin
                         || NormalizedKeys.of(rows.get(0)).hasAny(Turns.LISTS));
     }
 
-    /** The files as the examples of a recipe. */
+    /** Returns an {@link ExamplesSpec} that reads these files as training data. */
     ExamplesSpec spec() {
         return new ExamplesSpec(
                 paths.stream()
@@ -117,7 +123,7 @@ public record DataLayout(List<Path> paths, Content content, Map<FieldRole, Strin
     }
 
     /**
-     * Passes on the text of each document.
+     * Calls the consumer with the text of each document.
      *
      * @return the number of rows and files that have no text
      */
@@ -145,7 +151,7 @@ public record DataLayout(List<Path> paths, Content content, Map<FieldRole, Strin
         return withoutText.get();
     }
 
-    /** The content of most rows, if the reader of the usual formats accepts them. */
+    /** Returns the most common kind of row, or empty unless more than half of the rows are in a standard format. */
     private static Optional<Content> known(ExamplesSpec spec, List<RawLine> lines, RunKind kind) {
         Map<Content, Integer> counts = new EnumMap<>(Content.class);
         RowReader pairs = new RowReader(spec, RunKind.DPO, AnswerKeyRule.NONE);
@@ -180,7 +186,7 @@ public record DataLayout(List<Path> paths, Content content, Map<FieldRole, Strin
         return TABLE.matcher(file.getFileName().toString()).matches();
     }
 
-    /** Empty if a folder has no file of rows. */
+    /** Lists the training files. Returns an empty list if a path is missing or contains no dataset files. */
     private static List<Path> files(ExamplesSpec spec) throws IOException {
         try {
             return ExampleFiles.train(spec).stream()
@@ -209,7 +215,7 @@ public record DataLayout(List<Path> paths, Content content, Map<FieldRole, Strin
                     }
                 });
             } catch (DamagedInput e) {
-                // any other file is read as a document later
+                // A non-tabular file is read as a plain document later.
                 if (isTable(file)) {
                     throw e;
                 }

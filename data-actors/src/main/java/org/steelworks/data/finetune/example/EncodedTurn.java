@@ -13,7 +13,7 @@ record EncodedTurn(int[] source, int[] target, boolean trained) {
         this(source, target, true);
     }
 
-    /** All ids of a conversation. */
+    /** Concatenates the token IDs of all turns. */
     static int[] joined(List<EncodedTurn> turns) {
         TokenList ids = new TokenList();
         turns.forEach(turn -> ids.add(turn.source()).add(turn.target()));

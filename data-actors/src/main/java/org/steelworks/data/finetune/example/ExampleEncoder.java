@@ -262,7 +262,11 @@ final class ExampleEncoder {
                         length > maxTokens ? List.of(Outcome.Note.CUT) : List.of());
     }
 
-    /** @param messages a prompt, the chosen answer and the rejected answer */
+    /**
+     * Encodes the chosen and rejected sequences of a preference pair.
+     *
+     * @param messages the prompt messages, followed by the chosen answer and the rejected answer
+     */
     private List<EncodedTurn> sides(Talk talk, List<ChatMessage> messages) {
         int answers = messages.size() - 2;
         Talk prompt = talk.with(messages.subList(0, answers));
@@ -281,7 +285,10 @@ final class ExampleEncoder {
         return talk.with(messages);
     }
 
-    /** Merges everything before the last answer into a single prompt. */
+    /**
+     * Converts an encoded conversation to a single turn, whose target is the last answer and whose prompt is everything
+     * before it.
+     */
     private static EncodedTurn side(Encoded answered) {
         List<EncodedTurn> turns = answered.samples().get(0);
         int last = turns.size() - 1;
@@ -329,7 +336,7 @@ final class ExampleEncoder {
                 : row.used(List.of(List.of(tokens)), json, tokens.length, List.of());
     }
 
-    /** Hashes the first question, so that conversations that start with the same question fall in the same split. */
+    /** Hashes the first user turn, so that conversations with the same first turn fall in the same split. */
     static long question(Talk talk) {
         return talk.messages().stream()
                 .filter(ExampleReader::isQuestion)

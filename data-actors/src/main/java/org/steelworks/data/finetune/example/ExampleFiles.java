@@ -23,7 +23,7 @@ import org.steelworks.data.read.sheet.TableLayout;
  * @param notes which files were skipped and why, and which split is used for validation
  */
 record ExampleFiles(ExamplesSpec.Source source, List<Path> paths, List<String> notes) {
-    /** One for each path of {@code data.train}: a file, or the train split of a folder. */
+    /** Resolves each path of {@code data.train} to a file, or to the train split of a folder. */
     static List<ExampleFiles> train(ExamplesSpec spec) throws IOException {
         List<ExampleFiles> all = new ArrayList<>();
         for (ExamplesSpec.Source source : spec.train()) {
@@ -32,7 +32,10 @@ record ExampleFiles(ExamplesSpec.Source source, List<Path> paths, List<String> n
         return all;
     }
 
-    /** One for each path of {@code data.validation}. Without that key, one for each training folder with a validation split. */
+    /**
+     * Resolves each path of {@code data.validation}. If that key is not set, returns the validation splits of the
+     * training folders.
+     */
     static List<ExampleFiles> validation(ExamplesSpec spec) throws IOException {
         List<ExampleFiles> all = new ArrayList<>();
         for (ExamplesSpec.Source source : spec.validation()) {
@@ -49,14 +52,17 @@ record ExampleFiles(ExamplesSpec.Source source, List<Path> paths, List<String> n
         return all;
     }
 
-    /** Opens a file. One whose lines are lists of messages starts like an array of rows, but its first element is a message. */
+    /**
+     * Opens a dataset file. A JSONL file of message lists starts like a JSON array, so a file is read as JSONL if its
+     * first array element is a message.
+     */
     static RowFile open(ExamplesSpec spec, Path path) throws IOException {
         List<String> columns = new FieldMap(spec.fields())
                 .columns().values().stream().flatMap(List::stream).toList();
         return RowFile.of(path, TableLayout.ofTexts(columns)).asLinesIf(ExampleReader::isMessage);
     }
 
-    /** How many rows the files have, up to a limit. */
+    /** Counts the rows in the files, stopping at {@code limit}. */
     long rows(ExamplesSpec spec, long limit) throws IOException {
         long rows = 0;
         for (Path file : paths) {

@@ -24,7 +24,10 @@ public final class ExampleRows {
     private final RowScorer reference;
     private final RowsProgress progress;
 
-    /** Whether all training files go into one set. A mixture would interleave them, or draw them at random. */
+    /**
+     * Whether all training files are concatenated into one dataset. Otherwise they form a mixture, which is interleaved
+     * or sampled randomly.
+     */
     private final boolean joined;
 
     /** Sources that yielded no usable example. */
@@ -85,7 +88,10 @@ public final class ExampleRows {
         return rows;
     }
 
-    /** Refuses a chat template that does not fit the tokenizer, before a model is copied or loaded. */
+    /**
+     * Checks that the chat template is compatible with the tokenizer, so that a run fails before a model is copied or
+     * loaded.
+     */
     public static void checkTemplate(RowsRequest request) throws IOException {
         try (Tokenizer tokenizer = Tokenizer.open(request.tokenizer())) {
             ChatEncoders.of(request, tokenizer);

@@ -43,10 +43,14 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
     public static final String TRAIN = "train.jsonl";
     public static final String HELD_OUT = "held-out.jsonl";
 
-    /** With more invalid rows, the files are probably not read as they were meant. */
+    /** The maximum fraction of invalid rows. A higher fraction suggests that the format was misdetected. */
     private static final double MAX_INVALID = 0.1;
 
-    /** A conversation up to its last answer, and that answer; it is empty for a prompt without one. */
+    /**
+     * A conversation split before its last answer.
+     *
+     * @param answer the last answer, or empty for a prompt without a reference answer
+     */
     public record Question(List<ChatMessage> prompt, String answer) {
         static Question of(Example example) {
             List<ChatMessage> messages = example.talk().messages();
@@ -89,7 +93,7 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
         }
     }
 
-    /** The questions of a recipe's validation files. Those with tools are left out. */
+    /** Reads the questions in a recipe's validation files, skipping examples that define tools. */
     public static List<Question> questions(ExamplesSpec spec, RunKind kind) throws IOException {
         RowReader reader = new RowReader(spec, kind, AnswerKeyRule.NONE);
         List<Question> questions = new ArrayList<>();
@@ -122,7 +126,7 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
         }
     }
 
-    /** The valid rows of all files, in a temporary file. */
+    /** Collects the valid, deduplicated rows of all files in a temporary file. */
     private static final class Collected {
         private final ExamplesSpec spec;
         private final RunKind kind;
@@ -131,7 +135,7 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
         private final ExampleTally tally = new ExampleTally();
         private final Map<Long, HoldOutRule.Row> rows = new LinkedHashMap<>();
 
-        /** At most two, which is enough to know that they differ. */
+        /** Up to two distinct answers, enough to detect that all examples have the same answer. */
         private final Set<String> answers = new HashSet<>();
 
         private long duplicates;
@@ -180,7 +184,7 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
             String rejected = example instanceof Example.Pair pair
                     ? pair.rejected().withInlineReasoning().text()
                     : "";
-            // unlike QuestionHash, this tells apart rows that differ in letter case
+            // Unlike QuestionHash, this hash is case-sensitive.
             byte[] content = (String.join("\0", prompt, question.answer(), rejected) + context(example))
                     .getBytes(StandardCharsets.UTF_8);
             long contentHash = UUID.nameUUIDFromBytes(content).getLeastSignificantBits();

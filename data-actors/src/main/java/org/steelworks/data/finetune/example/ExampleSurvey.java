@@ -24,7 +24,7 @@ public record ExampleSurvey(InputReport input, long rows, boolean complete, long
     /** The minimum number of rows read from each path, even after the time limit. */
     private static final int MIN_ROWS = 256;
 
-    /** Ends the reading of a source. */
+    /** Thrown to stop reading a source when its time budget expires. */
     private static final class TimeUp extends IOException {
         private static final long serialVersionUID = 1;
     }
@@ -54,7 +54,7 @@ public record ExampleSurvey(InputReport input, long rows, boolean complete, long
         return new ExampleSurvey(counts.input(), counts.rows(), complete, counts.bad(), problem.toString());
     }
 
-    /** Returns false if the time ended first. */
+    /** Returns false if the time budget expired before all rows were read. */
     private static boolean read(
             ExampleStream stream,
             ExampleFiles files,

@@ -17,7 +17,7 @@ final class ExampleTally {
     private long rows;
     private long used;
 
-    /** @param file the name of the recipe's path, which may be a folder */
+    /** @param file the name of the data source in the recipe, which may be a folder */
     void add(String file, Path path, Outcome outcome) {
         rows++;
         input.row(file, path, outcome.uses());

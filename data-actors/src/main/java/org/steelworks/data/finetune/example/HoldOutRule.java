@@ -16,7 +16,7 @@ final class HoldOutRule {
     private static final double SHARE = 0.15;
     private static final int MIN_HELD_OUT = 3;
 
-    /** More would take too long to measure. */
+    /** The maximum number of held-out prompts, which limits evaluation time. */
     private static final int MAX_HELD_OUT = 200;
 
     /**
@@ -37,7 +37,7 @@ final class HoldOutRule {
     static Splits split(Collection<Row> rows) {
         Map<Long, List<Row>> groups = grouped(rows, Row::question);
         if (groups.size() < MIN_EXAMPLES) {
-            // conversations that all start alike, or one question about different system prompts
+            // Too few distinct first questions: group by the full prompt, including the system prompt and later turns.
             groups = grouped(rows, Row::prompt);
         }
         long wanted = Math.max(MIN_HELD_OUT, Math.min(MAX_HELD_OUT, Math.round(SHARE * groups.size())));
@@ -45,7 +45,7 @@ final class HoldOutRule {
         List<Row> heldOut = new ArrayList<>();
         int taken = 0;
         for (List<Row> group : groups.values()) {
-            // a very frequent question would take too much away from training
+            // Holding out a very frequent question would remove too much training data.
             boolean holdOut = taken < wanted && group.size() <= Math.max(1, rows.size() / MIN_EXAMPLES);
             (holdOut ? heldOut : train).addAll(group);
             taken += holdOut ? 1 : 0;

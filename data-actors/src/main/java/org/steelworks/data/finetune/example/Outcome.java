@@ -18,10 +18,10 @@ sealed interface Outcome {
     /**
      * The row is used for training or validation.
      *
-     * @param samples one sample, unless the conversation was split. Each has one row of masked tokens, or a chosen and
-     *     a rejected row.
+     * @param samples one sample, unless the conversation was split. Each is one token sequence with its loss mask, or a
+     *     chosen and a rejected sequence.
      * @param fields a prompt's reward inputs as JSON, or null for other examples
-     * @param question the hash of the first question
+     * @param question the hash of the first user message, which determines the train/validation split
      * @param length the number of tokens before truncation
      * @param notes the modifications made to the example
      */

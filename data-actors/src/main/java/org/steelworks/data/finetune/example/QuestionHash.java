@@ -23,7 +23,7 @@ final class QuestionHash {
         }
     }
 
-    /** Whether a question is in the held-out share. This does not depend on the other examples. */
+    /** Whether a question hash falls in the validation fraction. This does not depend on the other examples. */
     static boolean isHeldOut(long question, double share) {
         return question / RANGE < share;
     }

@@ -12,12 +12,15 @@ import org.steelworks.text.chat.NormalizedKeys;
  * Rejects a dataset with too many invalid rows, because training on the remainder is unlikely to be what the user
  * intended.
  *
- * @param maxBad the maximum share of invalid rows
+ * @param maxBad the maximum fraction of invalid rows
  * @param first a description of the first invalid row
  */
 record RefusalRule(double maxBad, ExampleCounts counts, String first) {
 
-    /** Why a recipe's {@code data.fields} is refused: it names a column in which no row has a value. Empty otherwise. */
+    /**
+     * Returns an error message if {@code data.fields} names a column that has no value in any row, or an empty string
+     * otherwise.
+     */
     static String unknownColumn(Map<FieldRole, String> fields, InputReport input) {
         List<String> names = input.fields().stream()
                 .map(field -> column(field.name()))

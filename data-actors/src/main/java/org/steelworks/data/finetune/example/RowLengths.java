@@ -11,8 +11,9 @@ import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
- * How long the rows of a fine-tuning run are. A micro-batch is padded to its longest row, so time and memory follow these lengths
- * and not {@code data.sequence_length}. A preference pair counts as one row with the length of its longer side.
+ * The distribution of sequence (row) lengths in a fine-tuning run. A micro-batch is padded to its longest row, so time
+ * and memory depend on these lengths rather than on {@code data.sequence_length}. A preference pair counts as one row
+ * with the length of its longer sequence.
  */
 public final class RowLengths {
     /**
@@ -21,7 +22,7 @@ public final class RowLengths {
      */
     private static final int MAX_EXAMPLES = 20_000;
 
-    /** Weight in the mixture by length in tokens. */
+    /** A histogram from row length in tokens to sampling weight in the data mixture. */
     private final NavigableMap<Integer, Double> weights = new TreeMap<>();
 
     private final List<Long> sourceRows = new ArrayList<>();
@@ -31,17 +32,20 @@ public final class RowLengths {
     private long promptTokens;
     private long answerTokens;
 
-    /** The rows that a run trains on, and those that it validates with. */
+    /** The length distributions of the training and validation splits. */
     public record Splits(RowLengths train, RowLengths validation) {}
 
-    /** Ends the reading of a source. */
+    /** Thrown to stop reading a source once enough examples have been sampled. */
     private static final class SampleFull extends IOException {
         private static final long serialVersionUID = 1;
     }
 
     private RowLengths() {}
 
-    /** Encodes the first examples of each source, and packs them if the run does. Writes nothing. */
+    /**
+     * Estimates the distributions by encoding the first examples of each source, with packing if the run uses it.
+     * Writes no files.
+     */
     public static Splits sample(RowsRequest request) throws IOException {
         return sample(request, MAX_EXAMPLES);
     }
@@ -93,7 +97,7 @@ public final class RowLengths {
                 }
             });
         } catch (SampleFull full) {
-            // the tally includes the row that ended the reading
+            // Subtract the row that triggered the limit, which was counted but not sampled.
             scale = (double) files.rows(request.examples(), Long.MAX_VALUE)
                     / (tally.counts().rows() - 1);
             splits.train.complete &= heldOutShare == 1;
@@ -141,12 +145,12 @@ public final class RowLengths {
         answerTokens += chosen.length + rejected.length - 2L * prompt;
     }
 
-    /** Mean tokens of a preference pair's prompt; 0 without pairs. */
+    /** Returns the mean prompt length of the preference pairs in tokens, or 0 if there are none. */
     public double meanPrompt() {
         return (double) promptTokens / Math.max(1, pairs);
     }
 
-    /** Mean tokens of a preference pair's two answers together; 0 without pairs. */
+    /** Returns the mean combined length of the chosen and rejected answers in tokens, or 0 if there are no pairs. */
     public double meanAnswers() {
         return (double) answerTokens / Math.max(1, pairs);
     }

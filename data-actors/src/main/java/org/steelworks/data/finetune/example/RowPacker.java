@@ -13,7 +13,7 @@ import org.steelworks.data.shard.SourceFile;
 final class RowPacker {
     private static final int MAX_OPEN_ROWS = 256;
 
-    /** A row without padding, and the records of its examples. */
+    /** A packed row without padding, and the source location of each of its examples. */
     @SuppressWarnings("ArrayRecordComponent")
     record Row(int[] tokens, List<SourceFile.Source> sources) {}
 

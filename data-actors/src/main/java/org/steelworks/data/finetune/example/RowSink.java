@@ -8,7 +8,7 @@ import org.steelworks.text.tokens.Tokenizer;
 interface RowSink extends AutoCloseable {
     void add(Outcome.Used example, SourceFile.Source source) throws IOException;
 
-    /** Examples so far. */
+    /** Returns the number of examples added so far. */
     long examples();
 
     /**

@@ -21,7 +21,10 @@ public record RowsReport(int sampleLength, List<RowSet> train, List<RowSet> vali
      * @param learnt the number of tokens with a loss
      */
     public record RowSet(String folder, double weight, long samples, long examples, long learnt) {
-        /** With its samples as its weight, a mixture takes each sample of each set exactly once per epoch. */
+        /**
+         * Returns a copy weighted by its sample count, so that the data mixture draws every sample exactly once per
+         * epoch.
+         */
         RowSet weightedBySize() {
             return new RowSet(folder, (double) samples, samples, examples, learnt);
         }

@@ -4,13 +4,13 @@ import java.nio.file.Path;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
- * The destination of one set of rows.
+ * The output location of one encoded dataset.
  *
- * @param out the parent folder of all sets
- * @param name the name of this set's folder
- * @param weight its mixture weight
+ * @param out the parent folder of all datasets
+ * @param name the name of this dataset's folder
+ * @param weight its weight in the data mixture
  * @param tokenizer the tokenizer's folder
- * @param pad the token ID for padding, which is recognized by its mark and not by this ID
+ * @param pad the padding token ID. Padding is identified by a {@link MarkedToken} flag rather than by this ID.
  */
 record SetDestination(Path out, String name, double weight, Path tokenizer, int pad) {
     static SetDestination of(Path out, String name, double weight, Path folder, Tokenizer tokenizer) {

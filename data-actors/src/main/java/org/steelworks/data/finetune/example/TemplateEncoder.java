@@ -22,7 +22,10 @@ import org.steelworks.text.chat.template.value.MarkedText;
 import org.steelworks.text.chat.template.value.RefusedConversation;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** Encodes the samples that {@link SampleRule} derives from a chat template. Each target follows the exact ids of its prompt. */
+/**
+ * Tokenizes the samples that {@link SampleRule} derives from a chat template. Each target (an assistant turn to train
+ * on) is preceded by exactly the token IDs of its generation prompt.
+ */
 final class TemplateEncoder implements ChatEncoder {
     private static final int[] NONE = {};
 
@@ -74,7 +77,10 @@ final class TemplateEncoder implements ChatEncoder {
         return coded(samples, coverage);
     }
 
-    /** Adds the turns of a sample, and returns how many targets they hold. Later prompts may have other ids for the same text. */
+    /**
+     * Tokenizes a sample into {@code turns}, and returns the number of targets encoded. Stops early if a later prompt
+     * would tokenize the preceding text differently.
+     */
     private int encode(TextSample sample, Map<Integer, Boolean> flags, boolean singleSample, List<EncodedTurn> turns) {
         MarkedText text = sample.text();
         int done = 0;
@@ -116,7 +122,11 @@ final class TemplateEncoder implements ChatEncoder {
         return answer.end() + (isQwen ? 1 : 0);
     }
 
-    /** The number of ids that lie wholly before character {@code to}, given that number for character {@code from}. */
+    /**
+     * Returns the number of tokens that end at or before character offset {@code to}.
+     *
+     * @param known the same count for character offset {@code from}
+     */
     private int advance(int[] ids, int known, MarkedText text, int from, int to) {
         int[] piece = encoder.encode(text, from, to).ids();
         int shared = Arrays.mismatch(ids, known, ids.length, piece, 0, piece.length);
@@ -161,7 +171,10 @@ final class TemplateEncoder implements ChatEncoder {
         };
     }
 
-    /** Adapting a request to a template can put other text around that of a system message or a result. */
+    /**
+     * Whether a message part that the template omitted corresponds to a field's text. System messages and tool results
+     * match by substring, because adapting a request to a template may add text around them.
+     */
     private static boolean covers(TextCoverage.Omitted omitted, Use use, String text) {
         return switch (use) {
             case REASONING ->

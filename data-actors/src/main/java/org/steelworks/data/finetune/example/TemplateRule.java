@@ -27,10 +27,16 @@ public final class TemplateRule {
 
     private static final String PLAIN = resource("plain.jinja");
 
-    /** The tokens are part of the text, so that the template renders the same whatever a reader knows of the tokenizer. */
+    /**
+     * Embeds the BOS and EOS tokens in the template text, so that rendering does not depend on the tokenizer
+     * configuration.
+     */
     private static final String PLAIN_TOKENS = "{%%- set text_start = '%s' %%}\n{%%- set answer_end = '%s' %%}\n";
 
-    /** Jinja drops the line feed after the last tag, so the template that follows renders as it does alone. */
+    /**
+     * A template prefix that inserts a default system message. Jinja drops the newline after its last tag, so it adds
+     * no text to the output.
+     */
     private static final String DEFAULT_SYSTEM = "{%%- if messages[0]['role'] != 'system' %%}"
             + "{%%- set messages = [{'role': 'system', 'content': '%s'}] + messages %%}{%%- endif %%}\n";
 
@@ -51,7 +57,10 @@ public final class TemplateRule {
         }
     }
 
-    /** The template of a model that was not fine-tuned here: its own, or the plain format if it lacks ChatML's tokens too. */
+    /**
+     * Returns the template for a model that Steelworks did not fine-tune. This is the model's own template, if any.
+     * Otherwise it is the plain template if the tokenizer has an EOS token and no ChatML tokens, or else empty.
+     */
     public static Optional<ChatTemplateText> untrained(Tokenizer tokenizer) throws IOException {
         Optional<ChatTemplateText> modelTemplate = tokenizer.chatTemplate();
         return modelTemplate.isPresent()
@@ -62,9 +71,9 @@ public final class TemplateRule {
     }
 
     /**
-     * The plain format with the BOS and end tokens of a tokenizer.
+     * Returns the plain template with the tokenizer's BOS and EOS tokens.
      *
-     * @throws InvalidTokenizer if it has no end token
+     * @throws InvalidTokenizer if the tokenizer has no EOS token
      */
     public static ChatTemplateText plain(Tokenizer tokenizer) throws IOException {
         int end = tokenizer
@@ -106,7 +115,7 @@ public final class TemplateRule {
                 template.tokens());
     }
 
-    /** The content of a Jinja string in single quotes. */
+    /** Escapes text for a single-quoted Jinja string. */
     private static String escaped(String text) {
         return text.replace("\\", "\\\\")
                 .replace("'", "\\'")
@@ -119,7 +128,7 @@ public final class TemplateRule {
             return ChatMlRule.decide(ModelTemplate.of(template.text(), template.tokens()))
                     .equals(Optional.of(ChatTemplate.STEEL));
         } catch (UnknownConstruct e) {
-            // the run is refused later, with the construct's name
+            // Later validation rejects the run and names the unsupported Jinja construct.
             return false;
         }
     }

@@ -20,13 +20,24 @@ import org.steelworks.text.tokens.Tokenizer;
  * @param length counts the tokens of a conversation
  */
 record TextCut(Tokenizer tokenizer, int maxTokens, ToIntFunction<List<ChatMessage>> length) {
-    /** A later exchange is omitted if its messages would be cut to fewer tokens, since such fragments teach nothing. */
+    /**
+     * A user/assistant exchange after the first is dropped if its messages would be truncated below this length, since
+     * such fragments are useless for training.
+     */
     private static final int MIN_LATER_MESSAGE_TOKENS = 16;
 
-    /** A message with the start of its text that cannot be cut, and the tokens of the rest. */
+    /**
+     * A tokenized message.
+     *
+     * @param fixed the length in characters of the reasoning prefix, which is never truncated
+     * @param ids the tokens after that prefix
+     */
     private record Text(ChatMessage message, int fixed, int[] ids) {}
 
-    /** The first exchanges; empty if not even the first one can be made to fit. */
+    /**
+     * Truncates from the right, keeping the first user/assistant exchanges. Returns empty if even the first exchange
+     * cannot fit.
+     */
     Optional<List<ChatMessage>> keepingStart(List<ChatMessage> messages) {
         int[] ends = IntStream.rangeClosed(firstQuestion(messages) + 1, messages.size())
                 .filter(end -> ExampleReader.isAnswer(messages.get(end - 1)))
@@ -43,7 +54,10 @@ record TextCut(Tokenizer tokenizer, int maxTokens, ToIntFunction<List<ChatMessag
                 .or(() -> Optional.of(messages.subList(0, ends[fittingExchanges - 1])));
     }
 
-    /** The system messages and the last exchanges; empty if not even the last one can be made to fit. */
+    /**
+     * Truncates from the left, keeping the system messages and the last exchanges. Returns empty if even the last
+     * exchange cannot fit.
+     */
     Optional<List<ChatMessage>> keepingEnd(List<ChatMessage> messages) {
         int[] starts = IntStream.concat(
                         IntStream.of(0),
@@ -68,7 +82,10 @@ record TextCut(Tokenizer tokenizer, int maxTokens, ToIntFunction<List<ChatMessag
                 .count();
     }
 
-    /** The first number below {@code count} that passes a monotonic test, or else {@code count}. */
+    /**
+     * Binary search: returns the first index below {@code count} that satisfies a monotonic predicate, or {@code count}
+     * if none does.
+     */
     private static int firstMatch(int count, IntPredicate test) {
         int low = 0;
         int high = count;
@@ -123,7 +140,10 @@ record TextCut(Tokenizer tokenizer, int maxTokens, ToIntFunction<List<ChatMessag
         return new Text(message, fixed, tokenizer.encode(message.content().substring(fixed)));
     }
 
-    /** Cuts between characters, although a token may hold a part of one. */
+    /**
+     * Truncates a message to {@code limit} tokens, rounding down to a character boundary because a token may end inside
+     * a character.
+     */
     private ChatMessage start(Text text, int limit) {
         ChatMessage message = text.message();
         if (text.ids().length <= limit) {

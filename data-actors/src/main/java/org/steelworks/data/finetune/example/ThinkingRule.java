@@ -16,12 +16,15 @@ import org.steelworks.text.tokens.InvalidTokenizer;
  */
 public final class ThinkingRule {
     private static final String SWITCH = "enable_thinking";
-    /** The name of the switch in the templates of DeepSeek-V3.1 and Granite. */
+    /** The equivalent of {@code enable_thinking} in the templates of DeepSeek-V3.1 and Granite. */
     private static final String OTHER_SWITCH = "thinking";
 
     private static final String DEFAULT = "{%%- if %1$s is not defined %%}{%%- set %1$s = %2$s %%}{%%- endif %%}\n";
 
-    /** Captures the output, because a template may open the block after some roles only. */
+    /**
+     * A wrapper that closes the {@code <think>} block if thinking is off. It inspects the rendered output, because a
+     * template may open the block only after some roles.
+     */
     private static final String CLOSING =
             """
             {%%- set rendered_chat %%}
@@ -36,10 +39,11 @@ public final class ThinkingRule {
     private ThinkingRule() {}
 
     /**
-     * The template with the choice as its default. A template without thinking is already off, and stays unchanged.
+     * Returns the template with {@code thinking} as its default mode. A template without thinking support is returned
+     * unchanged for "off".
      *
-     * @param setting the recipe key or option that made the choice, for messages
-     * @throws InvalidTokenizer if thinking is to be on and the template has no thinking
+     * @param setting the recipe key or option that set the mode, for error messages
+     * @throws InvalidTokenizer if thinking is requested and the template does not support it
      */
     public static ChatTemplateText apply(ChatTemplateText template, Thinking thinking, String setting)
             throws InvalidTokenizer {
@@ -50,7 +54,7 @@ public final class ThinkingRule {
         try {
             switchable = withSwitch(template);
         } catch (UnknownConstruct e) {
-            // the template is refused when it is used, with the construct's name
+            // The template is rejected on first use, with an error that names the unsupported Jinja construct.
             return template;
         }
         if (switchable.isEmpty() && thinking == Thinking.ON) {
@@ -65,7 +69,7 @@ public final class ThinkingRule {
                 .orElse(template);
     }
 
-    /** Jinja text that obeys {@code enable_thinking}; empty if the template has no thinking. */
+    /** Returns Jinja text that honors {@code enable_thinking}, or empty if the template does not support thinking. */
     private static Optional<String> withSwitch(ChatTemplateText template) {
         String text = template.text();
         ModelTemplate parsed = ModelTemplate.of(text, template.tokens());

@@ -38,7 +38,7 @@ public final class CellLiteral {
         this.text = text;
     }
 
-    /** The list or object; null if the text is anything else. */
+    /** Returns the parsed list or object, or null if the text is neither. */
     public static JsonNode parse(String text) {
         if (!START.matcher(text).lookingAt()) {
             return null;
@@ -106,7 +106,10 @@ public final class CellLiteral {
         return list;
     }
 
-    /** Omits keys whose value is None: a frame that was loaded from Parquet has every key of a column in every row. */
+    /**
+     * Parses a dict, omitting keys whose value is None. A DataFrame loaded from Parquet fills in None for every struct
+     * key that a row lacks.
+     */
     private JsonNode object(int depth) throws Invalid {
         ObjectNode object = JSON.objectNode();
         while (!take('}')) {

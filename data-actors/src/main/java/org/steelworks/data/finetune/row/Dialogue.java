@@ -15,7 +15,7 @@ final class Dialogue {
     private static final List<String> LISTS = with(Turns.LISTS, "contents");
     private static final List<String> SYSTEMS =
             with(Turns.SYSTEMS, "system_message", "system_instruction", "systeminstruction");
-    /** Beside an instruction, these hold the question that it refers to. */
+    /** Fields that hold the actual question in a row that also has an {@code instruction} field. */
     private static final List<String> QUESTIONS = List.of("question", "query", "problem");
 
     private final MessageReader messages;
@@ -34,10 +34,10 @@ final class Dialogue {
     }
 
     /**
-     * Reads everything except an answer that has a field of its own.
+     * Reads all turns of a row, except an answer stored in a separate field.
      *
-     * @param preferredForm the form to use if the row has several. Null prefers a list.
-     * @return false if the row has neither a list nor a question
+     * @param preferredForm the layout to use if the row has several, or null to prefer a message list
+     * @return false if the row has neither a message list nor a question
      */
     boolean read(RowFields row, Talk.Form preferredForm) {
         RowValue defined = row.get(FieldRole.TOOLS, Turns.TOOLS);
@@ -69,7 +69,10 @@ final class Dialogue {
         return hasQuestion;
     }
 
-    /** Outside Gemini's format, {@code contents} usually holds passages. */
+    /**
+     * Whether a field holds conversation turns. A {@code contents} field must hold recognizable messages, because
+     * outside Gemini's format it usually holds text passages.
+     */
     private static boolean holdsTurns(RowValue list) {
         return MessageReader.messagesIn(list) != null
                 || (!list.name().equals("contents")
@@ -112,14 +115,17 @@ final class Dialogue {
         }
     }
 
-    /** A question that is a list, and not of content parts. */
+    /** Whether the question field is a list of alternating turns, rather than text or a list of typed content parts. */
     private static boolean isAlternating(RowValue first, RowValue question) {
         return first == question
                 && first.node().isArray()
                 && !first.node().path(0).has("type");
     }
 
-    /** The instruction, context, input and question of a row. A text that is already there is not repeated. */
+    /**
+     * Returns the fields that make up the user message: instruction, context, input and question. A context or question
+     * that another part already contains is skipped.
+     */
     private static List<RowValue> questionParts(RowFields row, RowValue question, RowValue input) {
         List<RowValue> parts = new ArrayList<>();
         Stream.of(question, input).filter(part -> part != null).forEach(parts::add);
@@ -144,7 +150,7 @@ final class Dialogue {
                         .noneMatch(part -> part.scalar().contains(text.scalar().strip()));
     }
 
-    /** Items without a role alternate between user and assistant. */
+    /** Adds the turns of a message list or transcript. Items without a role alternate between user and assistant. */
     private void list(RowValue value) {
         RowValue list = value.parsed();
         if (MessageReader.messagesIn(value) != null && list.node().isObject()) {
@@ -180,7 +186,10 @@ final class Dialogue {
         }
     }
 
-    /** An object with a question and its answer. The last one of a prompt has no answer. */
+    /**
+     * Adds the turns of an object that holds a question and its answer. Only the last item of a list may lack the
+     * answer.
+     */
     private void exchange(RowValue item, boolean isLast) {
         RowValue question = item.field(Turns.QUESTIONS);
         RowValue input = item.field(Turns.INPUTS);
@@ -201,9 +210,12 @@ final class Dialogue {
     }
 
     /**
-     * The turns in an answer's field: a text, a message, or a conversation that ends with the answer. They are not added.
+     * Parses an answer field into turns, without adding them to this dialogue. The field may hold text, a message, or a
+     * conversation that ends with the answer.
      *
-     * @param isPair whether a conversation in a text counts even if it does not repeat the prompt. In SFT such a text is the answer
+     * @param isPair whether the field belongs to a preference pair. If so, a string that encodes a conversation is
+     *     always parsed. In SFT, such a string is the literal answer if it has user turns and does not repeat the
+     *     prompt.
      */
     List<Turn> answer(RowValue value, boolean isPair) {
         Dialogue nested = new Dialogue(messages);
@@ -267,7 +279,7 @@ final class Dialogue {
         return isList;
     }
 
-    /** The tool definitions, marked as used; null if there are none. */
+    /** Marks the tool definitions as used and returns them, or returns null if there are none. */
     JsonNode keepTools() {
         if (tools == null) {
             return null;

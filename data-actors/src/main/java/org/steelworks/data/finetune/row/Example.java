@@ -8,12 +8,15 @@ import org.steelworks.text.chat.Talk;
 /** The parsed content of a row, before tokenization. */
 public sealed interface Example {
 
-    /** The conversation through its last answer, or the prompt of a pair or of an unanswered example. */
+    /**
+     * Returns the conversation up to and including its last answer for SFT, or the prompt for DPO and reinforcement
+     * learning.
+     */
     Talk talk();
 
     ExampleFormat format();
 
-    /** Whether the row's label says that its answer is a bad one. */
+    /** Whether the row's KTO-style label marks its answer as undesirable. */
     default boolean undesirable() {
         return false;
     }
@@ -21,15 +24,15 @@ public sealed interface Example {
     /**
      * A conversation for supervised fine-tuning.
      *
-     * @param trained for each answer that follows a question, whether the row allows loss on it
-     * @param unasked the number of answers before the first question, which serve only as context
-     * @param unanswered the number of messages dropped after the last answer
+     * @param trained for each assistant turn after the first question, whether it is included in the loss
+     * @param unasked the number of assistant turns before the first question, which are excluded from the loss
+     * @param unanswered the number of messages dropped after the last assistant turn
      */
     record Answers(
             Talk talk, ExampleFormat format, List<Boolean> trained, int unasked, int unanswered, boolean undesirable)
             implements Example {}
 
-    /** A prompt with two answers. */
+    /** A preference pair: a prompt with a chosen and a rejected answer. */
     record Pair(Talk talk, ExampleFormat format, ChatMessage chosen, ChatMessage rejected) implements Example {}
 
     /**

@@ -12,7 +12,7 @@ public enum ExampleFormat {
     MESSAGES("messages"),
     /** A prompt with {@code chosen} and {@code rejected}. */
     PREFERENCE("preference"),
-    /** A prompt with the right answer. */
+    /** A prompt with a reference answer. */
     PROMPT("prompt");
 
     private final String key;
@@ -21,7 +21,7 @@ public enum ExampleFormat {
         this.key = key;
     }
 
-    /** The value in a recipe. */
+    /** Returns this format's name in a recipe. */
     public String key() {
         return key;
     }

@@ -93,7 +93,7 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
                         isUndesirable(row, dialogue));
     }
 
-    /** For a row without a prompt or messages. */
+    /** Creates the error for a row that has neither a prompt nor messages. */
     private static InvalidConversation missingColumn(RowFields row) {
         String names = RowFields.names(row.object());
         return row.get(FieldRole.ANSWER, Turns.ANSWERS) == null
@@ -110,7 +110,10 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
                         "a text in instruction, prompt or question; data.fields.prompt names another field");
     }
 
-    /** The conversation with the answer from its own field, unless it is a list that ends with an answer. */
+    /**
+     * Returns the row's turns with its answer field appended. If a message list already ends with an answer, that field
+     * is ignored unless {@code data.fields} maps it.
+     */
     private static List<Turn> answered(RowFields row, Dialogue dialogue) {
         List<Turn> turns = dialogue.turns();
         RowValue answer = row.get(FieldRole.ANSWER, Turns.ANSWERS);
@@ -135,7 +138,8 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
     }
 
     /**
-     * KTO's label. Outside KTO's layouts, 0 and 1 are more likely class numbers, and stay unused.
+     * Whether the row's KTO label marks it as undesirable. Outside KTO layouts, labels of 0 and 1 are ignored, because
+     * they are probably class indices.
      */
     private static boolean isUndesirable(RowFields row, Dialogue dialogue) {
         RowValue label = row.get(FieldRole.LABEL, LABELS);
@@ -195,7 +199,10 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
         return new Example.Answers(talk, format, trained, unasked, turns.size() - end, undesirable);
     }
 
-    /** Without a field for the chosen answer, the row's own answer is the chosen one, as in ms-swift. */
+    /**
+     * Builds a preference pair. If there is no chosen field, the row's regular answer is used as the chosen one, as in
+     * ms-swift.
+     */
     private static Example pair(RowFields row, Dialogue dialogue, RowValue chosen, RowValue rejected) {
         if (rejected == null || (chosen == null && !Dialogue.hasUser(dialogue.turns()))) {
             throw new InvalidConversation(
@@ -229,7 +236,10 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
         return new Example.Pair(kept(dialogue, prompt, Use.PROMPT), ExampleFormat.PREFERENCE, preferred, other);
     }
 
-    /** The prompt with the answer in a field. A field that holds the whole conversation replaces the prompt. */
+    /**
+     * Returns the prompt followed by the answer in {@code field}. If the field holds the whole conversation, it
+     * replaces the prompt.
+     */
     private static List<Turn> completed(Dialogue dialogue, List<Turn> prompt, RowValue field, boolean isPair) {
         List<Turn> answerTurns = dialogue.answer(field, isPair);
         if (!endsWithAnswer(answerTurns)) {
@@ -310,7 +320,7 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
         return new Example.Prompt(talk, ExampleFormat.PROMPT, fields, undesirable);
     }
 
-    /** The field that is meant as a reference answer; null if the row has at most an answer for SFT. */
+    /** Returns the row's explicit reference answer (ground truth) field, or null if it has none. */
     private static RowValue key(RowFields row) {
         RowValue answer = row.get(FieldRole.ANSWER, List.of(ANSWER));
         if (row.isMapped(FieldRole.ANSWER) || (answer != null && !answer.isEmpty())) {

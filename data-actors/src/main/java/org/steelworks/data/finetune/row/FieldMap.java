@@ -11,9 +11,12 @@ import java.util.regex.Pattern;
 import org.steelworks.core.spec.FieldRole;
 import org.steelworks.text.chat.InvalidConversation;
 
-/** A recipe's {@code data.fields}: the column or template of each role. Immutable. */
+/**
+ * A recipe's {@code data.fields}, which maps each field role (prompt, answer and so on) to a dataset column or to a
+ * format string over columns. Immutable.
+ */
 public final class FieldMap {
-    /** A doubled brace, or a column with an optional format. */
+    /** Matches an escaped (doubled) brace, or a column placeholder with an optional {@code :letters} format. */
     private static final Pattern PLACEHOLDER = Pattern.compile("\\{\\{|}}|\\{([^{}\\n]+?)(:letters)?}");
 
     private static final int LETTERS = 26;
@@ -44,14 +47,15 @@ public final class FieldMap {
         return PLACEHOLDER.matcher(text).find();
     }
 
-    /** The columns that each role names. */
+    /** Returns the columns that each role's mapping references. */
     public Map<FieldRole, List<String>> columns() {
         return new EnumMap<>(columns);
     }
 
     /**
-     * The mapped values of a row. A role that is turned off, or optional and missing, has the value null. A row with none of the
-     * columns comes from a file of another layout, so its roles are left to detection.
+     * Returns the row's value for each mapped role. The value is null if the role is disabled, or is optional and
+     * missing. A row with none of the mapped columns is assumed to have a different layout, so its fields are
+     * auto-detected instead.
      *
      * @throws InvalidConversation if the row has some of the columns and lacks a required one
      */
@@ -96,7 +100,7 @@ public final class FieldMap {
         return RowValue.combined(text, role.recipeKey(), parts);
     }
 
-    /** A list gives one line for each element. */
+    /** Formats a value as text, with one line per element for a list. */
     private static String lines(RowValue value) {
         if (!value.node().isArray()) {
             return value.node().isObject() ? value.node().toString() : value.scalar();
@@ -104,7 +108,10 @@ public final class FieldMap {
         return String.join("\n", value.children().stream().map(FieldMap::lines).toList());
     }
 
-    /** Options as lines that start with their letters, or the letter of an index from 0. */
+    /**
+     * Formats multiple-choice data: a list becomes the lines "A. ...", "B. ...", and a 0-based index becomes its
+     * letter.
+     */
     private static String letters(RowValue value) {
         RowValue options = value.parsed();
         if (options.node().isArray() && options.node().size() <= LETTERS) {

@@ -1,10 +1,10 @@
 package org.steelworks.data.finetune.row;
 
 /**
- * What happened to a field of one row.
+ * Records how one field of a dataset row was used.
  *
  * @param field its path without list indexes, such as {@code messages[].name}
  * @param use null if the field was not used
- * @param example the start of an unused value; empty for a used one
+ * @param example an excerpt of the value if it was not used, otherwise empty
  */
 public record FieldUse(String field, Use use, String example) {}

@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
  * @param fields the fields of the valid rows
  */
 public record InputReport(List<File> files, long moreFiles, List<String> notes, List<Field> fields) {
-    /** For runs whose rows were made before there was a report. */
+    /** The empty report, for runs whose encoded data has no stored report. */
     public static final InputReport NONE = new InputReport(List.of(), 0, List.of(), List.of());
 
     private static final Pattern INVISIBLE = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}\\p{Cs}]");
@@ -76,7 +76,7 @@ public record InputReport(List<File> files, long moreFiles, List<String> notes, 
         return String.format(Locale.ROOT, count == 1 ? "%,d row" : "%,d rows", count);
     }
 
-    /** A user's text for one line of a terminal: control characters are shown as escapes. */
+    /** Escapes control characters, so that user-supplied text prints safely on one terminal line. */
     public static String visible(String text) {
         return INVISIBLE
                 .matcher(text.replace("\n", "\\n"))

@@ -12,7 +12,10 @@ import java.util.Set;
 /** Collects an {@link InputReport} in bounded memory. Not thread-safe. */
 public final class InputTally {
     private static final int MAX_FILES = 100;
-    /** Past this number, a nested field counts under its column. Past twice this number, all new fields count as one. */
+    /**
+     * Beyond this many entries, new nested fields are grouped under their top-level column. Beyond twice as many, all
+     * new fields share one entry.
+     */
     private static final int MAX_FIELDS = 250;
 
     private static final int MAX_NAME = 100;

@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.steelworks.text.chat.InvalidConversation;
 
-/** Reads the keys with which OpenAI, ms-swift, axolotl and torchtune say whether a message counts in the loss. */
+/** Reads the per-message loss-mask keys of the OpenAI, ms-swift, axolotl and torchtune formats. */
 final class LossFlags {
     private static final List<String> TRAINED = List.of("weight", "loss", "train", "training", "loss_mask");
     private static final String MASKED = "masked";
@@ -15,7 +15,7 @@ final class LossFlags {
 
     private LossFlags() {}
 
-    /** A truth value as JSON, Python or a spreadsheet writes it; empty for other values. */
+    /** Parses a boolean in JSON, Python or spreadsheet notation. Returns empty for other values. */
     static Optional<Boolean> parseBoolean(RowValue value) {
         return switch (value.scalar().strip().toLowerCase(Locale.ROOT)) {
             case "true", "1", "1.0" -> Optional.of(true);
@@ -24,7 +24,10 @@ final class LossFlags {
         };
     }
 
-    /** Only answers are trained on, so a flag that asks for loss on another message stays unused. */
+    /**
+     * Applies a message's loss flags to its turn. Only assistant turns have a loss, so a flag that enables it for
+     * another role is ignored.
+     */
     static void apply(RowValue message, Turn turn) {
         for (RowValue flag : message.children()) {
             String name = flag.name();
@@ -50,7 +53,10 @@ final class LossFlags {
         }
     }
 
-    /** The value that all character spans share. Text outside the spans has no loss. */
+    /**
+     * Returns the {@code train} flag common to all character spans, or empty if they differ. Text outside the spans
+     * counts as {@code false}.
+     */
     private static Optional<Boolean> ofSpans(RowValue spans, Turn turn) {
         Set<Optional<Boolean>> values = new HashSet<>();
         long covered = 0;

@@ -12,10 +12,10 @@ import org.steelworks.text.chat.ToolCall;
 import org.steelworks.text.chat.Turns;
 
 /**
- * Reads one message with its role, text, reasoning, tool calls and loss flags.
+ * Parses one chat message of a dataset row: its role, text, reasoning, tool calls and loss mask flags.
  *
  * @param readsReasoning false if the recipe turns reasoning off
- * @param readsLossFlags false for DPO and GRPO, whose losses ignore them
+ * @param readsLossFlags false for DPO and GRPO, whose losses ignore these flags
  */
 record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
     static final List<String> REASONING = List.of("reasoning_content", "thinking");
@@ -25,7 +25,7 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
     private static final List<String> REASONING_KEYS = List.of("reasoning_content", "thinking", "reasoning");
     private static final List<String> CALLS = List.of("tool_calls", "function_call", "function_calls");
     private static final List<String> ARGUMENTS = List.of("arguments", "parameters", "input", "args");
-    /** Roles whose content is a call. */
+    /** Roles whose message content is a tool call. */
     private static final List<String> CALLERS = List.of("function_call", "tool_call");
 
     private static final List<String> ROLES = List.of(Turn.SYSTEM, Turn.USER, Turn.ASSISTANT, Turn.TOOL);
@@ -34,7 +34,10 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
     private static final Pattern SPEAKER =
             Pattern.compile("(['\"])(?:role|from)\\1\\s*+:\\s*+['\"](?:system|user|assistant|human|gpt)['\"]");
 
-    /** Whether an object has a role or a text of its own, unlike a question with its answer. */
+    /**
+     * Whether an object is a single chat message (it has a role or content field), as opposed to a question-answer
+     * pair.
+     */
     static boolean isMessage(RowValue item) {
         return item.field(Turns.ROLES) != null || item.field(CONTENTS) != null;
     }
@@ -58,7 +61,7 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
         return found && !items.isEmpty() ? inner : null;
     }
 
-    /** Whether it has a known role, and a text or calls. */
+    /** Whether an object has a recognized role and a content, tool call or reasoning field. */
     static boolean isKnownMessage(RowValue item) {
         RowValue role = item.field(Turns.ROLES);
         return role != null
@@ -77,7 +80,9 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
         }
     }
 
-    /** The message, preceded by the tool results among its parts. */
+    /**
+     * Parses a message into turns. Tool results embedded in its content parts become separate turns that precede it.
+     */
     List<Turn> read(RowValue item) {
         RowValue role = item.field(Turns.ROLES);
         String speaker = role == null ? "" : Turns.role(role.scalar());
@@ -122,7 +127,7 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
         }
     }
 
-    /** Adds a text, a number or a list of parts to a message. */
+    /** Appends a string, a number or a list of content parts to a turn, and returns the turn. */
     Turn text(RowValue value, Turn turn) {
         content(value, turn, null);
         return turn;

@@ -6,14 +6,18 @@ import java.util.stream.Collectors;
 import org.steelworks.core.spec.FieldRole;
 
 /**
- * Finds the value of each role in an object: the one that the recipe maps, or else a field with one of the usual names.
+ * Looks up a dataset row's prompt, answer and other fields. Uses the recipe's {@code data.fields} mapping if there is
+ * one for the field, and otherwise the conventional column names.
  *
- * @param mapped as {@link FieldMap#values} gives them
+ * @param mapped the explicitly mapped values, from {@link FieldMap#values}
  */
 record RowFields(RowValue object, Map<FieldRole, RowValue> mapped) {
     private static final int NAMES_SHOWN = 30;
 
-    /** Returns the value for a role, or null if there is none. */
+    /**
+     * Returns the explicitly mapped value for a field role. If the role is not mapped, looks up the candidate keys in
+     * {@code names}. Returns null if there is no value.
+     */
     RowValue get(FieldRole role, List<String> names) {
         return isMapped(role) ? mapped.get(role) : object.field(names);
     }
@@ -22,7 +26,7 @@ record RowFields(RowValue object, Map<FieldRole, RowValue> mapped) {
         return mapped.containsKey(role);
     }
 
-    /** The keys of an object in parentheses, for messages. */
+    /** Formats an object's keys as a parenthesized list for error messages. */
     static String names(RowValue object) {
         return object.node().isObject() && !object.isEmpty()
                 ? object.children().stream()

@@ -13,8 +13,9 @@ import org.steelworks.text.chat.NormalizedKeys;
 import org.steelworks.text.chat.Reasoning;
 
 /**
- * A row, or a value inside it, that records what it is used for. Reading a value does not mark it: only {@link #use} does. So
- * whatever a reader overlooks or discards is reported as unused. Not thread-safe.
+ * Wraps a dataset row or a JSON value inside it, and tracks how each field is used. Only {@link #use} marks a value as
+ * used; reading it does not. Any field that a parser ignores or discards is therefore reported as unused. Not
+ * thread-safe.
  */
 public final class RowValue {
     private static final int EXAMPLE_CHARACTERS = 60;
@@ -49,7 +50,7 @@ public final class RowValue {
         return new RowValue(row, null, row.isArray() ? "row" : "", 0);
     }
 
-    /** A text that was made of other values. Using it uses them. */
+    /** Creates a string value that was assembled from several columns. Marking it as used also marks {@code parts}. */
     static RowValue combined(String text, String location, List<RowValue> parts) {
         RowValue value = new RowValue(TextNode.valueOf(text), null, location, 0);
         value.parts = parts;
@@ -150,7 +151,7 @@ public final class RowValue {
                 .orElse(null);
     }
 
-    /** Hides it from {@link #field}, because the recipe has given it a role. */
+    /** Excludes this value from {@link #field} lookups, because the recipe maps it explicitly. */
     void reserve() {
         reserved = true;
     }
@@ -164,7 +165,7 @@ public final class RowValue {
         return parsed;
     }
 
-    /** pandas writes NaN for a missing value. */
+    /** Whether the value is null or NaN, which pandas writes for missing values. */
     boolean isNull() {
         return node.isNull() || (node.isFloatingPointNumber() && Double.isNaN(node.doubleValue()));
     }
@@ -173,7 +174,10 @@ public final class RowValue {
         return isNull() || (node.isTextual() ? node.textValue().isBlank() : node.isContainerNode() && node.isEmpty());
     }
 
-    /** The text of a string, number or boolean. A number has no exponent. */
+    /**
+     * Converts a string, number or boolean to text. Numbers are written without an exponent, and null becomes an empty
+     * string.
+     */
     String scalar() {
         if (isNull()) {
             return "";
@@ -185,7 +189,7 @@ public final class RowValue {
         return number.toPlainString() + (number.scale() > 0 ? "" : ".0");
     }
 
-    /** Its JSON type with an article. */
+    /** Returns the JSON type for error messages, such as "an object". */
     String kind() {
         if (isNull()) {
             return "null";
@@ -194,7 +198,7 @@ public final class RowValue {
         return (name.matches("[aeiou].*") ? "an " : "a ") + name;
     }
 
-    /** The start of its text, for messages. */
+    /** Returns the truncated value for error messages. */
     String excerpt() {
         String text = node.isContainerNode() ? node.toString() : scalar().strip();
         return text.codePointCount(0, text.length()) <= EXAMPLE_CHARACTERS
@@ -207,7 +211,12 @@ public final class RowValue {
         use(purpose, null);
     }
 
-    /** @param written a text that shows whether the chat template wrote the value; null if every template does */
+    /**
+     * Marks this value as used, provided that the chat template renders it.
+     *
+     * @param written the text that is used to check whether the template rendered the value, or null if no check is
+     *     needed
+     */
     void use(Use purpose, String written) {
         if (use == null) {
             use = purpose;
@@ -216,7 +225,10 @@ public final class RowValue {
         }
     }
 
-    /** Marks a field as an input of the reward, unless a part of it has another use. */
+    /**
+     * Marks a field as an input to the reward function. If the field is an object that is partly used already, only its
+     * unused fields are marked.
+     */
     public void passToReward(String path) {
         RowValue value = at(path);
         if (value != null && !value.hasUse()) {
@@ -233,9 +245,9 @@ public final class RowValue {
     }
 
     /**
-     * All fields of the row that hold something, each once for each of its uses.
+     * Returns one entry per nonempty field and use. Unused fields have a null use.
      *
-     * @param isWritten whether the chat template wrote a value with that use and that evidence
+     * @param isWritten tests whether the chat template rendered a value, given its use and its expected text
      */
     public List<FieldUse> uses(BiPredicate<Use, String> isWritten) {
         Map<FieldUse, FieldUse> found = new LinkedHashMap<>();
@@ -243,7 +255,7 @@ public final class RowValue {
         return List.copyOf(found.values());
     }
 
-    /** A text can be used without the reasoning at its start. */
+    /** Reports a message's inline reasoning as unused if the chat template rendered the message without it. */
     private void collectInlineReasoning(BiPredicate<Use, String> isWritten, Map<FieldUse, FieldUse> found) {
         String reasoning = evidence != null && evidence.contains(Reasoning.CLOSE)
                 ? Reasoning.split(evidence, true).text()

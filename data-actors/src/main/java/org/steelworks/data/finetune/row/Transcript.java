@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** A conversation in one text, whose turns begin with "Human:" and "Assistant:", as in hh-rlhf. */
+/** Parses a conversation stored as one string, whose turns begin with "Human:" and "Assistant:", as in hh-rlhf. */
 final class Transcript {
     private static final Pattern START = Pattern.compile("\\s*+Human:");
     private static final Pattern AFTER_BLANK_LINE = Pattern.compile("(?:\\A\\s*+|\\n\\r?\\n)(Human|Assistant):");
@@ -13,7 +13,10 @@ final class Transcript {
 
     private Transcript() {}
 
-    /** The turns; none if the value is not a transcript. A prompt ends with an empty answer. */
+    /**
+     * Splits a transcript into turns. Returns an empty list if the value is not a transcript. A prompt-only transcript
+     * ends with an empty assistant turn.
+     */
     static List<Turn> turns(RowValue value) {
         String text = value.node().isTextual() ? value.scalar() : "";
         if (!START.matcher(text).lookingAt() || !text.contains("\nAssistant:")) {

@@ -8,14 +8,22 @@ import org.steelworks.text.chat.InvalidConversation;
 import org.steelworks.text.chat.Reasoning;
 import org.steelworks.text.chat.ToolCall;
 
-/** A message while it is read, with the values that it was made of. They count as used only after {@link #keep}. */
+/**
+ * A mutable builder for one chat message. It tracks the dataset fields that the message came from, and {@link #keep}
+ * marks them as used.
+ */
 final class Turn {
     static final String SYSTEM = "system";
     static final String USER = "user";
     static final String ASSISTANT = "assistant";
     static final String TOOL = "tool";
 
-    /** @param use null for the message's own text */
+    /**
+     * A dataset field that contributed to this message.
+     *
+     * @param use the field's purpose, or null for message content
+     * @param evidence the text that is used to check whether the chat template rendered the field, or null
+     */
     private record Source(RowValue value, Use use, String evidence) {}
 
     private final String role;
@@ -68,7 +76,7 @@ final class Turn {
         append(content.isEmpty() ? text : "\n" + text, from);
     }
 
-    /** Adds reasoning, unless the text starts with its own. Ignores null. */
+    /** Adds reasoning to an assistant turn, unless its content already starts with a reasoning tag. Ignores null. */
     void addReasoning(RowValue from) {
         boolean isText = from != null && from.node().isTextual() && !from.isEmpty();
         if (isText && is(ASSISTANT) && !content().stripLeading().startsWith(Reasoning.OPEN)) {
@@ -89,7 +97,10 @@ final class Turn {
         }
     }
 
-    /** The text of a call's id or of a tool's name, which counts as used if the template writes it. Empty for null. */
+    /**
+     * Reads a tool call ID or tool name, or returns an empty string for null. The field counts as used only if the chat
+     * template renders it.
+     */
     String reference(RowValue value, Use use) {
         if (value == null || !value.node().isValueNode()) {
             return "";
@@ -98,16 +109,17 @@ final class Turn {
         return encodable(value.scalar(), value);
     }
 
-    /** Reads which call a tool's result belongs to. */
+    /** Reads the tool call ID and tool name of a tool result message. */
     void resultOf(RowValue message) {
         callId = reference(message.field(List.of("tool_call_id", "tool_use_id", "call_id")), Use.CALL_ID);
         toolName = reference(message.field("name"), Use.TOOL_NAME);
     }
 
-    /** Adds a value that describes the message, such as its role. Ignores null. */
+    /** Tracks a metadata field of the message, such as its role. Ignores null. */
     void describe(RowValue value, Use use) {
         if (value != null) {
-            // The flag of a question has an effect only for some values of "learn", so the coder is asked.
+            // A loss flag on a non-assistant turn matters only for some values of "learn", so the encoder determines
+            // whether it counts as used.
             sources.add(new Source(value, use, use == Use.LOSS && !is(ASSISTANT) ? "" : null));
         }
     }
@@ -116,7 +128,10 @@ final class Turn {
         trained = false;
     }
 
-    /** Joins the next answer to this one if the two are parts of one: calls in a row, or words and then a call. */
+    /**
+     * Merges the next assistant turn into this one if they form one message: consecutive tool calls, text followed by a
+     * tool call, or any turn after an empty one. Returns whether they were merged.
+     */
     boolean absorb(Turn next) {
         boolean addsCalls =
                 !next.calls.isEmpty() && (calls.isEmpty() || next.content().isBlank());
@@ -139,9 +154,9 @@ final class Turn {
     }
 
     /**
-     * Marks its values as used.
+     * Builds the message and marks its source fields as used.
      *
-     * @param answer the use of the text if the assistant speaks
+     * @param answer the use to record for the content of an assistant turn
      */
     ChatMessage keep(Use answer) {
         Use text =

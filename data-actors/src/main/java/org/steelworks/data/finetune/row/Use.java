@@ -1,6 +1,6 @@
 package org.steelworks.data.finetune.row;
 
-/** What a value of a row is used for. */
+/** The purpose that a dataset field serves in a training example. */
 public enum Use {
     SYSTEM("system prompt"),
     PROMPT("prompt"),
@@ -26,7 +26,7 @@ public enum Use {
         this.description = description;
     }
 
-    /** Its name in reports. */
+    /** Returns the display name for reports. */
     public String description() {
         return description;
     }

@@ -66,7 +66,7 @@ final class ArrowBatch {
     private int views;
     private boolean loadBuffers;
 
-    /** @param dictionaries the parts of each dictionary, by the index of their first value */
+    /** @param dictionaries for each dictionary ID, its batches keyed by the index of their first value */
     ArrowBatch(ArrowMessages file, RecordBatch batch, Map<Long, NavigableMap<Integer, Column>> dictionaries) {
         this.file = file;
         this.batch = batch;
@@ -235,7 +235,7 @@ final class ArrowBatch {
         };
     }
 
-    /** An object if the keys are strings, and otherwise a list of entries. */
+    /** Writes an Arrow map as a JSON object if its keys are strings, otherwise as a list of entries. */
     private Values map(Field field, boolean omitsNulls, int depth) throws IOException {
         IntUnaryOperator offsets = offsets(false);
         Field entries = field.children(0);

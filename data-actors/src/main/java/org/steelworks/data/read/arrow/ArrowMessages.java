@@ -18,13 +18,15 @@ import org.apache.commons.compress.compressors.lz4.FramedLZ4CompressorInputStrea
 import org.steelworks.data.read.record.DamagedInput;
 import org.steelworks.data.read.record.ExpansionLimit;
 
-/** The messages of an Arrow file in order, and the buffers of the current one. Not thread-safe. */
+/**
+ * Reads the IPC messages of an Arrow file in order, and gives access to the current message's buffers. Not thread-safe.
+ */
 final class ArrowMessages implements Closeable {
     private static final int CONTINUATION = -1;
     private static final int MAX_METADATA_BYTES = 64 << 20;
     /** Larger buffers are mapped instead of copied. */
     private static final int MAX_COPY_BYTES = 8 << 20;
-    /** The expanded buffers of one batch are in memory together. */
+    /** The maximum total size of one batch's decompressed buffers, which are all in memory at once. */
     private static final long BATCH_MEMORY = 1L << 30;
 
     private final FileChannel file;
@@ -47,7 +49,7 @@ final class ArrowMessages implements Closeable {
             if (start.startsWith("FEA1")) {
                 throw new DamagedInput("the file is in the old Feather 1 format; save it as Feather 2 or Parquet");
             }
-            // The file format is a stream between a marker and an index.
+            // The IPC file format wraps the stream format in magic bytes and a footer.
             position = start.startsWith("ARROW1") ? 8 : 0;
         }
         if (position == size) {

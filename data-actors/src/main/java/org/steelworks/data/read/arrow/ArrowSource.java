@@ -114,7 +114,7 @@ public final class ArrowSource implements RecordSource {
         } catch (DamagedInput e) {
             return fatalError(e);
         } catch (RuntimeException e) {
-            // Offsets and lengths are checked where they are used.
+            // Corrupt offsets and lengths surface as runtime exceptions from bounds checks.
             return fatalError(ArrowMessages.damaged());
         }
     }

@@ -30,13 +30,13 @@ public enum RawFormat {
     ZHIHU("zhihu"),
     /** One JSON array of articles per file: {@code completion}. */
     WIKI("wiki"),
-    /** Pages ({@code content}) and exam questions ({@code q_main} and more), in archives or unpacked. */
+    /** Web pages ({@code content}) and exam questions ({@code q_main} and related fields), in archives or unpacked. */
     WANJUAN("wanjuan"),
-    /** Pages: {@code text}. */
+    /** Web pages: {@code text}. */
     SKYPILE("skypile"),
     /** Tables of source files: {@code content, max_stars_count}. */
     STARCODER("starcoder"),
-    /** Any records with a text in one field, {@code text} or another one. */
+    /** Records whose text is in one configurable field, {@code text} by default. */
     JSONL("jsonl"),
     /** Plain text; documents are separated by blank lines. */
     TXT("txt"),
@@ -70,9 +70,9 @@ public enum RawFormat {
     }
 
     /**
-     * The format of that name.
+     * Returns the format with the given name.
      *
-     * @throws IllegalArgumentException naming the known formats
+     * @throws IllegalArgumentException if the name is unknown. The message lists the valid names
      */
     public static RawFormat of(String key) {
         return Arrays.stream(values())

@@ -18,9 +18,9 @@ import java.util.regex.Pattern;
 import org.steelworks.data.read.record.Split;
 
 /**
- * The {@code configs} in the YAML header of a data set's README.md. They say which files belong to which split.
+ * The {@code configs} in the YAML header of a Hugging Face dataset's README.md, which map files to splits.
  *
- * @param configs the default one, or all if none is the default; empty if the README has none
+ * @param configs the default config, or all configs if none is the default; empty if the README has none
  */
 record DatasetCard(List<JsonNode> configs) {
     static final String NAME = "README.md";

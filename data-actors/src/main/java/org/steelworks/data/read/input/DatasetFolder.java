@@ -21,8 +21,9 @@ import org.steelworks.data.read.record.RecordParser;
 import org.steelworks.data.read.record.Split;
 
 /**
- * The data files of a folder with their splits. The first of these that exists decides: the README's {@code configs},
- * {@code dataset_dict.json}, shards such as {@code data/train-00000-of-00001.parquet}, or keywords in names.
+ * Assigns the data files of a folder to splits. It uses the first available source: the README's {@code configs},
+ * {@code dataset_dict.json}, shard names such as {@code data/train-00000-of-00001.parquet}, or keywords in file and
+ * folder names.
  */
 public final class DatasetFolder {
     private static final NameRule ROWS = NameRule.ofRows();
@@ -46,7 +47,7 @@ public final class DatasetFolder {
     }
 
     /**
-     * Lists the files with rows in a folder, sorted by path.
+     * Scans a folder for tabular and JSON data files, sorted by path.
      *
      * @param skippedFiles collects the other files, and later the files of unused splits
      */
@@ -58,9 +59,9 @@ public final class DatasetFolder {
     }
 
     /**
-     * The files with rows in a folder, whatever their split, without metadata and hidden files.
+     * Lists a folder's tabular and JSON data files of all splits, excluding metadata and hidden files.
      *
-     * @param depth 1 for the folder's own files
+     * @param depth the maximum depth; 1 lists only direct children
      */
     public static List<Path> dataFiles(Path root, int depth, SkippedFiles skippedFiles) throws IOException {
         DatasetFolder folder = new DatasetFolder(skippedFiles);
@@ -70,8 +71,9 @@ public final class DatasetFolder {
     }
 
     /**
-     * Removes the held-out splits and the metadata from the files of a text corpus, if it is a data set. Other files stay,
-     * because a name such as {@code evaluation.md} or {@code test/readme.txt} says nothing about a document.
+     * Removes held-out splits and metadata from a text corpus's files if the folder is laid out as a dataset. Ordinary
+     * documents are kept, because a name such as {@code evaluation.md} or {@code test/readme.txt} does not indicate a
+     * split.
      */
     public static List<Path> withoutHeldOut(Path root, List<Path> files, SkippedFiles skippedFiles) throws IOException {
         if (!Files.isDirectory(root)) {
@@ -139,7 +141,10 @@ public final class DatasetFolder {
         return names.isEmpty() ? SplitRule.ofShards(paths) : names;
     }
 
-    /** A folder from {@code save_to_disk} lists its data in state.json. Its other Arrow files are caches. */
+    /**
+     * Filters out metadata, hidden files and Arrow cache files. In a {@code save_to_disk} folder, only the files listed
+     * in state.json are data.
+     */
     private List<Path> withoutMetadata(List<Path> files) throws IOException {
         Map<Path, Set<String>> saved = new LinkedHashMap<>();
         for (Path file : files) {
@@ -174,7 +179,7 @@ public final class DatasetFolder {
         return data;
     }
 
-    /** A missing node if the file is missing or is not one JSON value. */
+    /** Parses a JSON file. Returns a {@code MissingNode} if the file is absent or invalid. */
     private static JsonNode json(Path file) throws IOException {
         if (!Files.isRegularFile(file)) {
             return MissingNode.getInstance();
@@ -196,8 +201,11 @@ public final class DatasetFolder {
     }
 
     /**
-     * The train split. Without one, the files that are not held out. A folder that is itself called {@code test} was chosen
-     * on purpose, like a file. The word "train" in a name does not exclude the other files unless something is held out.
+     * Returns the files of the train split, or all files that are not held out if there is no train split.
+     *
+     * <p>If the root folder itself is named after a held-out split, such as {@code test}, that split is included
+     * because the user selected it explicitly. The keyword "train" alone excludes other files only if a held-out split
+     * also exists.
      *
      * @param validates whether the caller uses the validation split, which is then not reported as skipped
      */
@@ -214,7 +222,7 @@ public final class DatasetFolder {
         return of(used);
     }
 
-    /** The validation split. Without one, the test split. Without either, all files. */
+    /** Returns the files of the validation split, falling back to the test split and then to all files. */
     public List<Path> forValidation() {
         Split first = has(Split.VALIDATION) ? Split.VALIDATION : Split.TEST;
         Predicate<Split> used = split -> split == first || !has(first) || (split == Split.OTHER && !has(Split.TRAIN));

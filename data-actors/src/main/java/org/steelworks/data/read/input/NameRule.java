@@ -26,7 +26,7 @@ public record NameRule(List<String> parts, boolean anywhere) {
 
     private static final List<String> TABLES = List.of(".xlsx", ".xlsm", ".feather");
 
-    /** Files that consist of rows. */
+    /** Returns a filter for tabular and JSON data files. */
     public static NameRule ofRows() {
         List<String> endings = new ArrayList<>(endings(false).parts());
         endings.addAll(withCompression(".csv", ".tsv"));

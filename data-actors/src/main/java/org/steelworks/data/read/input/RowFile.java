@@ -26,8 +26,8 @@ import org.steelworks.data.read.unit.TextFiles;
 import org.steelworks.text.encoding.Encoding;
 
 /**
- * A file of examples or benchmark questions, in any supported format. Unlike a text corpus, it is refused if a part of it
- * cannot be read. Not thread-safe.
+ * Reads a file of examples or benchmark questions in any supported format. Unlike corpus readers, it fails if any part
+ * of the file is unreadable. Not thread-safe.
  */
 public final class RowFile {
     private static final int MAX_ROW_BYTES = 16 << 20;
@@ -85,7 +85,10 @@ public final class RowFile {
         }
     }
 
-    /** Reads a file that starts with a JSON array as one array per line, if the first element passes the test. */
+    /**
+     * Returns a reader that treats the file as JSON Lines with one array per line, if the file starts with an array
+     * whose first element matches {@code test}. Otherwise returns this reader.
+     */
     public RowFile asLinesIf(Predicate<JsonNode> test) throws IOException {
         List<JsonNode> first = new ArrayList<>();
         if (container == Container.ARRAY) {

@@ -8,7 +8,7 @@ public final class ShownName {
 
     private ShownName() {}
 
-    /** The name on one line. */
+    /** Returns the name with control characters escaped. */
     public static String of(Object name) {
         return CONTROL.matcher(name.toString())
                 .replaceAll(

@@ -23,11 +23,13 @@ final class EpubText {
     private static final String ENCRYPTION = "META-INF/encryption.xml";
     private static final Pattern DECLARATIONS =
             Pattern.compile("(?i)<!DOCTYPE[^\\[>]{0,500}\\[([^\\]]{0,65536})]\\s*>");
-    /** Short values without nested entities cannot expand much. */
+    /** Matches only entities with short values, which limits entity expansion. */
     private static final Pattern ENTITY = Pattern.compile("<!ENTITY\\s+([\\w.-]+)\\s+[\"']([^\"'<]{0,100})[\"']");
 
     private static final Pattern REFERENCE = Pattern.compile("&([\\w.-]{1,40});");
-    /** In HTML, these elements would swallow the rest of the chapter. */
+    /**
+     * Matches self-closing XHTML tags that an HTML parser would treat as unclosed, consuming the rest of the chapter.
+     */
     private static final Pattern EMPTY_ELEMENT = Pattern.compile("<(title|script|style|textarea|iframe)(\\s[^<>]*)?/>");
 
     private EpubText() {}

@@ -21,7 +21,7 @@ final class HyphenRule {
     private static final Set<String> SUFFIXES = words("ing ings er ers est ed ly ness ish less ize ized izes ization"
             + " ity ities ism istic ist en ened age ages way ways light lights lighted lighting cut cuts hand"
             + " sense nar nars colon colons conductor conductors come itude eth");
-    /** Words that mostly form closed compounds. */
+    /** Words that usually form compounds without a hyphen, as in "framework". */
     private static final Set<String> CLOSED = words("with some every there where what when over under them your else"
             + " work data name time back down frame inter counter after through never");
 

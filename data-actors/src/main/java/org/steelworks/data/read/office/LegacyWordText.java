@@ -55,7 +55,7 @@ final class LegacyWordText {
         return text.toString().replaceAll("\\n{3,}", "\n\n");
     }
 
-    /** Moves the groups of notes to the end, and removes those of comments, deleted text, headers and footers. */
+    /** Moves RTF footnotes to the end, and removes comments, deleted text, headers and footers. */
     private static byte[] withNotesLast(Path file) throws IOException {
         String rtf = Files.readString(file, StandardCharsets.ISO_8859_1);
         StringBuilder body = new StringBuilder();

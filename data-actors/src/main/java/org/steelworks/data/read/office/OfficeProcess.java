@@ -66,7 +66,10 @@ public final class OfficeProcess {
         }
     }
 
-    /** The messages of the libraries describe their own code, not the file. */
+    /**
+     * Returns a user-facing error message. Parser library messages are replaced, because they describe library
+     * internals.
+     */
     private static String reason(Throwable failure) {
         if (failure instanceof FileSystemException) {
             return "it cannot be opened; check that it exists and may be read";

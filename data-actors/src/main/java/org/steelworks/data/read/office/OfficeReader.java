@@ -102,7 +102,7 @@ public final class OfficeReader {
         return new String(replies.readNBytes(replies.readInt()), StandardCharsets.UTF_8);
     }
 
-    /** Why the process ended in the middle of a document. */
+    /** Describes why the child process exited while reading a document. */
     private static String exitReason(ChildProcess child) {
         try {
             if (!child.waitFor(Duration.ofSeconds(EXIT_WAIT_SECONDS))) {

@@ -12,7 +12,7 @@ import java.util.Set;
 import javax.xml.stream.XMLStreamReader;
 import org.steelworks.data.read.record.DamagedInput;
 
-/** The body of an .odt file and then its notes, without comments and deleted text. */
+/** Extracts the body of an ODT file followed by its footnotes and endnotes. Comments and deleted text are omitted. */
 final class OpenDocumentText implements XmlEvents {
     static final String CONTENT = "content.xml";
 

@@ -5,18 +5,18 @@ import org.steelworks.data.read.record.DamagedInput;
 
 /** The paragraphs and tables of a document as plain text. Not thread-safe. */
 final class Paragraphs {
-    /** The mark of text that is neither superscript nor subscript. */
+    /** The marker for text that is neither superscript nor subscript. */
     static final char BASELINE = ' ';
 
     private final PlainLayout text = new PlainLayout();
-    /** Text boxes, which wait for the end of the paragraph or row that they are anchored in. */
+    /** The content of text boxes, buffered until the enclosing paragraph or table ends. */
     private final StringBuilder floating = new StringBuilder();
 
     private int cells;
     private char script = BASELINE;
     private int scriptFrom;
 
-    /** Appends words whose mark is {@code ^}, {@code _} or {@link #BASELINE}. */
+    /** Appends text. The marker is {@code ^} for superscript, {@code _} for subscript, or {@link #BASELINE}. */
     void append(String words, char mark) {
         setScript(mark);
         text.verbatim(cells > 0 ? words.replace('\n', ' ').replace('\t', ' ') : words);

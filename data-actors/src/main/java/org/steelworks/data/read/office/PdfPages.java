@@ -31,7 +31,7 @@ final class PdfPages extends PDFTextStripper {
     private static final Pattern RADICAL = Pattern.compile("[\u2F00-\u2FD5]");
 
     private static final Pattern LEADER = Pattern.compile("(?: ?\\.){6,}+ ?");
-    /** Justified text has narrower spaces than this many ems. */
+    /** The gap in ems above which words belong to separate columns. Spaces in justified text are narrower. */
     private static final float COLUMN_GAP = 1.8f;
 
     private record Word(String text, List<TextPosition> glyphs) {}
@@ -52,9 +52,9 @@ final class PdfPages extends PDFTextStripper {
     }
 
     /**
-     * The text of the pages, and then the values of the form fields.
+     * Extracts the text of all pages, followed by the form field values.
      *
-     * @param losses receives a sentence for each damaged page
+     * @param losses receives a warning for each damaged page
      * @param progress runs after each page
      */
     static String read(Path file, List<String> losses, Runnable progress) throws IOException {
@@ -69,7 +69,7 @@ final class PdfPages extends PDFTextStripper {
         return (PdfText.of(reader.pages) + "\n\n" + fields).strip();
     }
 
-    /** A line for each filled text field or list, after its description if it has one. */
+    /** Returns one line per filled text or choice field, prefixed with its label if it has one. */
     private String fields(PDDocument pdf) {
         PlainLayout text = new PlainLayout();
         try {
@@ -186,7 +186,9 @@ final class PdfPages extends PDFTextStripper {
         return RADICAL.matcher(line).replaceAll(radical -> normalize(radical.group()));
     }
 
-    /** Justification spreads Chinese characters apart. */
+    /**
+     * Whether no space should be inserted between two glyphs. Justification adds small gaps between Chinese characters.
+     */
     private static boolean isJoined(TextPosition before, TextPosition after, float gap) {
         return before.getUnicode().isBlank()
                 ? gap <= COLUMN_GAP

@@ -6,8 +6,8 @@ import java.util.regex.Pattern;
 import org.steelworks.data.read.page.PlainLayout;
 
 /**
- * Rebuilds paragraphs from the printed lines of a PDF, also across columns and pages. Code, lists and the rows of tables
- * keep their lines. Footnotes follow the paragraph that they would interrupt.
+ * Rebuilds paragraphs from the lines of a PDF, including across columns and pages. Code, lists and table rows keep
+ * their line breaks. Footnotes are deferred to the end of the current paragraph.
  */
 final class PdfText {
     private static final Pattern SENTENCE_END = Pattern.compile("[.!?:。！？：…][\"'”’)）」』]*(\\^\\d+)?$");
@@ -34,7 +34,7 @@ final class PdfText {
 
     private final HyphenRule hyphens;
     private final float spacing;
-    /** Whether the whole document is set in a typewriter font, which then does not mean code. */
+    /** Whether the whole document is monospaced, in which case the font does not indicate code. */
     private final boolean allMonospaced;
 
     private final StringBuilder text = new StringBuilder();
@@ -170,12 +170,15 @@ final class PdfText {
         return continues ? Break.NONE : defaultBreak;
     }
 
-    /** A term or a number before a single tab does not make the line a row of a table. */
+    /**
+     * Whether the line is a table row. A tab in its first third is ignored, since it may just follow a term or a
+     * number.
+     */
     private static boolean isRow(PdfLine line) {
         return line.text().lastIndexOf('\t') > line.text().length() / 3;
     }
 
-    /** Whether the first word of the next line would not have fitted. */
+    /** Whether the line was wrapped, meaning that the first word of the next line would not have fitted on it. */
     private static boolean isFull(Placed placed, PdfLine next) {
         int word = 0;
         while (word < next.text().length()

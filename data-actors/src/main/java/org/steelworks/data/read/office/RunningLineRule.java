@@ -15,12 +15,15 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Removes running headers, footers and page numbers. Such a row is at the top or bottom of its page, and it either looks
- * like a page number or recurs at the same height on other pages, apart from a number that counts the pages.
+ * Removes page headers, footers and page numbers. A row at the top or bottom of a page is removed if it looks like a
+ * page number, or if it recurs at the same height on other pages with only the page number changed.
  */
 final class RunningLineRule {
     private static final int MAX_ROWS = 3;
-    /** The part of the page's height at each end where running lines can be. Typeset books have wide margins. */
+    /**
+     * The fraction of the page height, at the top and bottom, that is searched for headers and footers. Typeset books
+     * have wide margins.
+     */
     private static final float MARGIN = 0.22f;
 
     private static final float SAME_HEIGHT_POINTS = 3;
@@ -32,11 +35,11 @@ final class RunningLineRule {
                     + "(?:[,，\\s]*(?:/|of|von|de|sur|di|из|共)\\s*共?\\s*\\d{1,4}\\s*[页頁]?)?[-–—·•|\\])\\s]*");
 
     /**
-     * The lines at one height near an edge of a page.
+     * The lines at one height near the top or bottom of a page.
      *
-     * @param rank 0 for the outermost row
-     * @param apart whether more than a line's distance separates the row, with its neighbours, from the body
-     * @param keys equal for rows that repeat each other
+     * @param rank the position from the page edge, starting at 0
+     * @param apart whether a gap wider than the line spacing lies between this row and the body text
+     * @param keys the keys that match this row to its repetitions on other pages
      */
     private record Row(
             int page, boolean top, int rank, boolean apart, List<PdfLine> lines, String text, Set<String> keys) {
@@ -49,7 +52,7 @@ final class RunningLineRule {
     private final float bodySize;
     private final float spacing;
     private final long printedPages;
-    /** The number of rows with a key, by band. */
+    /** Row counts by match key and quantized vertical position. */
     private final Map<String, Map<Integer, Integer>> counts = new HashMap<>();
 
     private RunningLineRule(List<PdfLine.Page> pages) {
@@ -121,7 +124,7 @@ final class RunningLineRule {
         return rows > 1 && rows * 2L > printedPages;
     }
 
-    /** A heading is larger than the body. */
+    /** Whether the row's font is larger than the body font, which indicates a heading. */
     private boolean isLarge(Row row) {
         return row.lines().get(0).size() > 1.15f * bodySize;
     }

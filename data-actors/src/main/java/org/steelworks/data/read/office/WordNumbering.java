@@ -7,7 +7,7 @@ import java.util.Map;
 import org.apache.poi.hwpf.converter.NumberFormatter;
 import org.jsoup.nodes.Element;
 
-/** The numbers that Word shows before list items and headings, which the paragraphs do not contain. Not thread-safe. */
+/** Computes Word's automatic list and heading numbers, which are not stored in the paragraph text. Not thread-safe. */
 final class WordNumbering {
     private static final int LEVELS = 9;
     /** The codes of {@link NumberFormatter}. All other formats become decimal numbers. */

@@ -15,8 +15,9 @@ import org.jsoup.nodes.Element;
 import org.steelworks.data.read.record.DamagedInput;
 
 /**
- * The body of a .docx file with all changes accepted, and then its footnotes and endnotes. Comments, hidden text, page
- * headers and page footers are left out. Tika's parser cannot leave out comments or move notes.
+ * Extracts the text of a DOCX file: the body with all tracked changes accepted, followed by the footnotes and endnotes.
+ * Comments, hidden text, page headers and page footers are omitted. Tika's parser is not used because it cannot omit
+ * comments or move notes.
  */
 final class WordText implements XmlEvents {
     private static final String DEFAULT_BODY = "word/document.xml";
@@ -34,7 +35,10 @@ final class WordText implements XmlEvents {
     private final WordNumbering numbering;
     /** A stack with the body at the bottom, and the open text boxes above it. */
     private final Deque<Paragraphs> texts = new ArrayDeque<>(List.of(new Paragraphs()));
-    /** A note whose reference was deleted stays in the file. */
+    /**
+     * The footnotes and endnotes that the text references. Word keeps a note in the file after its reference is
+     * deleted.
+     */
     private final Set<String> referenced = new HashSet<>();
 
     private boolean inText;
@@ -42,7 +46,7 @@ final class WordText implements XmlEvents {
     private boolean afterNoteMark;
     private char script = Paragraphs.BASELINE;
     private char equationScript = Paragraphs.BASELINE;
-    /** The sign of a sum, a product or an integral. Word omits that of an integral. */
+    /** The symbol of the current n-ary operator (sum, product or integral). Word omits the symbol for an integral. */
     private String operator = "";
 
     private String list = "";
@@ -69,7 +73,7 @@ final class WordText implements XmlEvents {
         return text.texts.element().toString();
     }
 
-    /** The parts that a part refers to, by the last word of the relationship's type. */
+    /** Returns the targets of a part's relationships, keyed by the last segment of the relationship type URI. */
     private static Map<String, String> related(ZipParts parts, String part) throws IOException {
         int name = part.lastIndexOf('/') + 1;
         String relationships = part.substring(0, name) + "_rels/" + part.substring(name) + ".rels";

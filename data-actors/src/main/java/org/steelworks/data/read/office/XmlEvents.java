@@ -4,9 +4,9 @@ import javax.xml.stream.XMLStreamException;
 import javax.xml.stream.XMLStreamReader;
 import org.steelworks.data.read.record.DamagedInput;
 
-/** Receives the elements of an XML part by their names without namespaces. */
+/** A SAX-style handler for an XML part. Elements are identified by their local names. */
 interface XmlEvents extends ZipParts.XmlReader {
-    /** Returns whether the content and the end of the element are wanted. */
+    /** Handles a start tag. Returns false to skip the element's content and end tag. */
     boolean start(String name, XMLStreamReader xml) throws DamagedInput;
 
     void characters(String text) throws DamagedInput;
@@ -30,7 +30,7 @@ interface XmlEvents extends ZipParts.XmlReader {
         }
     }
 
-    /** The value of an attribute of any namespace, or an empty text. */
+    /** Returns the value of an attribute in any namespace, or an empty string if it is absent. */
     static String attribute(XMLStreamReader xml, String name) {
         String value = xml.getAttributeValue(null, name);
         return value == null ? "" : value;

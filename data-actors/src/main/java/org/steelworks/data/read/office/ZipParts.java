@@ -26,7 +26,10 @@ import org.jsoup.nodes.Document;
 import org.jsoup.parser.Parser;
 import org.steelworks.data.read.record.DamagedInput;
 
-/** The files inside of an EPUB, Word or OpenDocument file. Only those that are read count toward the limit. */
+/**
+ * Reads the zip entries (parts) of an EPUB, Word or OpenDocument file, with a limit on their total decompressed size.
+ * Only entries that are read count toward the limit.
+ */
 final class ZipParts implements Closeable {
     /** The size limit for all parts together. A novel has 1 MiB of text and 10 MiB of Word XML. */
     private static final int MAX_TOTAL_MIB = 256;
@@ -39,7 +42,7 @@ final class ZipParts implements Closeable {
         void read(XMLStreamReader xml) throws XMLStreamException, DamagedInput;
     }
 
-    /** One part cannot be read, but others may be. */
+    /** Thrown if one part is missing or corrupt. Other parts may still be readable. */
     static final class DamagedPart extends IOException {
         private static final long serialVersionUID = 1L;
 
@@ -65,13 +68,13 @@ final class ZipParts implements Closeable {
         }
     }
 
-    /** The name of the part that a link in another part refers to. */
+    /** Resolves a link relative to the part {@code from}, and returns the target part's name. */
     static String resolve(String from, String link) {
         String path = link.replaceFirst("#.*", "");
         try {
             path = URLDecoder.decode(path.replace("+", "%2B"), StandardCharsets.UTF_8);
         } catch (IllegalArgumentException e) {
-            // The percent sign is part of the name.
+            // Not valid percent-encoding, so use the path literally.
         }
         Deque<String> names = new ArrayDeque<>();
         String folder = path.startsWith("/") ? "" : from.substring(0, from.lastIndexOf('/') + 1);
@@ -89,7 +92,7 @@ final class ZipParts implements Closeable {
         return entry(name) != null;
     }
 
-    /** Refuses the file before anything is expanded if these parts declare more than the limit. */
+    /** Rejects the file before decompression if the declared sizes of these parts exceed the total limit. */
     void checkSize(Collection<String> names) throws DamagedInput {
         if (names.stream()
                         .filter(this::has)
@@ -142,7 +145,7 @@ final class ZipParts implements Closeable {
         if (expanded > MAX_TOTAL_MIB << 20) {
             throw tooLarge("its text", MAX_TOTAL_MIB);
         }
-        // No more than the declared size is expanded, so a false size gains nothing.
+        // Decompress at most the declared size, so that a forged size cannot bypass the limits.
         byte[] bytes = new byte[(int) entry.getSize()];
         CRC32 checksum = new CRC32();
         boolean larger;
@@ -158,7 +161,10 @@ final class ZipParts implements Closeable {
         return bytes;
     }
 
-    /** Links often differ from names in case or in Unicode normalization. */
+    /**
+     * Finds an entry, or returns null. Falls back to ignoring case and Unicode normalization, in which links often
+     * differ from entry names.
+     */
     private ZipArchiveEntry entry(String name) {
         ZipArchiveEntry exact = zip.getEntry(name);
         return exact == null ? entries.get(key(name)) : exact;

@@ -15,25 +15,27 @@ import org.steelworks.data.read.page.Measures.Measure;
 final class BoilerplateRule {
     private static final Set<String> ROLES = words("banner contentinfo dialog alertdialog search menu menubar toolbar");
 
-    /** Names of elements that are boilerplate if they consist of links. */
+    /** Class or ID keywords that mark an element as boilerplate if its text is mostly links. */
     private static final Set<String> LINK_NAMES = words("nav navbar navigation navheader navfooter navbox menu menubar"
             + " topnav sidenav subnav submenu mainmenu breadcrumb breadcrumbs sidebar pagination pager share sharing"
             + " social related toolbar topbar skip skiplink toc tags catlinks footer header");
 
-    /** Names of elements that are boilerplate anywhere. */
+    /** Class or ID keywords that mark an element as boilerplate anywhere in the page. */
     private static final Set<String> NOTICE_NAMES = words("cookie cookies cookiebar cookiebanner consent gdpr onetrust"
             + " newsletter advert advertisement ad ads adsbygoogle sponsored promo popup navbar navheader navfooter"
             + " breadcrumb breadcrumbs skiplink printfooter sharedaddy respond commentform relatedposts");
 
-    /** Names of elements that are boilerplate outside of an article. */
+    /** Class or ID keywords that mark an element as boilerplate outside an article. */
     private static final Set<String> FRAME_NAMES =
             words("footer foot copyright colophon sidebar masthead banner topbar nav navigation modal subscribe");
 
-    /** Names of teasers, share buttons and comment forms, which have some text besides their links. */
+    /**
+     * Class or ID patterns of related-post lists, share buttons and comment forms, which contain text as well as links.
+     */
     private static final Pattern WIDGET =
             Pattern.compile("related (posts?|articles?|stories)|share (buttons?|this)|social share|comment respond");
 
-    /** Words that do not change the meaning of a name. */
+    /** Words that are ignored when matching a class name or ID. */
     private static final Set<String> FILLERS = words("site page main global top bottom left right primary secondary js"
             + " wrapper wrap container inner outer area box bar block section widget notice notification message law"
             + " info signup form links text slot unit sdk overlay dialog warning alert is");
@@ -53,9 +55,10 @@ final class BoilerplateRule {
      * An element's position in the page.
      *
      * @param inArticle whether it is inside {@code main} or {@code article}
-     * @param inSection whether it is inside one of those, a section, a quotation or a figure
-     * @param before the number of prose characters before the element
-     * @param page the counts for the whole page
+     * @param inSection whether it is inside {@code main}, {@code article}, {@code section}, {@code blockquote} or
+     *     {@code figure}
+     * @param before the number of prose (non-link) characters before the element
+     * @param page the statistics of the whole page
      */
     record Position(boolean inArticle, boolean inSection, int before, Measure page) {}
 
@@ -113,14 +116,20 @@ final class BoilerplateRule {
                         || (!position.inArticle() && isUnnamed(element, measure, position)));
     }
 
-    /** A wrapper with a misleading name, or an element whose end tag is missing. */
+    /**
+     * Returns whether the element holds most of the page's prose. Such an element is kept, since it is a wrapper with a
+     * misleading name or lacks its end tag.
+     */
     private static boolean isMostOfPage(Measure measure, Position position) {
         return measure.prose() > NOTICE_CHARACTERS
                 && measure.prose() * 3L > position.page().prose() * 2L
                 && measure.landmarks() == position.page().landmarks();
     }
 
-    /** Posts and chapters in plain {@code div} elements have headers too. A site's header has links or comes first. */
+    /**
+     * Returns whether a {@code header} element belongs to a post or chapter rather than to the site. A site header
+     * contains links or is the first element of the body.
+     */
     private static boolean isHeadOfPost(Element header, Measure measure) {
         Element first = header.firstElementChild();
         return measure.links() == 0
@@ -134,7 +143,10 @@ final class BoilerplateRule {
         return names.contains("note") || names.contains("admonition");
     }
 
-    /** A button is text if it is part of a sentence, a heading or a question that unfolds its answer. */
+    /**
+     * Returns whether a button is a UI control. Buttons inside a paragraph or heading, and expandable FAQ questions,
+     * count as content.
+     */
     private static boolean isControl(Element button, Measure measure) {
         String parent = button.parent().normalName();
         if (parent.equals("p") || parent.matches("h[1-6]|dt|summary|th")) {
@@ -187,7 +199,10 @@ final class BoilerplateRule {
         return false;
     }
 
-    /** Generators derive the id of a section from its heading. */
+    /**
+     * Returns whether the element's ID appears to be generated from its heading, in which case the ID is no evidence of
+     * boilerplate.
+     */
     private static boolean isIdOfHeading(Element element) {
         Element first = element.firstElementChild();
         return element.hasClass("section")
@@ -230,7 +245,10 @@ final class BoilerplateRule {
         return measure.blocks() <= 4 && CONSENT.matcher(element.text()).find();
     }
 
-    /** A list of links after a heading or a colon is part of the text. */
+    /**
+     * Returns whether the element follows a heading, or a paragraph that ends in a colon. A link list in that position
+     * is content.
+     */
     private static boolean isIntroduced(Element element) {
         Element previous = element.previousElementSibling();
         return previous != null

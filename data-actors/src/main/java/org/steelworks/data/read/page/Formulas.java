@@ -8,8 +8,8 @@ import org.jsoup.Jsoup;
 import org.jsoup.nodes.Element;
 
 /**
- * Writes a formula once, as TeX between dollar signs. KaTeX, MathJax and MediaWiki put up to three forms of it into a
- * page: the source, MathML and the rendering.
+ * Converts formulas in HTML to TeX between dollar signs. KaTeX, MathJax and MediaWiki embed up to three representations
+ * of a formula (source, MathML and rendered output), of which only one is emitted.
  */
 public final class Formulas {
     private static final Set<String> WRAPPERS = Set.of("katex", "katex-display", "mwe-math-element");
@@ -19,7 +19,7 @@ public final class Formulas {
 
     private Formulas() {}
 
-    /** A superscript or subscript as plain text: {@code ^3} or {@code ^(n+1)}. */
+    /** Formats a superscript or subscript as plain text, such as {@code ^3} or {@code ^(n+1)}. */
     public static String script(char mark, String text) {
         String plain = text.strip();
         if (plain.codePoints().noneMatch(Character::isLetterOrDigit) && !plain.matches("[+−-]+")) {
@@ -29,7 +29,11 @@ public final class Formulas {
         return text.endsWith(" ") ? written + " " : written;
     }
 
-    /** Whether a superscript after this character is the ending of an ordinal number or a trademark sign. */
+    /**
+     * Returns whether a superscript is an ordinal suffix (as in 2nd) or a trademark sign.
+     *
+     * @param before the character that precedes the superscript
+     */
     public static boolean isSuffix(char before, String text) {
         String plain = text.strip();
         return plain.equals("TM") || (Character.isDigit(before) && plain.matches("st|nd|rd|th|er|re|e|ème|º|ª"));
@@ -40,7 +44,7 @@ public final class Formulas {
         return element.nameIs("script") && element.attr("type").startsWith("math/");
     }
 
-    /** Whether the element is a preview or a rendering of a source that follows it. */
+    /** Returns whether the element is a MathJax preview or rendering that duplicates a following sibling. */
     static boolean isCopy(Element element) {
         Element next = element;
         for (int i = 0; i < 3 && next != null && isMathJax(next); i++) {
@@ -52,7 +56,7 @@ public final class Formulas {
         return false;
     }
 
-    /** The text of the formula that the element stands for, if any. */
+    /** Returns the element's formula as text, or empty if it is not a formula. */
     static Optional<String> of(Element element) {
         if (isScript(element)) {
             String source = element.data();
@@ -97,7 +101,8 @@ public final class Formulas {
                 .findFirst()
                 .orElse("");
         if (source.isBlank()) {
-            // Other tools put a placeholder or a spoken description into this attribute.
+            // Use alttext only if it looks like TeX or there is no MathML. Some tools put a placeholder or a spoken
+            // description there.
             String alternative = math.attr("alttext");
             source = alternative.matches("(?s).*[\\\\^_=+].*") || math.childNodeSize() == 0
                     ? alternative
@@ -115,7 +120,7 @@ public final class Formulas {
         return tex.isEmpty() || tex.startsWith("$") ? tex : dollars + tex + dollars;
     }
 
-    /** Presentation MathML as TeX. */
+    /** Converts Presentation MathML to TeX. */
     private static String toTex(Element element, int depth) {
         String name = name(element);
         if (name.startsWith("annotation") || name.equals("mphantom")) {

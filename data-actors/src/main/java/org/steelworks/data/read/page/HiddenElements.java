@@ -23,10 +23,13 @@ final class HiddenElements implements Predicate<Element> {
             "sr-only visually-hidden visuallyhidden screen-reader-text hidden d-none is-hidden headerlink hash-link mw-editsection mw-cite-backlink footnote-back footnote-backref viewcode-link pagenum"
                     .split(" "));
 
-    /** Line numbers and link symbols. With words inside, the same names belong to layout grids, listings and headings. */
+    /**
+     * CSS classes of line numbers and anchor symbols. They hide an element only if it contains no letters, because
+     * layout grids, listings and headings use the same names.
+     */
     private static final Set<String> MARK_CLASSES = Set.of("linenos", "lineno", "linenodiv", "gutter", "header-anchor");
 
-    /** The search for words ends after this many nodes, which keeps it linear in deeply nested pages. */
+    /** The maximum number of nodes searched for letters, which keeps the total time linear in deeply nested pages. */
     private static final int MARK_NODES = 200;
 
     private static final Pattern HIDING =
@@ -38,9 +41,12 @@ final class HiddenElements implements Predicate<Element> {
     private static final Pattern SIMPLE_SELECTOR = Pattern.compile("[a-z0-9]*[.#][\\w-]+");
     private static final Pattern NAME = Pattern.compile("[.#][\\w-]+");
 
-    /** From the page's own style sheets: {@code .name}, {@code #name} or {@code tag.name}. */
+    /**
+     * The selectors that the page's style sheets hide. Only a single class or ID, with an optional tag name, is
+     * supported.
+     */
     private final Set<String> selectors = new HashSet<>();
-    /** Names that another rule displays, such as those of tabs. */
+    /** The classes and IDs that another CSS rule makes visible, as with tab panels. */
     private final Set<String> revealed = new HashSet<>();
 
     private HiddenElements() {}
@@ -101,7 +107,10 @@ final class HiddenElements implements Predicate<Element> {
                 && !revealed.contains(name);
     }
 
-    /** Only rules outside of {@code @media} and other blocks hide an element. */
+    /**
+     * Parses a style sheet. Only top-level rules hide an element, so rules inside {@code @media} and other blocks do
+     * not.
+     */
     private void read(String css) {
         StringBuilder part = new StringBuilder();
         String selector = "";

@@ -44,7 +44,7 @@ record MainContent(List<Element> roots, Predicate<Element> skipped, boolean hasO
             Visit visit = open.pop();
             Element element = visit.element();
             Position at = visit.position();
-            // Boilerplate before an element does not count as prose before it.
+            // Exclude the boilerplate removed so far from the prose counts.
             Measures.Measure rest = at.page().plus(new Measures.Measure(-dropped, 0, 0, 0, 0, 0, 0, 0));
             Position position = new Position(at.inArticle(), at.inSection(), at.before() - dropped, rest);
             if (visit.depth() > 0 && BoilerplateRule.matches(element, measures.of(element), position)) {
@@ -104,7 +104,7 @@ record MainContent(List<Element> roots, Predicate<Element> skipped, boolean hasO
         }
         if (articles.size() == 1
                 && kept.of(articles.get(0)).prose() * 3L >= kept.of(body).prose() * 2L) {
-            // The rest is teasers and comments.
+            // One article holds most of the prose, so treat everything else as teasers and comments.
             return new MainContent(articles, skipped, true);
         }
         long inMain = mains.stream().mapToLong(main -> kept.of(main).text()).sum();

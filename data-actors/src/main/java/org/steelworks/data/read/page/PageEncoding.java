@@ -17,15 +17,18 @@ import org.steelworks.text.encoding.Encoding;
 import org.steelworks.text.encoding.EncodingRule;
 
 /**
- * The encoding of a page, in a browser's order: the byte order mark, the HTTP header, {@code <meta>} and the XML
- * declaration. Unlike a browser, it ignores a declaration that the bytes contradict.
+ * Determines a web page's encoding with a browser's precedence: byte order mark, HTTP header, {@code <meta>}, then XML
+ * declaration. Unlike a browser, it ignores a declared encoding that does not match the content.
  */
 public final class PageEncoding {
-    /** Browsers accept a late declaration too. */
+    /**
+     * The number of bytes searched for a charset declaration. It is large because browsers also accept late
+     * declarations.
+     */
     private static final int HEAD_BYTES = 1 << 16;
 
     private static final int NON_ASCII_PER_BROKEN = 20;
-    /** Fewer bytes than this do not outweigh a declaration. */
+    /** The minimum number of non-ASCII bytes needed for detection to override a declared encoding. */
     private static final int CONVINCING_BYTES = 20;
 
     private static final Pattern CHARSET = Pattern.compile("(?i)charset\\s*=\\s*[\"']?\\s*([\\w:.-]+)");
@@ -86,7 +89,7 @@ public final class PageEncoding {
         for (String label : labels(latin.substring(0, Math.min(latin.length(), HEAD_BYTES)), contentType)) {
             Optional<Encoding> declared = named(label).filter(encoding -> fits(page, encoding, nonAscii));
             if (declared.isPresent()) {
-                // Templates declare Latin-1 whatever the page contains.
+                // Site templates often declare Latin-1 regardless of the actual encoding.
                 boolean template = declared.get() == Encoding.WINDOWS_1252
                         && detected.encoding() != null
                         && detected.encoding() != Encoding.UTF_8
@@ -103,7 +106,7 @@ public final class PageEncoding {
         return decided == null ? Encoding.UTF_8 : decided;
     }
 
-    /** The characters without a byte order mark, and with U+FFFD for broken bytes. */
+    /** Decodes a page, removing any byte order mark and replacing invalid bytes with U+FFFD. */
     public static String decode(byte[] page, Encoding encoding) {
         String text = new String(page, encoding.charset());
         return text.startsWith("\uFEFF") ? text.substring(1) : text;

@@ -10,10 +10,15 @@ import org.steelworks.text.encoding.Encoding;
 
 /** Extracts the visible text of a web page. Time and memory are linear in the size of the page. */
 public final class PageText {
-    /** A page in the wrong encoding has far more replacement characters than one with a few broken bytes. */
+    /**
+     * More than one replacement character per this many characters indicates the wrong encoding, rather than a few
+     * invalid bytes.
+     */
     private static final int CHARACTERS_PER_BROKEN = 50;
 
-    /** Hidden text is the content only if it is longer than this, and the visible prose is not. */
+    /**
+     * If a page has at most this many visible prose characters, a longer hidden element may be treated as its content.
+     */
     private static final int SHORT_PAGE = 600;
 
     private static final int HIDDEN_PER_VISIBLE = 4;
@@ -21,7 +26,7 @@ public final class PageText {
     private PageText() {}
 
     /**
-     * The title and the main content of a page. A broken byte becomes U+FFFD, as in a browser.
+     * Extracts the title and main content of a page. Invalid bytes become U+FFFD, as in a browser.
      *
      * @throws DamagedInput if the page is in another encoding
      */
@@ -35,7 +40,7 @@ public final class PageText {
         Predicate<Element> hidden = HiddenElements.of(page);
         Measures measures = Measures.of(page.body(), hidden);
         if (measures.of(page.body()).text() == 0) {
-            // A script would reveal the content.
+            // Nothing is visible, so assume that JavaScript reveals the hidden elements.
             hidden = HiddenElements::isNeverText;
             measures = Measures.of(page.body(), hidden);
         } else if (measures.of(page.body()).prose() <= SHORT_PAGE) {
@@ -51,7 +56,10 @@ public final class PageText {
         return text.isEmpty() || repeats || content.hasOwnTitle() ? text : (title + "\n\n" + text).strip();
     }
 
-    /** Some sites show a heading or a placeholder, and hide the article until their script has run. */
+    /**
+     * Matches elements that probably hold an article that JavaScript reveals. Some sites show only a heading or
+     * placeholder until their script has run.
+     */
     private static Predicate<Element> awaitsScript(Element body, int visibleProse) {
         Measures all = Measures.of(body, HiddenElements::isNeverText);
         int minProse = Math.max(
@@ -65,7 +73,7 @@ public final class PageText {
     }
 
     /**
-     * The text of a chapter of a book. A book has no site around it, so its sidebars and headers are content.
+     * Extracts the text of an e-book chapter. Sidebars and headers are kept, because books have no site boilerplate.
      *
      * @throws DamagedInput if the chapter is in another encoding
      */

@@ -32,11 +32,11 @@ final class PageWriter implements NodeFilter {
     private static final int CELL_PARAGRAPHS = 2;
 
     /**
-     * How the content of an open element is written.
+     * The formatting state of an open element.
      *
-     * @param from the length of the text where the element began
-     * @param flat whether it stays on one line
-     * @param listed whether it is inside of a list item
+     * @param from the output offset at which the element starts
+     * @param flat whether its content stays on one line
+     * @param listed whether it is inside a list item
      */
     private record OpenElement(int from, boolean verbatim, boolean flat, boolean listed) {}
 
@@ -45,7 +45,7 @@ final class PageWriter implements NodeFilter {
     private final Deque<OpenElement> open = new ArrayDeque<>();
     /** The next number of each open numbered list. */
     private final Deque<Integer> numbers = new ArrayDeque<>();
-    /** The length of the text where the content of the latest list item begins. */
+    /** The output offset at which the current list item's content starts, or -1. */
     private int itemFrom = -1;
 
     private PageWriter(Predicate<Element> skipped) {
@@ -180,7 +180,10 @@ final class PageWriter implements NodeFilter {
                         <= CELL_PARAGRAPHS;
     }
 
-    /** A link to a footnote, which would read as an exponent or as a part of the word before it. */
+    /**
+     * Returns whether the element is a footnote link. These are dropped, because in plain text they look like an
+     * exponent or part of the preceding word.
+     */
     private static boolean isNoteMark(Element element) {
         if (!element.nameIs("a") || !element.attr("href").contains("#")) {
             return false;

@@ -13,7 +13,10 @@ public final class PlainLayout {
                 || (c >= 0x20000 && c <= 0x3FFFF);
     }
 
-    /** Appends running text as a browser shows it: a run of white space is one space, and none in Chinese text. */
+    /**
+     * Appends text, collapsing each run of white space to one space. A line break between two Chinese or Japanese
+     * characters is removed.
+     */
     void flowing(String words) {
         boolean space = false;
         boolean wrapped = false;
@@ -36,7 +39,7 @@ public final class PlainLayout {
         }
     }
 
-    /** Appends text with its white space. */
+    /** Appends text, preserving its white space. */
     public void verbatim(String words) {
         for (int i = 0; i < words.length(); i++) {
             char c = words.charAt(i);
@@ -85,14 +88,14 @@ public final class PlainLayout {
         }
     }
 
-    /** The position for {@link #script}. */
+    /** Returns the current length, for use as the start offset of {@link #script}. */
     public int length() {
         return text.length();
     }
 
     /** Marks the text from a position on as a superscript ({@code ^}) or a subscript ({@code _}). */
     public void script(int from, char mark) {
-        // Anything longer is a note in small print.
+        // More than 40 characters is assumed to be small print rather than a superscript or subscript.
         if (from < text.length() && text.length() - from <= 40) {
             String raised = text.substring(from);
             if (raised.indexOf('\n') < 0 && !Formulas.isSuffix(from == 0 ? ' ' : text.charAt(from - 1), raised)) {

@@ -1,11 +1,11 @@
 package org.steelworks.data.read.record;
 
-/** How far a compressed file may expand. */
+/** The limit on a file's decompressed size, which guards against decompression bombs. */
 public final class ExpansionLimit {
     /** The allowed multiple of the file's size, in addition to {@link #FLOOR}. Normal text expands 5 to 20 times. */
     public static final long RATIO = 200;
 
-    /** Bytes that any file may expand to. */
+    /** The decompressed size in bytes that is always allowed, regardless of the file's size. */
     public static final long FLOOR = 256L << 20;
 
     /** The limit, for messages. */

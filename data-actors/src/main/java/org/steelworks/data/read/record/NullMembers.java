@@ -4,9 +4,9 @@ import java.util.Locale;
 import java.util.Set;
 
 /**
- * Parquet and Arrow give all structs of a column the same members, and fill in null for those that a value did not have.
- * A tool call would get the arguments of every other function. Such members are omitted in the fields that hold calls,
- * their results and the definitions of tools.
+ * Decides where null struct fields are dropped. Parquet and Arrow give all structs in a column the same schema and fill
+ * absent fields with null, so a tool call would list the arguments of every other function. Null fields are therefore
+ * dropped inside tool calls, tool results and tool definitions.
  */
 public final class NullMembers {
     private static final Set<String> TOOL_FIELDS = Set.of(

@@ -10,7 +10,7 @@ import java.util.Arrays;
  */
 public final class RowBytes {
     private static final byte[] HEX = "0123456789abcdef".getBytes(StandardCharsets.US_ASCII);
-    /** A byte becomes at most {@code \}u and four digits. */
+    /** The maximum length of one byte after JSON escaping: a backslash, u and four hex digits. */
     private static final int MAX_ESCAPE_BYTES = 6;
 
     private final int maxBytes;

@@ -18,7 +18,10 @@ public enum Split {
         this.keywords = List.of(keywords);
     }
 
-    /** The split that a name such as {@code train_sft} or {@code Test-01.csv} stands for. A held-out keyword wins. */
+    /**
+     * Infers the split from a name such as {@code train_sft} or {@code Test-01.csv}. Test and validation keywords take
+     * precedence over training keywords.
+     */
     public static Split of(String name) {
         List<String> words = words(name.replaceAll("(?i)(h[eo]ld)[-_ ]out", "$1out"));
         return Arrays.stream(values())
@@ -32,7 +35,7 @@ public enum Split {
         return List.of(name.toLowerCase(Locale.ROOT).split("[-._ /0-9]+", -1));
     }
 
-    /** Whether a model must not be trained on it. */
+    /** Returns whether this is a test or validation split. */
     public boolean isHeldOut() {
         return this == TEST || this == VALIDATION;
     }

@@ -50,7 +50,10 @@ record CsvDialect(char separator, boolean declared, boolean padded, boolean crEn
         return best;
     }
 
-    /** Replaces each quoted cell by one letter. A quotation mark inside a cell, as in {@code 5"}, opens nothing. */
+    /**
+     * Replaces each quoted cell with a placeholder letter. A quotation mark in the middle of a cell, as in {@code 5"},
+     * does not start a quoted section.
+     */
     private static String withoutQuoted(String text) {
         StringBuilder bare = new StringBuilder();
         boolean quoted = false;

@@ -25,7 +25,10 @@ final class CsvSheet implements Sheet {
     private static final int PROBE_BYTES = 1 << 16;
 
     private static final String BYTE_ORDER_MARK = "\u00EF\u00BB\u00BF";
-    /** Hides a carriage return that is part of a cell from the parser. No byte has this value. */
+    /**
+     * A placeholder for a carriage return inside a cell, so that the parser does not end the row there. It is outside
+     * the byte range.
+     */
     private static final char HIDDEN_CR = '\u0100';
     /** The Markdown fence around a table that was copied from a chat or a README. */
     private static final Pattern CODE_FENCE = Pattern.compile("```(csv|tsv)?");
@@ -45,7 +48,13 @@ final class CsvSheet implements Sheet {
         this.byLine = byLine;
     }
 
-    /** @param maxRowBytes the maximum row size, in bytes */
+    /**
+     * Opens a CSV file and detects its dialect.
+     *
+     * @param maxRowBytes the maximum row size, in bytes
+     * @param exact whether to number rows by file line, and to keep the spaces around cells unless the dialect is
+     *     padded
+     */
     static CsvSheet open(InputStream content, int maxRowBytes, boolean exact) throws IOException {
         BufferedInputStream in = new BufferedInputStream(content, 2 * PROBE_BYTES);
         in.mark(PROBE_BYTES + 1);
@@ -56,7 +65,7 @@ final class CsvSheet implements Sheet {
                 length += read;
             }
         } catch (DamagedInput e) {
-            // Reading the rows reports it.
+            // The error is reported later, when the rows are read.
         }
         in.reset();
         String start = new String(bytes, 0, length, StandardCharsets.ISO_8859_1);

@@ -14,7 +14,10 @@ final class HeaderRule {
     static final int NONE = -1;
 
     private static final int MAX_NAME_LENGTH = 200;
-    /** Four words, the end of a sentence, or more characters than a name has. */
+    /**
+     * Matches a cell that looks like prose: it has at least four words, ends in sentence punctuation, or exceeds 40
+     * characters.
+     */
     private static final Pattern PROSE = Pattern.compile("(?s)(?:\\S++\\s++){3}\\S.*|.*[?!。？！]|.{41,}");
 
     private HeaderRule() {}
@@ -28,7 +31,7 @@ final class HeaderRule {
         int bestCount = 0;
         for (int i = 0; i < rows.size(); i++) {
             int known = known(rows.get(i), layout);
-            // A row of data may have labels such as "human" and "story".
+            // A data row can contain values that look like column names, such as "human" or "story".
             if (known > bestCount && (best == NONE || !hasProse(rows.get(i)))) {
                 best = i;
                 bestCount = known;
@@ -59,7 +62,10 @@ final class HeaderRule {
                         .collect(Collectors.toSet()));
     }
 
-    /** The names by column. A repeated name gets its column's number, so that no cell replaces another. */
+    /**
+     * Returns the column names by index. A duplicate name gets its column number as a suffix, so that no cell is
+     * overwritten.
+     */
     static SortedMap<Integer, String> names(Sheet.Row header) {
         SortedMap<Integer, String> names = new TreeMap<>();
         Set<String> seen = new HashSet<>();

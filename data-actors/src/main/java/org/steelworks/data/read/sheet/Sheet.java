@@ -6,16 +6,16 @@ import java.util.SortedMap;
 
 /** The rows of a grid of text cells, in order. Not thread-safe. */
 interface Sheet extends Closeable {
-    /** The width of a row whose file does not store empty cells. */
+    /** The row width reported for file formats that omit empty cells. */
     int ANY_WIDTH = -1;
 
     /**
-     * A row.
+     * A table row.
      *
-     * @param number from 1, as a spreadsheet program shows it
-     * @param width number of fields including empty ones, or {@link #ANY_WIDTH}
-     * @param cells the cells that are not empty, by column from 0
-     * @param problem why the row cannot be used; empty if it can
+     * @param number the 1-based row number, as shown in a spreadsheet program
+     * @param width the number of fields including empty ones, or {@link #ANY_WIDTH}
+     * @param cells the non-empty cells, keyed by 0-based column index
+     * @param problem an error message, or empty if the row is valid
      */
     record Row(long number, int width, SortedMap<Integer, String> cells, String problem) {
         boolean isBlank() {

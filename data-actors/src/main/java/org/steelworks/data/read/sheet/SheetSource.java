@@ -12,11 +12,11 @@ import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.read.record.RecordSource;
 import org.steelworks.data.read.record.RowBytes;
 
-/** The rows of a CSV file or a worksheet as JSON objects of strings, with the header's names. Not thread-safe. */
+/** Reads the rows of a CSV file or worksheet as JSON objects that map column names to strings. Not thread-safe. */
 public final class SheetSource implements RecordSource {
-    /** The header is among this many rows that are not blank. */
+    /** The number of non-blank rows searched for the header. */
     private static final int HEADER_SEARCH_ROWS = 20;
-    /** The search for the header keeps no further rows once it has this many characters. */
+    /** The header search stops after buffering this many characters. */
     private static final int HEADER_CHARACTERS = 1 << 20;
 
     private static final int EXCERPT = 40;
@@ -164,7 +164,10 @@ public final class SheetSource implements RecordSource {
         return new RawLine(row.number(), records++, problem.isEmpty() ? json : RawLine.excerpt(json), problem, false);
     }
 
-    /** A separator that is not quoted moves the cells after it into the wrong columns. */
+    /**
+     * Returns an error message if the row has the wrong number of fields, or else an empty string. An unquoted
+     * separator shifts the following cells into the wrong columns.
+     */
     private String wrongWidth(Sheet.Row row) {
         int width = header == null ? names.size() : header.width();
         boolean known = row.width() != Sheet.ANY_WIDTH;

@@ -17,7 +17,10 @@ import org.steelworks.text.chat.NormalizedKeys;
  *     CSV rows are then numbered by the line on which they start
  */
 public record TableLayout(ToIntFunction<Set<String>> knownNames, List<String> withoutHeader, boolean exact) {
-    /** A table of texts or conversations, in the usual columns or in the given ones. */
+    /**
+     * Returns the layout for a table of texts or conversations. It recognizes the standard column names and the given
+     * ones.
+     */
     public static TableLayout ofTexts(Collection<String> columns) {
         Set<String> named = columns.stream().map(NormalizedKeys::normalize).collect(Collectors.toSet());
         return new TableLayout(

@@ -50,7 +50,10 @@ final class Workbook implements Closeable {
         this.zip = zip;
     }
 
-    /** @throws DamagedInput if the file is not a workbook that can be read; the message names what it is */
+    /**
+     * @throws DamagedInput if the file is not a readable workbook. The message names the actual format if it is
+     *     recognized
+     */
     static Workbook open(Path path) throws IOException {
         Workbook book = new Workbook(zip(path));
         try {
@@ -186,7 +189,10 @@ final class Workbook implements Closeable {
         }
     }
 
-    /** The parts that a part refers to, by id. The empty name stands for the whole file. */
+    /**
+     * Reads the relationships of a part (a file in the ZIP archive), keyed by ID. An empty name selects the
+     * package-level relationships.
+     */
     private Map<String, Relation> relations(String sourcePart) throws IOException {
         String folder = sourcePart.substring(0, sourcePart.lastIndexOf('/') + 1);
         String name = folder + "_rels/" + sourcePart.substring(folder.length()) + ".rels";
@@ -208,7 +214,7 @@ final class Workbook implements Closeable {
         return relations;
     }
 
-    /** Opens a part. It ends at its declared size, which was checked against the limit. */
+    /** Opens a part. Reading stops at its declared size, which was already checked against {@link ExpansionLimit}. */
     XmlPart part(String name) throws IOException {
         ZipEntry entry = parts.get(name);
         if (entry == null) {

@@ -19,11 +19,11 @@ import org.steelworks.data.read.record.RecordSource;
 import org.steelworks.data.read.record.Split;
 
 /**
- * The rows of an Excel workbook: those of every visible sheet whose header has known names, or else those of the first
- * sheet. Row numbers continue from one sheet to the next. Not thread-safe.
+ * Reads the rows of an Excel workbook. It reads every visible sheet whose header has recognized column names, or the
+ * first sheet if none has. Row numbers continue across sheets. Not thread-safe.
  */
 public final class WorkbookSource implements RecordSource {
-    /** A sheet of notes may contain one known name by chance. */
+    /** The number of recognized column names that qualifies a sheet. A sheet of notes may contain one by chance. */
     private static final int ENOUGH_NAMES = 2;
 
     private final Workbook book;

@@ -10,8 +10,8 @@ import java.util.regex.Pattern;
 import org.steelworks.data.read.record.DamagedInput;
 
 /**
- * The rows of one sheet of a workbook. A formula gives its saved result. A cell that is merged over several rows gives
- * its value to each of them.
+ * Reads the rows of one worksheet. Formula cells yield their cached result. A vertically merged cell's value is
+ * repeated in each of its rows.
  */
 final class Worksheet implements Sheet {
     private static final Pattern RANGE = Pattern.compile("([A-Z]{1,3})([0-9]{1,7}):[A-Z]{1,3}([0-9]{1,7})");

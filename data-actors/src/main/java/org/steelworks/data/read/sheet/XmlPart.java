@@ -15,7 +15,7 @@ import org.steelworks.data.read.record.DamagedInput;
 /** One XML file of a workbook as a stream of elements. Ignores namespaces and loads no entities. Not thread-safe. */
 final class XmlPart implements Closeable {
     private static final String LIMITS = "http://www.oracle.com/xml/jaxp/properties/";
-    /** How a workbook stores a character that XML cannot hold. */
+    /** The workbook escape sequence for characters that are illegal in XML. */
     private static final Pattern ESCAPE = Pattern.compile("_x([0-9A-Fa-f]{4})_");
     /** Excel allows 32,767 characters in a cell. Other writers allow more. */
     private static final int MAX_CELL_CHARS = 16 << 20;
@@ -50,7 +50,7 @@ final class XmlPart implements Closeable {
         XMLInputFactory factory = XMLInputFactory.newDefaultFactory();
         factory.setProperty(XMLInputFactory.SUPPORT_DTD, false);
         factory.setProperty(XMLInputFactory.IS_SUPPORTING_EXTERNAL_ENTITIES, false);
-        // Without a DTD, these limits would only count "&amp;" and its like.
+        // With DTDs disabled, these limits would only count predefined entities such as "&amp;".
         factory.setProperty(LIMITS + "totalEntitySizeLimit", "0");
         factory.setProperty(LIMITS + "maxGeneralEntitySizeLimit", "0");
         factory.setProperty(LIMITS + "maxElementDepth", "100");

@@ -44,7 +44,7 @@ public record UnitFolder(Path folder) {
         return new UnitFolder(out.resolve(".prepare-" + planDigest));
     }
 
-    /** The folders of other plans beside this one, which are unfinished. */
+    /** Returns the working folders of other, unfinished plans in the same output folder. */
     public List<UnitFolder> others() throws IOException {
         Path self = folder.toAbsolutePath();
         return list(self.getParent()).stream()

@@ -28,7 +28,9 @@ public final class UnitLedger {
     private final UnitStore store;
     private final Map<Integer, Counts> done = new TreeMap<>();
 
-    /** The part of a unit's tally that is kept in memory. Its size does not depend on the recipe or the input. */
+    /**
+     * The subset of a unit's statistics that is kept in memory. Its size does not depend on the recipe or the input.
+     */
     public record Counts(long documents, long kept) {}
 
     /** First line of the file. */
@@ -54,14 +56,14 @@ public final class UnitLedger {
         return ledger;
     }
 
-    /** The whole tallies of the finished units, by number. Changes no file. */
+    /** Reads the full statistics of the finished units, keyed by unit number. Does not modify the ledger. */
     public static Map<Integer, UnitTally> tallies(UnitFolder folder, String planDigest) throws IOException {
         Map<Integer, UnitTally> tallies = new TreeMap<>();
         read(folder.ledger(), planDigest, tallies::put);
         return tallies;
     }
 
-    /** Units done, by number. */
+    /** Returns the counts of the completed units, keyed by unit number. */
     public Map<Integer, Counts> done() {
         return Collections.unmodifiableMap(done);
     }
@@ -92,7 +94,10 @@ public final class UnitLedger {
         }
     }
 
-    /** Returns false, and passes on no entry, if the file is empty or belongs to another plan. */
+    /**
+     * Calls {@code entries} for each ledger entry. Returns false without calling it if the file is empty or belongs to
+     * another plan.
+     */
     private static boolean read(Path file, String planDigest, BiConsumer<Integer, UnitTally> entries)
             throws IOException {
         int number = 1;

@@ -51,7 +51,9 @@ public final class UnitTracker {
         waiting.addAll(units);
     }
 
-    /** Starts another round of work after {@link #isAllDone}. The nodes stay open, and attempt IDs remain unique. */
+    /**
+     * Queues another round of work after {@link #isAllDone}. The nodes stay available, and attempt IDs remain unique.
+     */
     public void startRound(Collection<Integer> units, int unitsPerNode) {
         maxPerNode = unitsPerNode;
         failures.clear();

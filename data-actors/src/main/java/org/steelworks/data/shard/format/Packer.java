@@ -27,9 +27,10 @@ public final class Packer {
     }
 
     /**
-     * Continues a series. Ids that fall into its sealed shards are counted and discarded.
+     * Resumes packing after {@code sealed} finished shards. Token IDs that belong to those shards are counted but not
+     * written again.
      *
-     * @param tokens position of the next id, at most the end of the sealed shards
+     * @param tokens the position of the next token, at most the end of the finished shards
      */
     public Packer(long elements, Shards shards, long sealed, long tokens) {
         if (elements < 1) {

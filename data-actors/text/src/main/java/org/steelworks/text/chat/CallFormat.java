@@ -6,19 +6,21 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * How a model writes tool calls. One call is {@code beforeName}, the name, {@code beforeArguments}, the arguments as a JSON object
- * and {@code afterArguments}. Any of these texts may contain {@link #ID}.
+ * The syntax of a model's tool calls. A call is the concatenation of {@code beforeName}, the function name,
+ * {@code beforeArguments}, the arguments as a JSON object, and {@code afterArguments}. Any of these strings may contain
+ * the placeholder {@link #ID}.
  *
- * @param between the text from the arguments of a call to the name of the next; empty if the template allows only one call
+ * @param between the text between one call's arguments and the next call's name, or empty if the template allows only
+ *     one call
  */
 public record CallFormat(String beforeName, String beforeArguments, String afterArguments, String between) {
-    /** Stands for a call's id. It has the nine letters that Mistral's templates require. */
+    /** The placeholder for a tool call ID. It has nine letters, as Mistral's templates require. */
     public static final String ID = "probeCall";
 
     /** Llama 3 may write this token before a call, although its template does not. */
     static final String PYTHON_TAG = "<|python_tag|>";
 
-    /** A call whose rendering shows a template's format. */
+    /** A dummy tool call that is rendered through a chat template to discover the template's call syntax. */
     static final ToolCall PROBE =
             new ToolCall("probe_name", JsonNodeFactory.instance.objectNode().put("probe_key", "probe_value"), ID);
 
@@ -36,7 +38,10 @@ public record CallFormat(String beforeName, String beforeArguments, String after
     public static final CallFormat PLAIN =
             of(PROBE.text() + "\n" + PROBE.text()).orElseThrow();
 
-    /** The format of one or two rendered {@link #PROBE}s; empty if it cannot be parsed. */
+    /**
+     * Infers the format from the rendered text of one or two {@link #PROBE} calls. Returns empty if the syntax is not
+     * recognized.
+     */
     static Optional<CallFormat> of(String rendered) {
         Matcher calls = AS_OBJECT.matcher(rendered.strip());
         if (!calls.matches() && !calls.usePattern(AFTER_NAME).matches()) {
@@ -47,7 +52,7 @@ public record CallFormat(String beforeName, String beforeArguments, String after
                 .filter(format -> !format.text().contains(PROBE.name()));
     }
 
-    /** A part of a format without the id and its label, which Mistral's models often omit. */
+    /** Removes the call ID and its key or tag from a format string, because Mistral's models often omit them. */
     public static String withoutId(String part) {
         return LABELLED_ID.matcher(part).replaceAll("");
     }
@@ -81,7 +86,7 @@ public record CallFormat(String beforeName, String beforeArguments, String after
         return afterArguments.substring(afterArguments.indexOf('}') + 1).strip();
     }
 
-    /** The text that replaces the closing and the opening between two calls. */
+    /** Returns the text between two consecutive calls. */
     String separator() {
         if (between.isEmpty()) {
             // Llama 3 joins calls with a semicolon, although its template allows only one
@@ -90,7 +95,10 @@ public record CallFormat(String beforeName, String beforeArguments, String after
         return (isObject() ? between.substring(between.indexOf('}') + 1, between.indexOf('{')) : between).strip();
     }
 
-    /** The text that follows every call: the whole tags with which both the closing and the separator start. */
+    /**
+     * Returns the text that ends every call: the longest common prefix of {@link #closing} and {@link #separator} that
+     * does not split a tag.
+     */
     String terminator() {
         String shared = closing();
         while (!separator().startsWith(shared)) {

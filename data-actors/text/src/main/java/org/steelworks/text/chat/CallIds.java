@@ -12,8 +12,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Replaces the call ids of one conversation that its template would refuse, and keeps each result linked to its call. The new ids
- * of a message depend only on it and on earlier messages.
+ * Rewrites the tool call IDs in a conversation that the chat template would reject, and keeps each tool result linked
+ * to its call. A message's new IDs never depend on later messages.
  */
 final class CallIds {
     /** The kinds of ids that templates distinguish. */
@@ -64,7 +64,10 @@ final class CallIds {
     private boolean afterCalls;
     private int position;
 
-    /** @param needsNames whether a result must have the name of its function */
+    /**
+     * @param refused the ID formats that the template rejects
+     * @param needsNames whether the template requires a function name in each tool result
+     */
     CallIds(Set<Kind> refused, boolean needsNames) {
         this.refused = refused;
         this.needsNames = needsNames;
@@ -106,7 +109,10 @@ final class CallIds {
         return call;
     }
 
-    /** The call that a result answers, by id, else by name, else by order; null if there is none. */
+    /**
+     * Finds the call that a tool result belongs to, matching by ID, then by function name, then by order. Returns null
+     * if there is none.
+     */
     private ToolCall callOf(ChatMessage result) {
         ToolCall known = byOriginalId.get(result.callId());
         for (Key key :

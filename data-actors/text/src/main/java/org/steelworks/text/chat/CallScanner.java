@@ -37,7 +37,8 @@ public final class CallScanner {
     private final StringBuilder held = new StringBuilder();
 
     private State state = State.TEXT;
-    // The current or latest call: its syntax, its plain name, and the range of its JSON object in the held text.
+    // The current or latest call: its syntax, its function name if that precedes the JSON, and the range of its JSON
+    // object in the buffer.
     private CallSyntax syntax;
     private String name;
     private int objectStart;
@@ -205,7 +206,10 @@ public final class CallScanner {
         afterCall = false;
     }
 
-    /** Llama 3 also starts other answers with its tag, which is not part of their text. */
+    /**
+     * Returns the length of a leading Llama 3 python tag in the buffer, or 0. The model also emits this tag before
+     * ordinary text, from which it must be stripped.
+     */
     private int hiddenLength() {
         return held.indexOf(CallFormat.PYTHON_TAG) == 0 ? CallFormat.PYTHON_TAG.length() : 0;
     }

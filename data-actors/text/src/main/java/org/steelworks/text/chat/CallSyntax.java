@@ -19,7 +19,10 @@ final class CallSyntax {
     private static final String SPACE = "\\s*+";
     private static final Set<String> LABELS = Set.of("name", "id", "type");
 
-    /** The first call through the brace that opens its JSON object. Group 1 is the name, if that precedes the object. */
+    /**
+     * Matches the start of the first call, up to and including the opening brace of its JSON object. Group 1 is the
+     * function name, if that precedes the object.
+     */
     final Pattern first;
     /** Like {@link #first}, for a call that directly follows another. */
     final Pattern next;
@@ -27,7 +30,7 @@ final class CallSyntax {
     final Pattern terminator;
     /** Matches the text after the last call's terminator. */
     final Pattern last;
-    /** Whether no tag marks a call. */
+    /** Whether a call is bare JSON without an opening tag. */
     final boolean isBare;
 
     private final boolean isObject;
@@ -98,7 +101,7 @@ final class CallSyntax {
                 }
             }
         }
-        // other keys may be misplaced arguments, which an empty object would lose
+        // Unknown keys may be misplaced arguments, so reject the call instead of defaulting to an empty object.
         return new Call(name, arguments != null ? arguments : hasOtherKeys ? "" : "{}");
     }
 

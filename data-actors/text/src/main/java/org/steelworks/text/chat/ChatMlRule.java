@@ -47,7 +47,10 @@ public final class ChatMlRule {
         }
     }
 
-    /** Whether the template ignores reasoning, and either ignores tools and calls or writes them as the format does. */
+    /**
+     * Returns whether the template ignores {@code reasoning_content}, and either ignores tools and tool calls or
+     * renders them exactly as {@code format} does.
+     */
     private static boolean addsNothing(ModelTemplate template, ChatTemplate format) {
         List<ChatMessage> plain = List.of(USER, new ChatMessage("assistant", "Three."));
         List<ChatMessage> calling = List.of(USER, new ChatMessage("assistant", "Three.", List.of(CallFormat.PROBE)));

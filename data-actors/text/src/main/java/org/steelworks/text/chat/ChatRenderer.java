@@ -61,7 +61,10 @@ public final class ChatRenderer {
         return endToken;
     }
 
-    /** The request in the form that the template needs. Plain ChatML gets the tools after its default system message. */
+    /**
+     * Rewrites a request into a form that the template can render (see {@link ToolSupport#adapt}). For plain ChatML,
+     * tool definitions are appended to the system message.
+     */
     public ChatRequest adapt(ChatRequest request) {
         if (chatMl.isEmpty() || request.tools() == null) {
             return support.adapt(request);
@@ -76,7 +79,9 @@ public final class ChatRenderer {
     }
 
     /**
-     * Renders an adapted request with the fixed training date, as a generation prompt or as a complete conversation.
+     * Renders the result of {@link #adapt} with the fixed training date.
+     *
+     * @param isPrompt true to add the generation prompt, false to render a complete conversation
      */
     public MarkedText forTraining(ChatRequest adapted, boolean isPrompt) {
         MarkedText text = template.write(adapted, isPrompt, ModelTemplate.FIXED_DATE);

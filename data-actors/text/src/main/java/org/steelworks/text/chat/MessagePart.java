@@ -3,7 +3,10 @@ package org.steelworks.text.chat;
 import java.util.List;
 import org.steelworks.text.chat.template.value.MarkedText;
 
-/** A part of a message. Each part of each message has its own mark in a {@link MarkedText}, which shows where a template put it. */
+/**
+ * A field of a chat message. Each field of each message has a distinct mark, a per-character provenance tag in
+ * {@link MarkedText}, so that it can be located in the rendered template.
+ */
 public enum MessagePart {
     CONTENT,
     REASONING,
@@ -11,7 +14,7 @@ public enum MessagePart {
     ID,
     NAME;
 
-    /** Messages after this number share one mark. */
+    /** The number of messages that get distinct marks. Later messages share {@link MarkedText#MESSAGE}. */
     public static final int MAX_MESSAGES = 10_000;
 
     /** The mark of the tool definitions. */
@@ -31,8 +34,9 @@ public enum MessagePart {
     }
 
     /**
-     * A message's content with its marks. In an answer, the text before the first {@code </think>} is reasoning. The two tags of a
-     * leading block are structure, like those that a template writes, so they may be special tokens.
+     * Returns a message's content, tagged with its marks. In an assistant message, the text before the first
+     * {@code </think>} is marked as reasoning. The tags of a leading reasoning block are marked as template text, so
+     * they can be encoded as special tokens.
      */
     public static MarkedText content(ChatMessage message, int index) {
         String text = message.content();

@@ -76,7 +76,7 @@ public record ModelTemplate(JinjaTemplate program, Map<String, String> tokens) {
         return program.render(values, now);
     }
 
-    /** Whether an option changes the prompt of a simple question. */
+    /** Returns whether these template options change the rendered prompt for a single user message. */
     public boolean reactsTo(Map<String, JsonNode> options) {
         return !options.isEmpty()
                 && !write(new ChatRequest(List.of(USER), null, options), true, FIXED_DATE)

@@ -10,7 +10,7 @@ public record Reasoning(String text, String answer) {
     public static final String OPEN = "<think>";
     public static final String CLOSE = "</think>";
 
-    /** Whether a prompt ends by opening the block, so that the output starts inside it. */
+    /** Returns whether a prompt ends with {@link #OPEN}, so that the output starts inside the reasoning block. */
     public static boolean isOpenAfter(String prompt) {
         return prompt.stripTrailing().endsWith(OPEN);
     }

@@ -72,7 +72,7 @@ public final class ReasoningScanner {
         return new Parts(block, reasoning, gap, state == State.ANSWER ? take(held.length()) : "");
     }
 
-    /** Where an incomplete closing tag starts, or the end of the held text. */
+    /** Returns the start of a partial closing tag at the end of the buffer, or the buffer's length if there is none. */
     private int possibleClose() {
         int at = held.lastIndexOf(Reasoning.CLOSE.charAt(0));
         return at >= 0 && Reasoning.CLOSE.startsWith(held.substring(at)) ? at : held.length();

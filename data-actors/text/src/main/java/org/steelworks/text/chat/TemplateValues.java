@@ -10,7 +10,10 @@ import org.steelworks.text.chat.template.value.MarkedText;
 
 /** Converts messages and JSON to the values that a chat template gets. */
 final class TemplateValues {
-    /** Names that templates put into special tokens, such as {@code <|user|>}. Any other role is message text. */
+    /**
+     * The standard roles, which templates may embed in special tokens such as {@code <|user|>}. Any other role is
+     * marked as message text, so that it cannot form a special token.
+     */
     private static final Set<String> ROLES = Set.of("system", "user", "assistant", "tool", "developer");
 
     private TemplateValues() {}
@@ -44,7 +47,9 @@ final class TemplateValues {
         return MarkedText.of(value.asText(), mark);
     }
 
-    /** A message in OpenAI's layout. The order of its keys matters to templates that print it whole. */
+    /**
+     * Converts a message to OpenAI's format. Key order is fixed, because some templates serialize the whole message.
+     */
     static Map<String, Object> message(ChatMessage message, int index) {
         Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("role", ROLES.contains(message.role()) ? message.role() : MarkedText.ofMessage(message.role()));

@@ -49,7 +49,7 @@ final class ToolProbe {
         return called(call).contains(VALUE);
     }
 
-    /** Whether the template renders a call that has no id and no tool definitions beside it. */
+    /** Returns whether the template renders a tool call that has no ID when no tool definitions are given. */
     boolean rendersAlone(ToolCall call) {
         return render(
                         null,
@@ -62,7 +62,7 @@ final class ToolProbe {
         return CallFormat.PROBE_ARGUMENTS.matcher(called(call)).find();
     }
 
-    /** Whether the template prints the arguments as they are, which gives Python's notation for an object. */
+    /** Returns whether the template prints the arguments as a Python dict repr instead of JSON. */
     boolean rendersAsPython(ToolCall call) {
         return called(call).contains("'" + VALUE + "'}");
     }

@@ -14,8 +14,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Which parts of tool calling a chat template renders, and in which form it needs them. The parts that it would drop or refuse are
- * written as message text instead. Immutable, safe for any thread.
+ * Describes a chat template's support for tool definitions, tool calls and tool results. Whatever the template would
+ * drop or reject is inlined as message text instead. Immutable and thread-safe.
  */
 public final class ToolSupport {
     /** Writes JSON with the same spacing as a template's {@code tojson}. */
@@ -64,10 +64,10 @@ public final class ToolSupport {
         }
         probe.format(call).ifPresent(this::add);
         if (!tools && !formats.isEmpty()) {
-            // the description of the tools asks for this format
+            // The inlined tool definitions (see ToolText) instruct the model to use this format.
             add(CallFormat.PLAIN);
         } else if (formats.isEmpty() && !probe.rendersAlone(asObject)) {
-            // Clients of such models rely on forced calls, which the grammar can produce in this format.
+            // Clients of such models rely on forced tool calls, which constrained decoding can produce in this format.
             add(CallFormat.PLAIN);
         }
     }
@@ -104,7 +104,10 @@ public final class ToolSupport {
         return results;
     }
 
-    /** The format of earlier calls in a prompt, or empty if it cannot be parsed. */
+    /**
+     * Returns the format in which the conversation's earlier tool calls are rendered, or empty if it was not
+     * recognized.
+     */
     public Optional<CallFormat> primaryFormat() {
         return formats.stream().findFirst();
     }
@@ -115,8 +118,9 @@ public final class ToolSupport {
     }
 
     /**
-     * The request with the ids and arguments that the template needs, and with everything that it would not render moved into the
-     * text of messages. Later messages never change earlier ones, except that consecutive results may become one message.
+     * Rewrites a request for the template. Converts call IDs and arguments to the form that it requires, and inlines
+     * unsupported tool definitions, calls and results as message text. Later messages never change earlier ones, except
+     * that consecutive tool results may be merged into one message.
      */
     public ChatRequest adapt(ChatRequest request) {
         List<ChatMessage> messages = new ArrayList<>();
@@ -125,7 +129,8 @@ public final class ToolSupport {
         for (ChatMessage message : request.messages()) {
             boolean isResult = !results && message.role().equals("tool");
             if (isResult) {
-                // templates without the role often require that user and assistant alternate
+                // Merge consecutive results, because templates without a tool role often require alternating user and
+                // assistant turns.
                 String earlier =
                         afterResult ? messages.remove(messages.size() - 1).content() + "\n" : "";
                 messages.add(new ChatMessage(

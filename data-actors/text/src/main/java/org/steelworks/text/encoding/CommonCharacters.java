@@ -5,7 +5,7 @@ import java.util.BitSet;
 import org.steelworks.text.Unicode13;
 
 /**
- * Scores a candidate encoding by the share of common characters in the decoded text. A wrong encoding yields rare
+ * Scores a candidate encoding by the fraction of common characters in the decoded text. A wrong encoding yields rare
  * characters.
  */
 final class CommonCharacters {
@@ -39,7 +39,7 @@ final class CommonCharacters {
 
     private CommonCharacters() {}
 
-    /** The share of common characters, from 0 to 1. ASCII characters are only counted for UTF-16. */
+    /** Returns the fraction of common characters. ASCII characters are counted only for UTF-16. */
     static double share(Encoding encoding, byte[] sample) {
         int usable = isWide(encoding) ? sample.length - sample.length % 2 : sample.length;
         String text = new String(sample, 0, usable, encoding.charset());

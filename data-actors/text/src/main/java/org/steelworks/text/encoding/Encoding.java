@@ -23,7 +23,7 @@ public enum Encoding {
     WINDOWS_1252("windows-1252", "windows-1252"),
     WINDOWS_1251("windows-1251", "windows-1251"),
     KOI8_R("KOI8-R", "KOI8-R"),
-    // The following are not detected. A web page or the user has to name them.
+    // The following are never auto-detected. They must be declared by a web page or specified by the user.
     WINDOWS_1250("windows-1250", "windows-1250"),
     WINDOWS_1253("windows-1253", "windows-1253"),
     WINDOWS_1254("windows-1254", "windows-1254"),

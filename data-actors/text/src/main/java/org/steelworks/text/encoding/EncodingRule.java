@@ -8,10 +8,10 @@ import java.util.Set;
 
 /**
  * Detects a text's encoding from a byte sample. A byte order mark or valid UTF-8 is decisive. Otherwise it picks the
- * encoding that yields the largest share of common characters, if that clearly beats all others.
+ * encoding that yields the highest fraction of common characters, if that clearly beats all others.
  */
 public final class EncodingRule {
-    /** The minimum share of common characters among the non-ASCII ones. Ordinary prose reaches 0.7 or more. */
+    /** The minimum fraction of non-ASCII characters that are common. Ordinary prose reaches 0.7 or more. */
     private static final double MIN_SCORE = 0.55;
     /** The minimum lead of the best candidate over the second. Wrong encodings score up to 0.2. */
     private static final double MIN_MARGIN = 0.2;

@@ -16,7 +16,10 @@ import java.util.stream.Stream;
 public final class Automaton {
     private static final long CACHE_BYTES = 8 << 20;
 
-    /** The set of grammar positions after a text. Each of them can still reach a full match. */
+    /**
+     * A DFA state: the set of grammar positions reachable after the input so far. Each position can still lead to a
+     * full match.
+     */
     public static final class State {
         private final Set<Position> positions;
         private final BitSet edges;
@@ -71,7 +74,7 @@ public final class Automaton {
                 .isPresent();
     }
 
-    /** The ids of the tokens whose bytes may come next. The caller must not change the set. */
+    /** Returns the mask of token IDs allowed in this state. The caller must not modify it. */
     public synchronized BitSet tokens(State state) {
         if (state.tokens == null) {
             Set<Position> forgetful = Position.forgetful(state.positions);
@@ -83,7 +86,10 @@ public final class Automaton {
         return state.tokens;
     }
 
-    /** Adds the comma tokens that a state allows but its {@link Position#forgetful} form does not. */
+    /**
+     * Completes a mask that was computed for the simplified {@link Position#forgetful} state, by adding the tokens with
+     * a comma that only the exact state allows.
+     */
     private BitSet withCommas(State state, BitSet baseMask) {
         BitSet all = (BitSet) baseMask.clone();
         vocabulary.withComma().forEach((id, bytes) -> {

@@ -50,7 +50,10 @@ final class Budget {
         return new Size(schemas, entries, characters);
     }
 
-    /** Returns to an earlier size before the same schemas are read again. Work on automata stays charged. */
+    /**
+     * Restores an earlier size before the same schemas are recompiled. The cost of automaton operations is not
+     * refunded.
+     */
     void rewind(Size size) {
         schemas = size.schemas;
         entries = size.entries;

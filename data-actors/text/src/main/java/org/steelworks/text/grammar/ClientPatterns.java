@@ -6,13 +6,19 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Rewrites the patterns with look-ahead that zod and Pydantic write for their own types. */
+/**
+ * Rewrites the lookahead regexes that zod and Pydantic generate for their built-in types, because the grammar compiler
+ * does not support lookahead.
+ */
 final class ClientPatterns {
     private static final String EMAIL_START = "^(?!\\.)(?!.*\\.\\.)";
     private static final String DECIMAL_START = "^(?!^[-+.]*$)[+-]?0*";
     private static final String DECIMAL = "^-?(0|[1-9]\\d*)(\\.\\d+)?$";
     private static final Pattern DECIMAL_LENGTH = Pattern.compile("\\(\\?=(\\[\\\\d\\.]\\{1,\\d+})0\\*\\$\\)");
-    /** What follows {@link #DECIMAL_START}, with N for the counts that depend on max_digits and decimal_places. */
+    /**
+     * The known suffixes after {@link #DECIMAL_START}. N stands for a count that depends on max_digits and
+     * decimal_places.
+     */
     private static final Set<String> DECIMAL_FORMS = Set.of(
             "\\d*\\.?\\d*$",
             "\\d*\\.?\\d{0,N}0*$",

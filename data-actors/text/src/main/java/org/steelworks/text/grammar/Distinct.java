@@ -22,7 +22,7 @@ final class Distinct {
     /** A kind of entry: a JSON value that must be unique, and the grammar that follows it. */
     record Entry(Grammar key, Grammar rest) {}
 
-    /** A partly read key. Its normalized text, {@code form}, is null once it is no longer tracked. */
+    /** A partly consumed key. Its canonical text, {@code form}, is null once it is no longer tracked. */
     private record Prefix(Set<Position> positions, NormalText form) {
         static Prefix of(Entry entry) {
             return new Prefix(Position.start(entry.key), NormalText.EMPTY);
@@ -32,7 +32,10 @@ final class Distinct {
             return positions.contains(Position.END);
         }
 
-        /** Whether a prefix with one more byte passes a test. White space is left out, because it is never required. */
+        /**
+         * Whether any one-byte extension of this prefix satisfies the predicate. Whitespace is skipped, because it is
+         * never required.
+         */
         boolean anyExtension(Predicate<Prefix> test) {
             BitSet edges = Position.edges(positions);
             for (int low = 0; low < Position.BYTE_VALUES; low = edges.nextSetBit(low + 1)) {
@@ -109,9 +112,9 @@ final class Distinct {
     }
 
     /**
-     * The state inside a key. Every key prefix is a distinct state, which makes computing token masks too slow. A
-     * {@link #forgetful} state therefore drops its text once it differs from all earlier keys. It allows the same
-     * bytes, except the comma before the next entry.
+     * The state inside a key. Tracking the key's text makes every prefix a distinct state, which defeats the token mask
+     * cache. Masks are therefore computed from a {@link #forgetful} copy, which discards the text once it cannot
+     * collide with an earlier key. That copy allows the same bytes, except the comma before the next entry.
      */
     record InKey(Between before, Grammar rest, Prefix prefix, boolean forgets) implements Progress {
         @Override
@@ -178,7 +181,7 @@ final class Distinct {
     }
 
     /**
-     * From {@code minCount} to {@code maxCount} entries, but at least one.
+     * Builds a grammar for {@code minCount} to {@code maxCount} entries, and at least one.
      *
      * @throws RefusedSchema if there are fewer than {@code minCount} different keys
      */

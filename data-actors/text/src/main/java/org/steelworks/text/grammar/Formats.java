@@ -8,8 +8,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The values of {@code format} for strings, as patterns. Each pattern covers the usual values, on which validators agree.
- * Parts that must be followed by another part are bounded, because a small model may otherwise never leave them.
+ * Regexes for the string formats of JSON Schema's {@code format} keyword. Each accepts the common values on which
+ * validators agree. Repetitions before a required part are bounded, because a small model could otherwise repeat them
+ * forever.
  */
 final class Formats {
     private static final String DATE =

@@ -4,7 +4,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** A language of byte strings, which is never empty. Immutable, and compared by identity, so parts can be shared. */
+/**
+ * A grammar over byte strings that matches at least one string. Immutable and compared by identity, so subgrammars can
+ * be shared.
+ */
 public final class Grammar {
     /** The upper count of {@link #repeat} that means no limit. */
     public static final int UNBOUNDED = Integer.MAX_VALUE;
@@ -30,7 +33,7 @@ public final class Grammar {
     final int min;
 
     final int max;
-    /** The first state of a computed language. */
+    /** The initial state of a {@code COMPUTED} grammar. */
     final Progress first;
 
     private final long minLength;
@@ -54,12 +57,12 @@ public final class Grammar {
         return new Grammar(Kind.BYTE, List.of(), null, min, max, 1);
     }
 
-    /** One of some ASCII characters. */
+    /** Matches any one of the given ASCII characters. */
     static Grammar oneOf(String characters) {
         return choice(characters.chars().mapToObj(value -> range(value, value)).toList());
     }
 
-    /** A text in UTF-8. */
+    /** Matches the UTF-8 encoding of the text. */
     public static Grammar literal(String text) {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
         return new Grammar(Kind.LITERAL, List.of(), bytes, 0, 0, bytes.length);
@@ -91,23 +94,26 @@ public final class Grammar {
         return choice(EMPTY, part);
     }
 
-    /** Any text without the marker, or any text up to its first marker and then {@code rest}. */
+    /** Matches arbitrary text. If the marker occurs, everything after its first occurrence must match {@code rest}. */
     public static Grammar textUntil(String marker, Grammar rest) {
         return new Grammar(Kind.TEXT_UNTIL, List.of(rest), marker.getBytes(StandardCharsets.UTF_8), 0, 0, 0);
     }
 
-    /** Any text up to its first marker, which must come, and then {@code rest}. */
+    /** Like {@link #textUntil}, but the marker is required. */
     public static Grammar textThrough(String marker, Grammar rest) {
         byte[] bytes = marker.getBytes(StandardCharsets.UTF_8);
         return new Grammar(Kind.TEXT_UNTIL, List.of(rest), bytes, 1, 1, bytes.length + rest.minLength);
     }
 
-    /** A part that is read once for all options that reach it together. Nested unions would otherwise multiply positions. */
+    /**
+     * Marks a subgrammar to be matched once for all alternatives that enter it at the same point. Otherwise nested
+     * unions would multiply the number of parser positions.
+     */
     static Grammar shared(Grammar part) {
         return new Grammar(Kind.SHARED, List.of(part), null, 0, 0, part.minLength);
     }
 
-    /** A language whose states are computed while a text is read. */
+    /** Creates a grammar whose states are computed lazily during matching. */
     static Grammar computed(Progress first, long minLength) {
         return new Grammar(Kind.COMPUTED, List.of(), null, 0, 0, minLength, first);
     }

@@ -13,7 +13,10 @@ import static org.steelworks.text.grammar.Grammar.sequence;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The syntax of JSON. White space and numbers are bounded, because a small model may otherwise never leave them. */
+/**
+ * Grammars for JSON syntax. Whitespace and numbers have bounded length, because a small model could otherwise extend
+ * them forever.
+ */
 public final class JsonGrammar {
     /** The maximum nesting depth of a value that no schema describes. */
     private static final int MAX_DEPTH = 32;

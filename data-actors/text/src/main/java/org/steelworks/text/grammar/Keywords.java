@@ -65,7 +65,10 @@ final class Keywords {
 
     private Keywords() {}
 
-    /** A copy of a schema with only the keywords that restrict a value. Refuses those that are not supported. */
+    /**
+     * Returns a copy of a schema with only its constraint keywords, without annotations. Throws for unsupported
+     * keywords.
+     */
     static ObjectNode restricting(JsonNode schema, String path) {
         JsonNode not = schema.path("not");
         if (schema.equals(BooleanNode.FALSE) || not.booleanValue() || (not.isObject() && not.isEmpty())) {
@@ -188,7 +191,7 @@ final class Keywords {
         return schemas.size() == 1 ? schemas.get(0) : all;
     }
 
-    /** A value of {@code pattern} that stands for several conditions. */
+    /** Wraps several regex conditions as a single value of the {@code pattern} keyword. */
     static JsonNode pattern(List<Condition> conditions) {
         return new POJONode(new Conditions(conditions));
     }

@@ -12,7 +12,10 @@ import org.apache.lucene.util.automaton.Operations;
 import org.apache.lucene.util.automaton.TooComplexToDeterminizeException;
 import org.apache.lucene.util.automaton.Transition;
 
-/** Lucene's operations on automata over code points. Those that can grow fast are checked against a limit before they run. */
+/**
+ * Wraps Lucene's operations on code point automata with size limits. Operations that can blow up are charged to the
+ * budget before they run.
+ */
 final class Languages {
     /** The limit on the states plus transitions of one automaton. */
     private static final int MAX_SIZE = 400_000;

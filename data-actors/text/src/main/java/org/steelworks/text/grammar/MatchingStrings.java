@@ -14,8 +14,8 @@ import org.apache.lucene.util.automaton.Automaton;
 import org.apache.lucene.util.automaton.Transition;
 
 /**
- * The JSON strings that an automaton over code points accepts, within a range of lengths. The length is counted next to the
- * automaton's state, so a large maximum costs nothing.
+ * A grammar for the JSON strings that match a regex automaton and a length range. The length is tracked separately from
+ * the automaton's state, so a large maximum adds no states.
  */
 final class MatchingStrings {
     private static final int UNREACHABLE = Integer.MAX_VALUE;
@@ -45,7 +45,10 @@ final class MatchingStrings {
     private final List<List<Edge>> edges = new ArrayList<>();
     private final int minLength;
     private final int maxLength;
-    /** For each n up to {@link #minLength} and each state: the shortest accepted continuation of at least n characters. */
+    /**
+     * {@code shortest[n][state]} is the length of the shortest accepted suffix from that state with at least n
+     * characters, for n up to {@link #minLength}.
+     */
     private final int[][] shortest;
 
     private MatchingStrings(Automaton language, int minLength, int maxLength, Languages languages) {

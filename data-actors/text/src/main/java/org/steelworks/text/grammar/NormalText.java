@@ -25,7 +25,7 @@ record NormalText(String text, String pending, Within within) {
         return within != Within.STRING && value <= ' ';
     }
 
-    /** The form after a byte that is valid JSON here. */
+    /** Returns the canonical form after appending a byte, which must be valid JSON at this point. */
     NormalText after(int value) {
         char next = (char) value;
         if (within == Within.STRING) {

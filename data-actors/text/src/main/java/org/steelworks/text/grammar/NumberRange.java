@@ -26,7 +26,7 @@ final class NumberRange {
 
     static final int MAX_DECIMALS = 15;
 
-    /** Numbers with this many digits stay different when a client reads them as doubles. */
+    /** Distinct numbers with at most this many digits remain distinct when parsed as doubles. */
     private static final int EXACT_DIGITS = 15;
 
     private static final Grammar DIGIT = range('0', '9');
@@ -45,9 +45,9 @@ final class NumberRange {
     }
 
     /**
-     * The numbers that a schema allows.
+     * Compiles a schema's numeric constraints.
      *
-     * @param exact whether numbers that differ must also differ as doubles
+     * @param exact whether distinct numbers must remain distinct as doubles
      */
     static Grammar compile(JsonNode schema, boolean integers, boolean exact, String path) {
         NumberRange range = new NumberRange(integers);
@@ -86,7 +86,7 @@ final class NumberRange {
         if (factor.doubleValue() <= 0) {
             throw RefusedSchema.invalid(path + "/multipleOf", "greater than 0");
         }
-        // the smallest whole number of units that the factor divides
+        // The step is the smallest fixed-point integer that is a multiple of the factor.
         BigDecimal units = factor.movePointRight(decimals);
         units = units.setScale(Math.max(0, units.scale()));
         step = units.unscaledValue().divide(units.unscaledValue().gcd(BigInteger.TEN.pow(units.scale())));
@@ -153,7 +153,7 @@ final class NumberRange {
         return "0".repeat(Math.max(0, decimals + 1 - text.length())) + text;
     }
 
-    /** The remaining digits of a number, between those of two bounds of equal length. Zero decimals may be omitted. */
+    /** Matches the digit strings between two bounds of equal length. Trailing zeros after the point may be omitted. */
     private Grammar digits(String low, String high) {
         int remaining = low.length();
         if (remaining == 0) {

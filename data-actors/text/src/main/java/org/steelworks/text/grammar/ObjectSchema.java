@@ -12,7 +12,10 @@ import java.util.Optional;
 import java.util.Set;
 import org.steelworks.text.grammar.StringSchemas.Condition;
 
-/** Compiles the keywords of one object. The object has the properties that its schema names, or else it is a map. */
+/**
+ * Compiles an object schema to a grammar. If the schema names properties, only those are generated. Otherwise the
+ * object is treated as a map.
+ */
 final class ObjectSchema {
     private static final int MAX_PATTERNS = 32;
 
@@ -123,7 +126,7 @@ final class ObjectSchema {
                 && patterns.isEmpty()
                 && minProperties == 0
                 && maxProperties == Grammar.UNBOUNDED) {
-            // nothing depends on the keys, and remembering them costs time for each token
+            // The keys are unconstrained, so skip uniqueness tracking, which slows down every token.
             return compiler.ifSatisfiable(additional, path + "/additionalProperties")
                     .map(JsonGrammar::map)
                     .orElseGet(() -> JsonGrammar.object(List.of()));

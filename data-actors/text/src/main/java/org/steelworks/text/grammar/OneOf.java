@@ -34,10 +34,10 @@ final class OneOf {
     }
 
     /**
-     * The properties that each branch must write to differ from the others. Pydantic does not list a discriminator as
-     * required if it has a default.
+     * Returns the discriminator properties that each branch must emit to exclude the other branches. Pydantic does not
+     * list a discriminator as required if it has a default.
      *
-     * @throws RefusedSchema unless it is evident that the branches then exclude each other
+     * @throws RefusedSchema if the branches cannot be proved mutually exclusive
      */
     static List<Set<String>> discriminators(JsonNode branches, References references, Budget budget, String path) {
         OneOf union = new OneOf(references, budget, path);
@@ -88,7 +88,7 @@ final class OneOf {
         (type.isTextual() ? List.of(type) : budget.count(type))
                 .forEach(name -> types.add(name.asText().replace("integer", "number")));
         Map<String, Set<Object>> tags = new LinkedHashMap<>();
-        // a property that is required anyway is the first choice
+        // Prefer discriminators that are already required.
         budget.count(schema.path("required")).forEach(name -> tags.put(name.asText(), Set.of()));
         for (Map.Entry<String, JsonNode> property :
                 budget.count(schema.path("properties")).properties()) {
@@ -104,7 +104,7 @@ final class OneOf {
                 : schema;
     }
 
-    /** The values that a schema lists, if all are scalars. */
+    /** Returns a schema's {@code const} or {@code enum} values, or an empty set if any is not a scalar. */
     private Set<Object> values(JsonNode schema) {
         Set<Object> values = new HashSet<>();
         for (JsonNode value : schema.has("const") ? List.of(schema.get("const")) : budget.count(schema.path("enum"))) {

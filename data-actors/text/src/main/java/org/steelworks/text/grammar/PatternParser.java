@@ -21,7 +21,7 @@ final class PatternParser {
     private static final int MAX_DEPTH = 50;
     /** The budget cost of a lookup in the Unicode tables. */
     private static final int TABLE_STEPS = 2000;
-    // Until the whole pattern is read, the anchors are two characters that no text contains.
+    // During parsing, the anchors are represented by two surrogate code points, which cannot occur in text.
     private static final int START = Character.MIN_SURROGATE + 1;
     private static final int END = START + 2;
 
@@ -56,7 +56,7 @@ final class PatternParser {
     }
 
     /**
-     * The texts that contain a match, as a deterministic automaton without dead states.
+     * Compiles a regex to a DFA without dead states that accepts every string containing a match.
      *
      * @param matchInAnyValidator whether a match in one validator is enough; see {@link CharacterClass}
      */
@@ -73,7 +73,10 @@ final class PatternParser {
         return search.getNumStates() == 0 ? search : languages.deterministic(parser.anchored(search));
     }
 
-    /** Follows the anchors at both ends of a text, and removes them elsewhere. */
+    /**
+     * Eliminates the anchor placeholders. They become epsilon transitions at the start and end of the input, and are
+     * dropped elsewhere.
+     */
     private Automaton anchored(Automaton marked) {
         Automaton.Builder result = new Automaton.Builder();
         for (int state = 0; state <= marked.getNumStates(); state++) {

@@ -17,7 +17,10 @@ final class Position {
     /** The end of the grammar. */
     static final Position END = new Position(Grammar.EMPTY, 0, null);
 
-    /** Allows no byte and no end. Only forgetful positions lead here; see {@link Distinct.InKey}. */
+    /**
+     * A dead state that accepts neither a byte nor the end of input. It is reachable only from positions returned by
+     * {@link #forgetful}; see {@link Distinct.InKey}.
+     */
     static final Position STUCK = new Position((then, into) -> {}, END);
 
     static final int BYTE_VALUES = 256;
@@ -29,12 +32,15 @@ final class Position {
     /** The number of bytes, parts or repetitions consumed. */
     private final int consumed;
 
-    /** The state within a computed language, which replaces the part; otherwise null. */
+    /** The state of a dynamically computed grammar, used instead of {@link #part}. Null for ordinary positions. */
     private final Progress progress;
 
     private final Position then;
     private final int hash;
-    /** The size of the innermost set of earlier keys, of which this position may hold its own copy. */
+    /**
+     * The number of keys already used in the innermost uniqueness constraint. It counts towards the memory estimate,
+     * because this position may hold its own copy of them.
+     */
     private final int usedKeys;
 
     Position(Grammar part, int consumed, Position then) {
@@ -59,12 +65,12 @@ final class Position {
         this.hash = mixed ^ mixed >>> 15;
     }
 
-    /** The positions of the empty text. */
+    /** Returns the initial positions, before any byte is consumed. */
     static Set<Position> start(Grammar grammar) {
         return closure(new ArrayDeque<>(List.of(new Position(grammar, 0, END))));
     }
 
-    /** The positions after a byte, or null if none can read it. */
+    /** Returns the positions after consuming a byte, or null if no position accepts it. */
     static Set<Position> after(Set<Position> positions, int value) {
         Deque<Position> open = new ArrayDeque<>();
         for (Position position : positions) {
@@ -76,7 +82,7 @@ final class Position {
         return open.isEmpty() ? null : closure(open);
     }
 
-    /** Expands positions until each reads a byte or is the end. */
+    /** Computes the epsilon closure: expands positions until each one consumes a byte or is the end. */
     private static Set<Position> closure(Deque<Position> open) {
         Set<Position> seen = new HashSet<>();
         Set<Position> reading = new HashSet<>();
@@ -98,7 +104,7 @@ final class Position {
         return options.size() == 1 ? options.get(0) : new Position((then, into) -> into.addAll(options), END);
     }
 
-    /** The bounds of the ranges of byte values within which {@link #after} gives one result. */
+    /** Returns the boundaries of the byte ranges within which {@link #after} gives the same result. */
     static BitSet edges(Set<Position> positions) {
         BitSet edges = new BitSet(BYTE_VALUES + 1);
         edges.set(0);
@@ -182,7 +188,7 @@ final class Position {
         return false;
     }
 
-    /** The position after a byte, or null if the byte does not fit. */
+    /** Returns the position after consuming a byte, or null if the byte is rejected. */
     private Position read(int value) {
         if (progress instanceof Distinct.InKey key) {
             Progress next = key.read(value);

@@ -3,8 +3,8 @@ package org.steelworks.text.grammar;
 import java.util.Deque;
 
 /**
- * A state of a language that has too many states to write out as a {@link Grammar}. Every state that is reached can be
- * completed. Immutable. Equal states share their cached results.
+ * A parser state that is computed on demand, for languages with too many states to express as a {@link Grammar}. Every
+ * reachable state can lead to a complete match. Immutable. Equal states share their cached results.
  */
 interface Progress {
     /**

@@ -37,7 +37,10 @@ final class References {
         this.compiler = compiler;
     }
 
-    /** The grammar of the whole schema. Its size is charged once, however many levels it has. */
+    /**
+     * Compiles the whole schema. It counts against the size budget only once, regardless of the number of unrolled
+     * levels.
+     */
     Grammar unrolled(Supplier<Grammar> compileRoot) {
         Budget.Size before = budget.size();
         Optional<Grammar> flat = RefusedSchema.ifSatisfiable(compileRoot);

@@ -39,13 +39,13 @@ public final class RefusedSchema extends RuntimeException {
                 " with " + quoted(pattern) + ", which " + detail + ": simplify it, or check it in the client");
     }
 
-    /** The start of a user's text, for a message. */
+    /** Quotes user-supplied text for an error message, truncating it if it is long. */
     static String quoted(String text) {
         boolean fits = text.codePointCount(0, text.length()) <= MAX_QUOTE_LENGTH;
         return "'" + (fits ? text : text.substring(0, text.offsetByCodePoints(0, MAX_QUOTE_LENGTH)) + "...") + "'";
     }
 
-    /** The grammar of a part that may be left out; empty if it is unsatisfiable. */
+    /** Compiles an optional subschema. Returns empty if it is unsatisfiable. */
     static Optional<Grammar> ifSatisfiable(Supplier<Grammar> compile) {
         try {
             return Optional.of(compile.get());

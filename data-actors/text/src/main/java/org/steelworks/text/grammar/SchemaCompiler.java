@@ -20,14 +20,14 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /**
- * Compiles JSON Schemas to grammars. Every text of a grammar satisfies its schema. The reverse does not hold: for example,
- * properties come in the schema's order. The size limits apply to all schemas of one compiler together, with each {@code $ref}
- * expanded. Not safe for several threads.
+ * Compiles JSON Schemas to grammars for constrained decoding. Every string that a grammar accepts satisfies its schema.
+ * The converse does not hold: for example, properties must appear in schema order. The size limits apply to the total
+ * of all schemas compiled by one instance, with each {@code $ref} expanded. Not thread-safe.
  */
 public final class SchemaCompiler {
     private static final int MAX_BRANCHES = 256;
     private static final int MAX_DEPTH = 100;
-    /** Each level of sets multiplies the search for an item that is new. */
+    /** The maximum nesting of {@code uniqueItems} arrays. Each level multiplies the cost of finding an unused item. */
     private static final int MAX_SET_DEPTH = 2;
 
     private static final List<String> TYPES =
@@ -41,7 +41,7 @@ public final class SchemaCompiler {
     final StringSchemas strings = new StringSchemas(budget);
 
     private final Map<NumberKey, Grammar> numbers = new HashMap<>();
-    /** The order of the property names within the current set. */
+    /** The canonical order of property names within the current {@code uniqueItems} array. */
     private final Map<String, Integer> ranks = new HashMap<>();
 
     private References references;
@@ -106,12 +106,18 @@ public final class SchemaCompiler {
         }
     }
 
-    /** Whether the current value is part of a set's item. Equal values must then have the same {@link NormalText}. */
+    /**
+     * Returns whether the current value is inside a {@code uniqueItems} array. Equal values must then have the same
+     * {@link NormalText}.
+     */
     boolean inSet() {
         return setDepth > 0;
     }
 
-    /** The order in which properties are written. Within a set, all objects agree on it. */
+    /**
+     * Returns the order in which properties are generated. All objects in a {@code uniqueItems} array use the same
+     * order.
+     */
     List<String> ordered(Set<String> names) {
         if (!inSet()) {
             return List.copyOf(names);
@@ -147,7 +153,7 @@ public final class SchemaCompiler {
         });
     }
 
-    /** The choice among the satisfiable options, of which there must be one. */
+    /** Returns the union of the satisfiable options. Throws if none is satisfiable. */
     private static <T> Grammar any(List<T> options, Function<T, Grammar> compile) {
         List<Grammar> possible = new ArrayList<>();
         RefusedSchema last = null;
@@ -167,7 +173,7 @@ public final class SchemaCompiler {
         return Grammar.choice(possible);
     }
 
-    /** The grammar of a part that may be left out; empty if it is unsatisfiable. Null stands for any value. */
+    /** Compiles an optional subschema. Returns empty if it is unsatisfiable. A null schema allows any value. */
     Optional<Grammar> ifSatisfiable(JsonNode schema, String path) {
         return RefusedSchema.ifSatisfiable(() -> value(schema == null ? BooleanNode.TRUE : schema, path));
     }
@@ -219,7 +225,7 @@ public final class SchemaCompiler {
                 inSet() && value.isNumber() ? value.decimalValue().toPlainString() : text);
     }
 
-    /** Without {@code type}, the other keywords imply one. */
+    /** Returns the allowed types. If {@code type} is absent, it is inferred from the other keywords. */
     private List<String> types(ObjectNode schema, String path) {
         JsonNode type = schema.get("type");
         if (schema.isEmpty()) {

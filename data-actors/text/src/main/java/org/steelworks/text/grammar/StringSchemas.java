@@ -44,7 +44,7 @@ final class StringSchemas {
                 .orElseThrow(() -> RefusedSchema.unsatisfiable(path, "no string fits its pattern, format and length"));
     }
 
-    /** Whether a text meets a condition in all validators. */
+    /** Returns whether the text satisfies the condition in every validator's regex dialect. */
     boolean meets(String text, Condition condition, String path) {
         languages(condition.pattern, path).spend(1 + text.length());
         Automaton language = automaton(condition, path);
@@ -59,7 +59,7 @@ final class StringSchemas {
                         () -> RefusedSchema.tooLarge("the format and length at " + path + " need too many states"))
                 : languages(key.conditions.get(0).pattern, path);
         Optional<Automaton> format = Formats.pattern(key.format, formatOnly).map(StringSchemas::format);
-        // zod has many formats of its own, and defines each by the pattern next to it
+        // Zod emits many nonstandard formats, each with a pattern that defines it.
         Automaton language = key.conditions.stream()
                 .map(condition -> automaton(condition, path))
                 .reduce(languages::intersect)
@@ -71,7 +71,8 @@ final class StringSchemas {
                                 + String.join(", ", Formats.names())));
         if (!formatOnly && format.isPresent()) {
             Automaton intersection = languages.intersect(language, format.get());
-            // early versions of zod 4 write the format time, which has an offset, next to a pattern that forbids one
+            // Early versions of Zod 4 combine the "time" format, which requires a UTC offset, with a pattern that
+            // forbids one. Use the pattern alone then.
             language = key.format.equals("time") && Operations.isEmpty(intersection) ? language : intersection;
         }
         return MatchingStrings.grammar(language, key.minLength, key.maxLength, languages);

@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 
-/** The bytes of a vocabulary's tokens as a prefix tree, so that one byte which does not fit excludes many tokens. Immutable. */
+/**
+ * A byte-level trie of the vocabulary for constrained decoding. Rejecting one byte prunes all tokens with that prefix.
+ * Immutable.
+ */
 public final class TokenTrie {
     /** No tokens, for an automaton that only matches texts. */
     public static final TokenTrie NONE = new TokenTrie(List.of());
@@ -72,7 +75,7 @@ public final class TokenTrie {
         return withComma;
     }
 
-    /** The ids of the tokens that an automaton can read from a state. */
+    /** Returns the mask of token IDs that the automaton accepts from a state. */
     BitSet walk(Automaton.State from, Automaton automaton) {
         long[] allowed = new long[maskWords];
         Automaton.State[] path = new Automaton.State[maxTokenLength + 1];

@@ -7,7 +7,7 @@ import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/** The text of HTML documents. */
+/** Extracts the text of HTML documents. */
 public final class HtmlText {
     private HtmlText() {}
 

@@ -150,14 +150,17 @@ final class OpenElements {
         return topmost;
     }
 
-    /** The topmost element of SVG or MathML of that name that has no HTML element above, null if there is none. */
+    /**
+     * Returns the topmost SVG or MathML element with this name, or null if there is none above the topmost HTML
+     * element.
+     */
     Element lastForeign(String name) {
         Element last = last(foreign.getOrDefault(name, NONE));
         Element current = current();
         return last != null && !current.isHtml() && last.foreignRun == current.foreignRun ? last : null;
     }
 
-    /** The topmost element of a group, null if there is none. */
+    /** Returns the topmost element in the category, or null. */
     Element last(int category) {
         return last(categories.get(Integer.numberOfTrailingZeros(category)));
     }
@@ -173,19 +176,22 @@ final class OpenElements {
         return elements.isEmpty() ? null : elements.get(elements.size() - 1);
     }
 
-    /** The last element of that name if no element of the group is above it, else null. */
+    /**
+     * Returns the topmost element with this name if it is in scope, otherwise null. Elements in {@code category}
+     * delimit the scope.
+     */
     Element inScope(String name, int category) {
         Element last = last(name);
         return last != null && isWithin(last, category) ? last : null;
     }
 
-    /** Whether the element is open and has no element of the group above. */
+    /** Whether the element is open and in scope, meaning that no element in the category is above it. */
     boolean isWithin(Element element, int category) {
         Element barrier = last(category);
         return element.index != Element.CLOSED && (barrier == null || element.index >= barrier.index);
     }
 
-    /** The lowest element of a group above the element, null if there is none. */
+    /** Returns the nearest element in the category above {@code element}, or null. */
     Element firstAbove(Element element, int category) {
         List<Element> group = categories.get(Integer.numberOfTrailingZeros(category));
         int low = 0;
@@ -206,7 +212,7 @@ final class OpenElements {
         return at(element.index - 1);
     }
 
-    /** The element in a slot or, if that is a hole, the next one under it. */
+    /** Returns the element at an index, or the nearest one below it if that slot is empty. */
     Element at(int index) {
         int i = index;
         while (stack[i] == null) {

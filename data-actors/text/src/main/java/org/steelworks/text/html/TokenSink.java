@@ -5,7 +5,7 @@ interface TokenSink {
     /** Processes a token, and returns how to tokenize the input after it. */
     Content accept(HtmlToken token);
 
-    /** Whether the current element is one of SVG or MathML, where CDATA sections are text. */
+    /** Whether the current element is an SVG or MathML element, in which CDATA sections are text. */
     boolean isForeign();
 
     /** The tokenizer's content modes. {@code ESCAPABLE} is HTML5's RCDATA, and {@code RAW} is RAWTEXT. */

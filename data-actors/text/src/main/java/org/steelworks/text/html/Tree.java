@@ -78,7 +78,7 @@ final class Tree {
         return element;
     }
 
-    /** Inserts and opens the body; its text is the document's. */
+    /** Inserts and opens the body element, whose text becomes the extraction result. */
     void insertBody(HtmlToken token) {
         Element element = token == null ? insert("body") : insert(token);
         body = TextPiece.endOfList();
@@ -122,7 +122,7 @@ final class Tree {
         }
     }
 
-    /** Inserts the white space that a text begins with; true if that was all of it. */
+    /** Inserts a text token's leading whitespace. Returns true if the token contains only whitespace. */
     boolean insertSpace(HtmlToken token) {
         TokenText space = token.isBlank() ? token.text() : token.text().splitLeadingSpace();
         if (space != null) {

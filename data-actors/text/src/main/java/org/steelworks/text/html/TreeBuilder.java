@@ -2,7 +2,7 @@ package org.steelworks.text.html;
 
 import java.util.Set;
 
-/** HTML5's tree construction, as far as it decides which text is in the body and in what order. */
+/** Implements the parts of HTML5 tree construction that determine the body's text and its order. */
 final class TreeBuilder implements TokenSink {
     private static final Set<String> FOREIGN_INSIDE_TEXT = Set.of("mglyph", "malignmark");
 

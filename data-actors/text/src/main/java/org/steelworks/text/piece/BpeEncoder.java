@@ -43,7 +43,7 @@ final class BpeEncoder implements PieceEncoder {
         }
     }
 
-    /** The symbols of one text, a list linked by indexes. */
+    /** The merge state of one text. Its symbols form a doubly linked list, stored in index arrays. */
     private final class Merging {
         private final byte[] text;
         private int[] starts;

@@ -2,7 +2,7 @@ package org.steelworks.text.piece;
 
 import java.util.Arrays;
 
-/** A growing array of bytes. Not safe for several threads. */
+/** A growable byte buffer. Not thread-safe. */
 final class ByteSink {
     private byte[] bytes;
     private int length;

@@ -75,7 +75,7 @@ record PieceModel(Algorithm algorithm, List<Piece> pieces, boolean byteFallback,
                 case 2 -> trainer = trainer(fields.message());
                 case 3 -> normalizer = normalizer(fields.message());
                 default -> {
-                    // self tests, denormalization and extensions have no part in encoding
+                    // Self-test data, denormalization and extensions do not affect encoding.
                 }
             }
         }

@@ -82,7 +82,7 @@ public final class SentencePieces {
         }
     }
 
-    /** Each byte as a piece such as {@code <0xE4>}. */
+    /** Byte fallback: emits each byte as a piece such as {@code <0xE4>}. */
     private static void asBytes(byte[] bytes, int from, int to, Sink sink) {
         byte[] piece = {'<', '0', 'x', 0, 0, '>'};
         for (int i = from; i < to; i++) {

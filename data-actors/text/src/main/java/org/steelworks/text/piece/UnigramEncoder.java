@@ -83,7 +83,7 @@ final class UnigramEncoder implements PieceEncoder {
     }
 
     private float score(int id, int bytes) {
-        // A user-defined piece wins over all pieces it could be cut into.
+        // A user-defined piece must outscore every segmentation of it into smaller pieces.
         return kinds[id] == PieceModel.Kind.USER_DEFINED ? (float) (bytes * largestScore - 0.1) : scores[id];
     }
 

@@ -8,7 +8,10 @@ import java.io.IOException;
 import org.steelworks.text.bpe.MergeList;
 import org.steelworks.text.bpe.Vocabulary;
 
-/** Reads a {@code tokenizer.json} in one pass; vocabulary and merges never become a JSON tree. */
+/**
+ * Reads a {@code tokenizer.json} with a streaming parser. The vocabulary and merges are never materialized as a JSON
+ * tree.
+ */
 final class DefinitionReader {
     private final TokenizerFolder folder;
     private final Vocabulary vocabulary = new Vocabulary();
@@ -34,7 +37,7 @@ final class DefinitionReader {
         return definition;
     }
 
-    /** A {@code vocab.json}: an object of tokens and ids. */
+    /** Reads a {@code vocab.json}, which maps tokens to ids. */
     static Vocabulary vocabulary(TokenizerFolder folder, String file) throws IOException {
         DefinitionReader reader = new DefinitionReader(folder);
         return folder.parse(file, json -> {

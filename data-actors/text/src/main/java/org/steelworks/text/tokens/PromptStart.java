@@ -5,7 +5,10 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The ids that transformers puts before a text when it adds special tokens: the BOS token of Llama and Mistral, or none. */
+/**
+ * Determines the token ids that transformers prepends with {@code add_special_tokens=True}, such as the BOS token of
+ * Llama and Mistral.
+ */
 final class PromptStart {
     private static final String CONFIG = "tokenizer_config.json";
 

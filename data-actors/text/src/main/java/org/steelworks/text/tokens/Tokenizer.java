@@ -126,8 +126,8 @@ public final class Tokenizer implements AutoCloseable {
     }
 
     /**
-     * The token that ends a document: {@code eos_token}, or else the special token that {@code eos_token_id} in the
-     * model's config.json names.
+     * Returns the end-of-document token: {@code eos_token}, or else the {@code eos_token_id} of the model's config.json
+     * if that is a special token.
      */
     public OptionalInt endOfText() throws IOException {
         if (special().eos().isPresent() || !folder.has("config.json")) {
@@ -153,7 +153,7 @@ public final class Tokenizer implements AutoCloseable {
         return engine.encodeLiterally(requireValid(text));
     }
 
-    /** A chat template with the added tokens of this tokenizer. */
+    /** Creates a renderer for a chat template, using this tokenizer's special and added tokens. */
     public ChatRenderer renderer(ModelTemplate template) {
         return new ChatRenderer(template, special().byText().keySet(), special().ordinary());
     }

@@ -70,7 +70,7 @@ public final class TokenizerFolder {
         return parse(name, JSON::readTree);
     }
 
-    /** Reads the one object that a JSON file holds. */
+    /** Parses a JSON file that must contain exactly one object. */
     <T> T parse(String name, Reading<T> reader) throws IOException {
         try (Reader text = new InputStreamReader(
                         Files.newInputStream(folder.resolve(name)), StandardCharsets.UTF_8.newDecoder());

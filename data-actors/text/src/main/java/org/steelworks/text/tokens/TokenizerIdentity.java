@@ -93,7 +93,7 @@ final class TokenizerIdentity {
         return special;
     }
 
-    /** Distinct tokens, added ones included. */
+    /** Returns the vocabulary size, including added tokens. */
     int size() {
         return size;
     }

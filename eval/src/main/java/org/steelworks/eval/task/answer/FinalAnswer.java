@@ -2,7 +2,7 @@ package org.steelworks.eval.task.answer;
 
 import org.steelworks.text.chat.Reasoning;
 
-/** The part of an output or a reference that is compared: the text after its reasoning. */
+/** Strips the reasoning block from a model output or a reference answer before they are compared. */
 public final class FinalAnswer {
     private FinalAnswer() {}
 

@@ -11,8 +11,8 @@ import org.steelworks.eval.task.answer.FinalAnswer;
 import org.steelworks.text.PythonText;
 
 /**
- * Compares texts, apart from white space around them and the reference's reasoning.
- * A reference that is a JSON object or list, and not a text, is compared as JSON.
+ * An exact-match reward that ignores surrounding whitespace and the reference's reasoning block. If the reference is a
+ * JSON object or array, the answer is parsed and compared as JSON.
  */
 public record ExactMatch() implements ExampleReward {
     private static final ObjectReader JSON = JsonMapper.builder()

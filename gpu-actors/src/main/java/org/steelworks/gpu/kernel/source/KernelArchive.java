@@ -10,8 +10,8 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 
 /**
- * A kernel source as the archive that libtorch loads: a zip with stored (not compressed) entries {@code data.pkl},
- * {@code constants.pkl}, {@code version} and {@code code/__torch__.py} under one folder. Equal sources give equal bytes.
+ * Packs the kernel source as a TorchScript archive: an uncompressed zip with {@code data.pkl}, {@code constants.pkl},
+ * {@code version} and {@code code/__torch__.py} in one folder. The output is deterministic.
  */
 public final class KernelArchive {
     private static final String FOLDER = "kernels/";

@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 
-/** The few opcodes of Python's pickle protocol 2 that a module without tensors needs. */
+/** A minimal writer for pickle protocol 2, sufficient for a TorchScript module without tensors. */
 final class PickleWriter {
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
 
@@ -14,7 +14,7 @@ final class PickleWriter {
         op(2);
     }
 
-    /** An object of {@code module.name} with the one attribute {@code training = True}. */
+    /** Pickles an instance of {@code module.name} whose only attribute is {@code training = True}. */
     static byte[] trainingModule(String module, String name) {
         PickleWriter writer = new PickleWriter();
         writer.global(module, name);

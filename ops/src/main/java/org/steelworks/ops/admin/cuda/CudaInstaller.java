@@ -19,7 +19,9 @@ import org.steelworks.ops.remote.hub.Hub;
 import org.steelworks.ops.remote.hub.HubProgress;
 import org.steelworks.ops.remote.hub.PackageIndex;
 
-/** Downloads wheels and unpacks their libraries. An interrupted installation is never used, and the next one continues it. */
+/**
+ * Downloads wheels and unpacks their libraries. A partial installation is never used, and installing again resumes it.
+ */
 public final class CudaInstaller {
     private static final String OTHER_DISK = "or set " + CudaInstallation.VARIABLE + " to a folder on another disk";
 
@@ -50,7 +52,7 @@ public final class CudaInstaller {
         this.unpackedBytes = wheels.stream().mapToLong(Wheel::unpackedBytes).sum();
     }
 
-    /** Whether the libraries are installed, and no file was deleted or cut short. */
+    /** Returns whether the libraries are installed, with no file missing or truncated. */
     public boolean isIntact() throws IOException {
         return Files.exists(runtimeLink(installation.libraries()))
                 && bytesIn(installation.libraries()) == unpackedBytes;
@@ -155,7 +157,10 @@ public final class CudaInstaller {
         }
     }
 
-    /** DJL counts GPUs through this name. The launcher adds its folder to {@code LD_LIBRARY_PATH}. */
+    /**
+     * The symlink through which DJL loads the CUDA runtime to count GPUs. The launcher adds its folder to
+     * {@code LD_LIBRARY_PATH}.
+     */
     private static Path runtimeLink(Path libraries) {
         return libraries.resolve("runtime/libcudart.so");
     }

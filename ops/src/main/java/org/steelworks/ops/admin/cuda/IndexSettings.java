@@ -18,7 +18,10 @@ import org.steelworks.core.hub.HubCache;
 import org.steelworks.ops.remote.hub.HubSettings;
 import org.steelworks.ops.remote.hub.PackageIndex;
 
-/** The package indexes that the user has configured for pip or uv. Variables come before files, and pip before uv. */
+/**
+ * Reads the package indexes that the user has configured for pip or uv. Environment variables take precedence over
+ * config files, and pip over uv.
+ */
 public final class IndexSettings {
     private static final Address DEFAULT = new Address("https://pypi.org/simple", "PIP_INDEX_URL");
 

@@ -34,7 +34,10 @@ public record Wheel(String name, long bytes, long unpackedBytes, String sha256) 
         }
     }
 
-    /** Keeps the layout, because the libraries find each other by relative paths. */
+    /**
+     * Extracts the libraries and licences. Preserves the directory layout, because the libraries load each other by
+     * relative path.
+     */
     void unpack(Path downloads, Path into) throws IOException {
         try (ZipFile zip = new ZipFile(downloads.resolve(name).toFile())) {
             for (ZipEntry entry : Collections.list(zip.entries())) {

@@ -31,9 +31,9 @@ import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.ops.platform.machine.ByteSize;
 import org.steelworks.ops.platform.version.ProductVersion;
 
-/** The checks of {@code steel doctor --gpu}, on the first GPU that the process sees. */
+/** Runs the checks of {@code steel doctor --gpu} on the first visible GPU. */
 public final class GpuCheck {
-    /** The micro-batch of Steel-LLM's pretraining. */
+    /** The micro-batch size of Steel-LLM's pretraining. */
     private static final int MICRO_BATCH = 8;
 
     private static final int SEQUENCE_LENGTH = 2048;

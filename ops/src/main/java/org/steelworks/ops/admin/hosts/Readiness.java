@@ -18,7 +18,7 @@ public record Readiness(State state, String detail) {
         /** The node is running, but is not a member. */
         OUTSIDE,
         /**
-         * A control node replied with a different protocol number. The node joins once that control node is upgraded.
+         * A control node replied with a different protocol version. The node joins once that control node is upgraded.
          */
         WAITING,
         MEMBER

@@ -70,7 +70,7 @@ public final class ReadinessSocket implements AutoCloseable {
         }
     }
 
-    /** The first line of an answer: the installation and the build that this process runs. */
+    /** Returns the first line of a reply, which identifies this process's build and installation folder. */
     private static String release() {
         return ProductVersion.read().build() + " " + System.getProperty("steel.home", "") + "\n";
     }

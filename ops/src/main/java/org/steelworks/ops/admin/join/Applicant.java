@@ -12,8 +12,8 @@ import java.util.Locale;
 import java.util.Objects;
 
 /**
- * A machine that joins with an invitation. A null component selects the default, or the value of an earlier enrolment
- * in the same folder.
+ * The options of a machine that joins with an invitation. A null component selects the default, or the value of an
+ * earlier enrolment in the same folder.
  *
  * @param bind the address to listen on, or empty to use the host
  */

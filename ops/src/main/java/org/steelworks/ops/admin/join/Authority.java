@@ -109,7 +109,7 @@ public final class Authority {
         }
     }
 
-    /** Sets the data key of the join files that are made from now on. */
+    /** Stores the data plane key that future join files will contain. */
     static void storeDataKey(Path folder, String dataKey) throws IOException {
         Secrets.replace(folder.resolve(DATA_KEY_FILE), dataKey.getBytes(UTF_8));
     }
@@ -146,7 +146,7 @@ public final class Authority {
         return Issuer.of(certificate, key);
     }
 
-    /** Signs a new key for a machine that others reach at {@code host}, a name or an address. */
+    /** Generates a key pair and certificate for the machine at {@code host}, a DNS name or IP address. */
     Identity issue(String name, String host) throws IOException {
         try {
             KeyPair pair = Certificates.generateKeyPair();
@@ -158,7 +158,10 @@ public final class Authority {
         }
     }
 
-    /** A key store with a new enrolment authority, with which a control node signs the certificates of invited machines. */
+    /**
+     * Creates a key store with a new intermediate CA. A control node uses it to sign the certificates of invited
+     * machines.
+     */
     byte[] enrolmentAuthority(String node, String password) throws IOException {
         try {
             KeyPair pair = Certificates.generateKeyPair();

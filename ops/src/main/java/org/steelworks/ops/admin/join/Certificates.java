@@ -58,12 +58,12 @@ final class Certificates {
         }
     }
 
-    /** The self-signed certificate of a cluster's authority. */
+    /** Creates the self-signed certificate of a cluster's root CA. */
     static X509Certificate root(Issuer issuer) throws GeneralSecurityException, IOException {
         return authority(issuer, issuer.name(), issuer.keys().getPublic(), new BasicConstraints(true));
     }
 
-    /** The certificate of an authority that can sign machines' certificates, but no further authority. */
+    /** Creates an intermediate CA certificate with path length 0, so that it can sign only machine certificates. */
     static X509Certificate intermediate(Issuer issuer, X500Name subject, PublicKey key)
             throws GeneralSecurityException, IOException {
         return authority(issuer, subject, key, new BasicConstraints(0));
@@ -78,7 +78,7 @@ final class Certificates {
         return signed(builder, issuer);
     }
 
-    /** The certificate of a machine that others reach at {@code host}, a name or an address. */
+    /** Creates the certificate for the machine at {@code host}, a DNS name or IP address. */
     static X509Certificate machine(Issuer issuer, X500Name subject, PublicKey key, String host, Instant issued)
             throws GeneralSecurityException, IOException {
         JcaX509v3CertificateBuilder builder = builder(issuer, subject, key, issued);
@@ -124,7 +124,7 @@ final class Certificates {
         }
     }
 
-    /** A common name with organizational units. */
+    /** Builds a distinguished name from a common name and organizational units. */
     static X500Name name(String common, List<String> units) {
         X500NameBuilder name = new X500NameBuilder(BCStyle.INSTANCE);
         units.forEach(unit -> name.addRDN(BCStyle.OU, unit));

@@ -128,7 +128,7 @@ public final class Enrolment {
         return dataPort;
     }
 
-    /** The join file of an earlier enrolment that is still good for this address. */
+    /** Returns the join file of an earlier enrolment, if it is still valid for this address. */
     public Optional<JoinBundle> existing() {
         return Optional.ofNullable(previousBundle)
                 .filter(bundle -> bundle.host().equals(host))
@@ -141,9 +141,9 @@ public final class Enrolment {
     }
 
     /**
-     * Asks a control node whether this machine could enrol, without spending a use.
+     * Checks with a control node whether this machine could enrol, without consuming a use of the invitation.
      *
-     * @return the uses that are left
+     * @return the invitation's remaining uses
      */
     public int check() throws IOException {
         // Run the checks that need no control node first.

@@ -2,7 +2,7 @@ package org.steelworks.ops.admin.join;
 
 import org.bouncycastle.util.IPAddress;
 
-/** Decides whether a text can be the host of a node: a name or an IPv4 address, without a port. */
+/** Validates a node's host, which must be a DNS name or an IPv4 address without a port. */
 public final class HostRule {
     private HostRule() {}
 

@@ -18,10 +18,11 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * A file with which several machines enrol. It holds no key: the secret is the authority's signature of its terms.
+ * A signed token file with which several machines can enrol in a cluster. It contains no private key; the CA's
+ * signature of its terms acts as the bearer secret.
  *
  * @param control {@code host:port} of the control nodes
- * @param authority the certificate against which a machine verifies them
+ * @param authority the CA certificate, which a machine uses to verify the control nodes
  * @param invitation the {@link Terms} as JSON, exactly as they were signed
  */
 public record Invitation(int format, List<String> control, byte[] authority, String invitation, byte[] signature) {
@@ -42,7 +43,7 @@ public record Invitation(int format, List<String> control, byte[] authority, Str
     public record Terms(
             String id, int uses, Instant made, Instant expires, List<String> roles, List<String> reserved) {}
 
-    /** Signs an invitation with the authority in a folder. */
+    /** Creates an invitation signed by the CA stored in {@code folder}. */
     public static Invitation issue(Path folder, int uses, Duration lifetime, List<String> roles) throws IOException {
         Authority authority = Authority.open(folder);
         List<String> reserved = new ArrayList<>();

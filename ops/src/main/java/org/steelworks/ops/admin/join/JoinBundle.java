@@ -56,7 +56,7 @@ public record JoinBundle(
     /** The file extension of join files. */
     public static final String EXTENSION = ".join";
 
-    /** The file in the node's folder with the data keys, one per line. */
+    /** The file in the node's folder with the data-plane encryption keys, one per line. */
     static final String DATA_KEY_FILE = "data.key";
 
     private static final int FORMAT = 1;
@@ -140,7 +140,11 @@ public record JoinBundle(
                 enrolmentKey);
     }
 
-    /** @throws IOException naming the file and what is wrong with it */
+    /**
+     * Reads a join file.
+     *
+     * @throws IOException if it is missing or invalid. The message gives the file and the cause.
+     */
     public static JoinBundle read(Path file) throws IOException {
         JoinBundle bundle;
         try {

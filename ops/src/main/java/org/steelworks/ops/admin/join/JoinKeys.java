@@ -70,7 +70,7 @@ public final class JoinKeys {
         return certificate.getNotBefore().toInstant();
     }
 
-    /** When the certificate was made, by the clock of the authority's machine. */
+    /** Returns the certificate's issue time, according to the certificate authority's clock. */
     public Instant issued() {
         return validFrom().plus(MachineCertificate.BACKDATED);
     }

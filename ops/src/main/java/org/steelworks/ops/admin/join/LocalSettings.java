@@ -19,7 +19,7 @@ public record LocalSettings(Config values) {
                         values.withValue(NodeSettings.BIND, ConfigValueFactory.fromAnyRef(address, "--bind")));
     }
 
-    /** The address to listen at; empty if that is the advertised one. */
+    /** Returns the bind address, or an empty string to bind to the advertised address. */
     public String bind() {
         return values.withFallback(ConfigFactory.load()).getString(NodeSettings.BIND);
     }

@@ -134,7 +134,7 @@ final class Registrar {
         Registry after = change(before -> {
             Registry.Machine known = before.enrolled().get(name);
             if (known != null && known.key().equals(encoded)) {
-                // a retry, or a new address: no further use is spent
+                // The machine is retrying or has changed its address, so no invitation use is consumed.
                 return before;
             }
             Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
@@ -164,7 +164,7 @@ final class Registrar {
                 keys(after).get(0));
     }
 
-    /** The terms of an invitation, after the checks that need no registry. */
+    /** Runs the checks that do not need the registry (signature, name and host), and returns the invitation's terms. */
     private Invitation.Terms terms(Invitation invitation, String name, String host, InetAddress peerAddress)
             throws IOException, GeneralSecurityException {
         if (invitation == null || !invitation.signedBy(root)) {

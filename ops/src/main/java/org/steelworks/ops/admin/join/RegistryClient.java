@@ -22,7 +22,7 @@ import org.steelworks.ops.admin.join.RegistryProtocol.Unavailable;
 /**
  * Sends requests to the registry ports of the control nodes, after verifying each server's certificate. Blocking.
  *
- * @param control {@code host:port} of their control links
+ * @param control the {@code host:port} addresses of the control nodes, from which the registry ports are derived
  */
 record RegistryClient(SSLContext context, List<String> control) {
     private static final int CONNECT_TIMEOUT_MS = 3000;

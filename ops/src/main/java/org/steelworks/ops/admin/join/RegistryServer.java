@@ -22,7 +22,7 @@ final class RegistryServer implements AutoCloseable {
     static final ThreadFactory THREADS = Daemons.named("steel-registry");
 
     private static final Logger LOG = LoggerFactory.getLogger(RegistryServer.class);
-    /** Further connections wait in the kernel's backlog. */
+    /** The maximum number of concurrent connections. Further connections wait in the kernel's backlog. */
     private static final int MAX_CONNECTIONS = 64;
 
     private static final int BACKLOG = 1024;

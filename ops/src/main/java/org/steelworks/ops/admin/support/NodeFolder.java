@@ -3,7 +3,7 @@ package org.steelworks.ops.admin.support;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Finds the journal, logs and jobs in the folder that a user names as a node's. */
+/** Locates the journal, logs and jobs within a user-supplied node folder. */
 final class NodeFolder {
     private NodeFolder() {}
 

@@ -170,7 +170,10 @@ public final class ApiClient {
                 .DELETE()));
     }
 
-    /** Whether a job of this token can read a path of the cluster, and what the cluster sees there. */
+    /**
+     * Asks whether this token's jobs can read a path without an upload. The response describes the files at that path
+     * on the cluster.
+     */
     JsonNode inPlace(Path path, String identity) {
         return get(UPLOADS + "/in-place?identity=" + identity + "&path=" + encoded(path.toString()));
     }
@@ -199,8 +202,8 @@ public final class ApiClient {
     }
 
     /**
-     * Starts the download of a job. Each read of the body waits at most a minute; the whole body may take any time. If the
-     * control node does not answer, the call fails and the next call asks the next node.
+     * Starts downloading a job's archive, with a one-minute read timeout and no overall timeout. If the control node
+     * does not respond, the call fails and the next call uses the next node.
      *
      * @return a connection with the status 200, 202 or 412
      */

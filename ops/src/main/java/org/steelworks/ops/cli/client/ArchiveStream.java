@@ -19,8 +19,8 @@ import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.transfer.download.DownloadProtocol;
 
 /**
- * A job's archive as it arrives from the cluster. It returns only blocks whose checksum matches, and resumes after a broken
- * connection or a damaged block.
+ * Streams a job's archive from the cluster. It returns only blocks whose checksum matches, and resumes after a lost
+ * connection or a corrupt block.
  */
 final class ArchiveStream extends InputStream {
     private static final int CHECKSUM_BYTES = 2 * Digest128.BYTES;

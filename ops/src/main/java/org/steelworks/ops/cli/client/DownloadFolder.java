@@ -54,7 +54,7 @@ final class DownloadFolder implements Closeable {
         }
     }
 
-    /** Removes the temporary folders that killed downloads to the same target left. */
+    /** Removes temporary folders left by killed downloads to the same target. */
     private void removeAbandoned(String suffix) throws IOException {
         for (String name : store.list("")) {
             Matcher matcher = TEMPORARY.matcher(name);

@@ -100,7 +100,8 @@ public final class SubmitCommand implements Callable<Integer> {
         spec.commandLine().getOut().println(id);
         spec.commandLine().getOut().flush();
         RecipeWarnings.print(resolved, id, status(client), spec.commandLine().getErr());
-        // only a new job has a report of its examples; a repeated key may name a job with the earlier default weights
+        // Only a newly created job has an examples report. A reused idempotency key may refer to a job that has the
+        // legacy default mixture weights.
         if (key == null
                 || job.has("examples")
                 || WeightDefault.ofEarlierVersions(resolved).equals(resolved)) {
@@ -122,8 +123,9 @@ public final class SubmitCommand implements Callable<Integer> {
     }
 
     /**
-     * Earlier versions sent the recipe without uploads, and with other default weights and template. If the key is taken, those forms are
-     * tried too. They cannot create a job, because the key is taken.
+     * Submits the recipe. If the idempotency key was already used for a different recipe, retries with the forms that
+     * older clients sent: without uploads, and with the legacy default mixture weights and template. These retries can
+     * only match the existing job, never create one.
      */
     private JsonNode submitWithFallbacks(
             ApiClient client, ObjectNode body, Recipe resolved, Map<String, String> uploaded) {

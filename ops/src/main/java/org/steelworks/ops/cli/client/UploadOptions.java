@@ -35,10 +35,10 @@ public final class UploadOptions {
     private boolean never;
 
     /**
-     * Uploads the paths that exist here and that a job cannot read in place.
+     * Uploads the local paths that a job cannot read directly on the cluster.
      *
-     * @param paths absolute and normalized
-     * @return for each path that was uploaded, its path on the cluster
+     * @param paths absolute, normalized paths
+     * @return a map from each uploaded local path to its path on the cluster
      */
     public Map<String, String> upload(ApiClient client, Collection<Path> paths)
             throws IOException, InterruptedException {

@@ -22,9 +22,12 @@ import org.steelworks.ops.transfer.upload.LocalFiles;
 import org.steelworks.ops.transfer.upload.UploadManifest;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** Sends files and folders to a cluster, shows the progress on standard error, and resumes transfers that break off. */
+/** Uploads files and folders to a cluster, shows progress on standard error, and resumes interrupted transfers. */
 record Uploader(CommandSpec command, ApiClient client) {
-    /** Failures in a row with no byte stored between them. The pauses double from 1 s, to about a minute in all. */
+    /**
+     * The maximum number of consecutive retries without progress. The backoff doubles from 1 s and totals about a
+     * minute.
+     */
     private static final int RETRIES = 6;
 
     private static final Duration BUSY_POLL_INTERVAL = Duration.ofSeconds(1);
@@ -40,7 +43,7 @@ record Uploader(CommandSpec command, ApiClient client) {
         List<Upload> unfinished = new ArrayList<>();
         Map<String, String> remotePaths = new LinkedHashMap<>();
         try {
-            // all are announced first, so that a quota or a full disk refuses them before a byte is sent
+            // Register all uploads first, so that an exceeded quota or a full disk is detected before any data is sent.
             for (Upload upload : uploads) {
                 if (announce(upload)) {
                     unfinished.add(upload);
@@ -96,7 +99,7 @@ record Uploader(CommandSpec command, ApiClient client) {
         }
     }
 
-    /** @return the upload's folder on the cluster */
+    /** Transfers all missing data, with retries, and returns the upload's folder on the cluster. */
     private String complete(Upload upload) throws IOException, InterruptedException {
         long total = upload.manifest().bytes();
         long stored = -1;
@@ -153,7 +156,7 @@ record Uploader(CommandSpec command, ApiClient client) {
         long total = upload.manifest().bytes();
         long done = total - missingBytes(state);
         for (JsonNode missing : state.path("missing")) {
-            // only announced files are sent, whatever path the answer names
+            // Send only files listed in the manifest, regardless of the path in the server's response.
             UploadManifest.Entry file = upload.manifest()
                     .entry(missing.path("path").asText())
                     .orElseThrow(() -> new IOException("the cluster asks for a file that is not part of the upload"));

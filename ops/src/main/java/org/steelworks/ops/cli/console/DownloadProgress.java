@@ -7,7 +7,7 @@ import picocli.CommandLine.Model.CommandSpec;
 
 /** Shows the download of one model on standard error. Not thread-safe. */
 public final class DownloadProgress implements HubProgress, AutoCloseable {
-    /** Smaller downloads, such as a configuration, are not announced with a permanent line. */
+    /** Smaller downloads, such as a config file, do not print a "Downloading" message. */
     private static final long ANNOUNCED_BYTES = 100_000;
 
     private final CommandSpec command;

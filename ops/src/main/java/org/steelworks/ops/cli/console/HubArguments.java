@@ -23,15 +23,19 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
- * Arguments that may be hub names. A {@link Path} argument with one of these converters is replaced by its folder in the
- * cache once the whole command line is known to be valid, so the command itself sees only local folders.
+ * Resolves command-line arguments that may be Hugging Face Hub names. Once the whole command line has been validated, a
+ * {@link Path} argument with one of these converters is downloaded and replaced by its cache folder. Commands therefore
+ * receive only local paths.
  */
 public final class HubArguments {
     public static final String MODEL =
             "Model folder, checkpoint, run folder, RUN@STEP or Hugging Face Hub name (owner/name[@revision]).";
     public static final String TOKENIZER = "Tokenizer folder or Hugging Face Hub name.";
 
-    /** The option that replaces the base model of an adapter, which is then not downloaded. */
+    /**
+     * The option that overrides an adapter's base model. If it is given, the adapter's recorded base model is not
+     * downloaded.
+     */
     public static final String BASE = "--base";
 
     /** Marks an argument that names a whole model. */

@@ -17,7 +17,7 @@ public interface Invocation {
     /** The actor system for preprocessing in this process. The caller closes it. */
     LocalPrepare preprocessing();
 
-    /** Prints a line of progress to standard error, unless the user asked for none. */
+    /** Prints a progress message to standard error, except in quiet mode. */
     default void note(String line) {
         if (!quiet()) {
             streams().err().println(line);

@@ -4,12 +4,12 @@ import org.steelworks.data.finetune.row.InputReport;
 import org.steelworks.ops.run.replay.Replay;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** Shows a replay on the console, with the time left. */
+/** Shows the progress and remaining time of a replay, which recomputes a run's training steps. */
 public final class ReplayProgress implements Replay.Listener, AutoCloseable {
 
     private final CommandSpec command;
     private final String label;
-    /** Null until a step is computed, so that opening the data does not count for the time left. */
+    /** Null until the first step is computed, so that data loading does not skew the time estimate. */
     private ProgressLine line;
 
     public ReplayProgress(CommandSpec command, String label) {

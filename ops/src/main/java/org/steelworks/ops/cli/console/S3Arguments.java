@@ -17,7 +17,7 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.TypeConversionException;
 
-/** The S3 URLs of a command, and the progress of their transfers. */
+/** Resolves a command's S3 URL arguments, and shows the progress of their transfers. */
 public final class S3Arguments {
     private S3Arguments() {}
 

@@ -6,15 +6,18 @@ import java.util.regex.Pattern;
 import org.steelworks.data.finetune.row.InputReport;
 import org.steelworks.ops.run.history.Sample;
 
-/** Prints the samples of a run. Their text cannot control the terminal, and is indented so that it cannot pass for a heading. */
+/**
+ * Prints a run's training samples. Control characters are escaped, and sample text is indented so that it cannot be
+ * mistaken for a heading.
+ */
 public final class SampleText {
 
-    /** Control characters other than tab and line feed, and the characters that reverse the direction of text. */
+    /** Control characters other than tab and line feed, and Unicode bidirectional controls. */
     private static final Pattern CONTROL = Pattern.compile("[\\p{Cc}\\u202a-\\u202e\\u2066-\\u2069&&[^\\t\\n]]");
 
     private SampleText() {}
 
-    /** Text of any number of lines, with its control characters as escapes. JSON keeps its meaning. */
+    /** Escapes the control characters in multi-line text. The escapes are valid in JSON strings. */
     public static String escaped(String text) {
         return CONTROL.matcher(text).replaceAll(found -> Matcher.quoteReplacement(InputReport.visible(found.group())));
     }

@@ -9,7 +9,9 @@ import java.util.LongSummaryStatistics;
 import java.util.stream.Stream;
 import org.steelworks.ops.run.curves.LineChart;
 
-/** Curves in one chart for a terminal. Each curve is drawn with its letter, and a cell that several share has a dot. */
+/**
+ * Plots several curves in one terminal chart. Each curve is drawn with its own letter, and overlaps are drawn as a dot.
+ */
 public final class TextChart {
 
     private static final int ROWS = 14;

@@ -18,7 +18,7 @@ final class AssumedGpuPace {
     private static final double FP32_FLOPS = 8e12;
     private static final double MEMORY_BYTES_PER_SECOND = 600e9;
 
-    /** The host's time to launch the kernels of one layer, which limits small models. */
+    /** The kernel launch overhead per layer, which is the bottleneck for small models. */
     private static final double TRAINING_LAYER_SECONDS = 3e-3;
 
     private static final double DECODING_LAYER_SECONDS = 1.2e-3;

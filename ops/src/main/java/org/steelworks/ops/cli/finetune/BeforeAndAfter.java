@@ -114,7 +114,10 @@ record BeforeAndAfter(
         return question.prompt().get(question.prompt().size() - 1).text();
     }
 
-    /** Reasoning would fill the line, so only summary.json has it. */
+    /**
+     * Formats an answer for the console without its reasoning, which would fill the line. The full text is in
+     * summary.json.
+     */
     private static String shownAnswer(String text) {
         String answer = FinalAnswer.of(text);
         return answer.isBlank() && !text.isBlank() ? "(only reasoning, no answer)" : shown(answer);

@@ -13,7 +13,10 @@ import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.plan.GpuBudget;
 import org.steelworks.gpu.tensor.DeviceMissingException;
 
-/** Finds the hardware of a cluster's workers in its status. A job may get any worker, so the weakest one counts. */
+/**
+ * Derives the workers' hardware from a cluster's status. A job may be assigned any worker, so the plan assumes the
+ * weakest.
+ */
 final class ClusterHardware {
     private static final Set<String> UNAVAILABLE = Set.of("lost", "stopped", "drained");
     private static final GpuBudget ASSUMED_GPU = GpuBudget.ofSize(24L << 30);
@@ -32,7 +35,8 @@ final class ClusterHardware {
 
         GpuBudget gpu() {
             long total = processors().path("gpu_memory_bytes").asLong();
-            // A job frees its memory when it ends. The list may include GPUs that the node does not use.
+            // Ignore memory in use on a busy node, because the running job will free it. The device list may include
+            // GPUs that the node does not use.
             long used = busy
                     ? 0
                     : elements(figures.path("devices"))

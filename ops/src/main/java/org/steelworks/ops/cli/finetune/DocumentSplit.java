@@ -37,10 +37,10 @@ record DocumentSplit(Path folder, long leftOut) {
     private static final int SEQUENCE = 256;
     private static final int SHORT_SEQUENCE = 64;
 
-    /** A smaller text gets short sequences, so that it has enough steps. */
+    /** A corpus below this size uses short sequences, so that training has enough steps. */
     private static final long SMALL_BYTES = 50_000;
 
-    /** About ten short sequences. */
+    /** The minimum corpus size, which is about ten short sequences. */
     private static final long MIN_BYTES = 2_500;
 
     private static final int OPENING_CHARACTERS = 80;
@@ -97,7 +97,7 @@ record DocumentSplit(Path folder, long leftOut) {
         return PackRun.run(spec, progress -> {}).index();
     }
 
-    /** The start of each held-out passage as a prompt, and the rest as its answer. */
+    /** Splits each held-out passage into a prompt (its first characters) and a reference continuation. */
     static List<ExampleSplit.Question> openings(Path folder) throws IOException {
         List<ExampleSplit.Question> openings = new ArrayList<>();
         for (String line : Files.readAllLines(folder.resolve(ExampleSplit.HELD_OUT))) {

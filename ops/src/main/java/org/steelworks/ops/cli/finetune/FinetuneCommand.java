@@ -340,7 +340,7 @@ public final class FinetuneCommand implements Callable<Integer> {
         List<String> arguments = new ArrayList<>(List.of(
                 folder.recipe().toString(),
                 "--name=" + folder.dir().getFileName(),
-                // with --resume, this finds the job instead of adding a second one
+                // An idempotency key, so that --resume finds the existing job instead of submitting another.
                 "--key=finetune-"
                         + UUID.nameUUIDFromBytes((folder.dir() + " " + Files.getLastModifiedTime(folder.recipe()))
                                 .getBytes(StandardCharsets.UTF_8))));

@@ -19,40 +19,46 @@ record FinetuneRule(Model model, Data data, Method method) {
     static final int ALPHA = 32;
 
     /**
-     * The fraction of the time budget for one validation, and for one round of held-out answers. Each happens twice.
+     * The fraction of the time budget for one validation pass, and likewise for generating answers to the held-out
+     * prompts once. Each runs twice.
      */
     static final double EVAL_TIME_FRACTION = 0.03;
 
-    /** A smaller model has learnt too little for an adapter to build on, and needs higher rates. */
+    /** Models with fewer parameters are too weak to benefit from LoRA, and need higher learning rates. */
     private static final long TOY_PARAMETERS = 10_000_000;
 
     /** Above this token count, an adapter's capacity limits learning. */
     private static final double LORA_TOKENS = 20e6;
 
-    /** In a short run, many small steps learn more than a few large ones. */
+    /**
+     * The step count that the batch size is chosen for. In a short run, many small batches train better than a few
+     * large ones.
+     */
     private static final int TARGET_STEPS = 200;
 
     private static final int MIN_STEPS = 40;
     private static final int MAX_BATCH = 32;
 
-    /** Longer packed rows spend their time on masked attention. */
+    /** The target length of a packed sequence. Longer sequences waste compute on masked attention between examples. */
     private static final int PACKED_TOKENS = 512;
 
     private static final int MICRO_BATCH_TOKENS = 1024;
 
-    /** A GPU waits for the launches of its kernels unless micro-batches are large. */
+    /** GPUs need large micro-batches to amortize the kernel launch overhead. */
     private static final int GPU_MICRO_BATCH_TOKENS = 8192;
 
     /** Examples up to this length are never left out as outliers. */
     private static final int ALWAYS_KEPT_TOKENS = 256;
 
-    /** Answers up to this mean length give little signal per example, so they are repeated more often. */
+    /**
+     * Answers up to this mean length, such as class labels, give little signal per example, so SFT runs more epochs.
+     */
     private static final int LABEL_TOKENS = 16;
 
     /** The hidden size to which the base learning rates refer. */
     private static final double BASE_WIDTH = 576;
 
-    /** If a model gives its greedy answer with this probability, most groups of samples have equal rewards. */
+    /** If the greedy completion has at least this probability, most GRPO groups have identical rewards. */
     private static final double CONFIDENT = 0.9;
 
     enum Method {
@@ -62,8 +68,10 @@ record FinetuneRule(Model model, Data data, Method method) {
     }
 
     /**
-     * @param dense false for Steel-LLM's mixture layers, which support neither packing nor adapters
-     * @param knowsMarkers whether the model was trained on the special tokens of the chat format
+     * The properties of the model to fine-tune.
+     *
+     * @param dense false for Steel-LLM's MoE layers, which support neither packing nor LoRA
+     * @param knowsMarkers whether the model was trained on the special tokens of the chat template
      */
     record Model(long parameters, int width, int context, boolean dense, boolean knowsMarkers) {
         boolean isToy() {
@@ -89,14 +97,14 @@ record FinetuneRule(Model model, Data data, Method method) {
      */
     record Shape(boolean lora, int length, int rows, int microBatch, boolean packed, boolean recomputes) {}
 
-    /** Estimates for the machine that trains. */
+    /** Speed and memory estimates for the training hardware. */
     interface Machine {
         double stepSeconds(Shape shape);
 
         /** Empty if the shape fits into memory. */
         Optional<Shortage> shortage(Shape shape);
 
-        /** GPUs that could share a step; 0 on CPUs. */
+        /** Returns the number of GPUs available for data parallelism, or 0 for CPU training. */
         int gpus();
     }
 
@@ -106,9 +114,12 @@ record FinetuneRule(Model model, Data data, Method method) {
     private record MethodChoice(boolean lora, String reason) {}
 
     /**
-     * @param budget seconds for the whole command
-     * @param overhead seconds that are used already, or needed for anything but steps and validations
-     * @throws IllegalArgumentException if the examples, the model or one step do not fit
+     * Chooses the hyperparameters.
+     *
+     * @param budget the time limit of the whole command, in seconds
+     * @param overhead the seconds already spent, plus those reserved for work other than training and validation
+     * @throws IllegalArgumentException if most examples exceed the context length, the model does not fit in memory, or
+     *     one step exceeds the time limit
      */
     Choice choose(Machine machine, double budget, double overhead) {
         // training gets at least half of the budget, even if start-up then makes the command exceed it
@@ -170,7 +181,7 @@ record FinetuneRule(Model model, Data data, Method method) {
         return new MethodChoice(true, "it is faster than full training and learns as much from this amount of data");
     }
 
-    /** The sequence length that keeps all examples but outliers, which would make every step slow. */
+    /** Returns the sequence length that covers all examples except long outliers, which would slow down every step. */
     int maxLength() {
         if (data.lengthQuantile(0.5) > model.context()) {
             throw new IllegalArgumentException(format(
@@ -263,7 +274,10 @@ record FinetuneRule(Model model, Data data, Method method) {
                         singleRow.lora(), singleRow.length(), singleRow.rows(), rows, singleRow.packed(), false));
     }
 
-    /** Refuses a model that does not fit however short the examples are. Call it on a rule with minimal data. */
+    /**
+     * Throws if the model does not fit in memory at any sequence length. Call this on a rule built with minimal
+     * placeholder data.
+     */
     void requireMemory(Machine machine) {
         boolean lora = method(machine).lora();
         if (!fits(machine, smallest(lora))) {
@@ -302,7 +316,7 @@ record FinetuneRule(Model model, Data data, Method method) {
             supervisedRate = 2e-3;
         }
         boolean supervised = data.kind() == RunKind.SFT || data.kind() == RunKind.PRETRAIN;
-        // few groups of a short GRPO run have different rewards, so each of them must move the adapter far
+        // In a short GRPO run, few groups have a non-zero advantage, so LoRA needs a higher learning rate than for DPO.
         double adapterShare = data.kind() == RunKind.GRPO ? 1.0 / 2 : 1.0 / 6;
         double rate = supervisedRate * (supervised ? 1 : lora ? adapterShare : 1.0 / 10);
         return new BigDecimal(rate).round(new MathContext(2)).doubleValue();

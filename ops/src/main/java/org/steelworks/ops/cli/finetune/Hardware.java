@@ -23,7 +23,7 @@ record Hardware(boolean local, List<GpuBudget> gpus, int workers, int perMachine
     /** The memory reserved for the node process. */
     private static final long NODE_BYTES = 1L << 30;
 
-    /** This machine, with a worker for each of these GPUs, or else with one worker that has all cores. */
+    /** Describes this machine, with one worker per GPU, or a single CPU worker if {@code gpus} is empty. */
     static Hardware ofThisMachine(List<GpuBudget> gpus) {
         int workers = Math.max(1, gpus.size());
         return new Hardware(

@@ -43,7 +43,7 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
     private static final int SHORT_TOKENS = 64;
     private static final int REWARDED_TOKENS = 256;
 
-    /** A model may reason for this long even if the expected answers have no reasoning. */
+    /** The minimum token budget for reasoning, which applies even if the expected answers contain none. */
     private static final int MIN_REASONING_TOKENS = 512;
 
     /** Extra tokens for the end token, and to detect that an answer is too long. */
@@ -56,7 +56,7 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
      */
     record Answer(int question, String text, int tokens, double probability) {}
 
-    /** Generates the starting model's answers to as many questions as fit into the time. */
+    /** Generates the initial model's answers to as many held-out questions as the time limit allows. */
     static HeldOutAnswers before(
             Path path, RunSpec.Training run, ModelDevice device, List<ExampleSplit.Question> questions, double seconds)
             throws IOException, InterruptedException {
@@ -87,7 +87,7 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
         }
     }
 
-    /** Generates another model's answers to the same questions. */
+    /** Generates the fine-tuned model's answers to the same questions. */
     HeldOutAnswers after(Path path, RunSpec.Training run, List<ExampleSplit.Question> questions)
             throws IOException, InterruptedException {
         try (LanguageModel model = load(path, run, DeviceChoice.forInference(run))) {
@@ -130,7 +130,7 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
 
     private static boolean fits(LanguageModel model, RunKind kind, ExampleSplit.Question question) throws IOException {
         try {
-            // the template of training may be a few tokens longer
+            // Leave a margin, because the chat template used for training may add a few tokens.
             return prompt(model, kind, question).length + SPARE_TOKENS
                     < model.spec().maxPositions();
         } catch (RefusedConversation e) {
@@ -187,7 +187,7 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
                             Math.exp(collector.logProb)));
                 }
                 if (end <= SHOWN) {
-                    // the first answers wait for the JIT compiler, so their time does not count
+                    // The first batch includes JIT warm-up, so start the timer after it.
                     startNs = System.nanoTime();
                 }
             }
@@ -195,7 +195,7 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
         return answers;
     }
 
-    /** The tokens of reasoning in the expected answers. */
+    /** Returns statistics of the reasoning length, in tokens, of the expected answers. */
     private static IntSummaryStatistics reasoningLengths(LanguageModel model, List<ExampleSplit.Question> questions)
             throws IOException {
         IntSummaryStatistics lengths = new IntSummaryStatistics();
@@ -208,7 +208,10 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
         return lengths;
     }
 
-    /** How many times longer the same questions will take once the model has learnt the data's reasoning. */
+    /**
+     * Estimates the factor by which generation will slow down once the model produces reasoning as long as the
+     * dataset's.
+     */
     private static double growth(List<Answer> answers, IntSummaryStatistics reasoning) {
         return Math.max(
                 1,

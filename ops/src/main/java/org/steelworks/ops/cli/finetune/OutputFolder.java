@@ -10,7 +10,10 @@ import java.util.stream.Stream;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
 
-/** The files of {@code --out}. The recipe is written last, so a folder that has one can be resumed. */
+/**
+ * The layout of the {@code --out} folder. The recipe is the last file that planning writes, so a folder with a recipe
+ * can be resumed.
+ */
 record OutputFolder(Path dir) {
     static final String SPLIT = "split";
 
@@ -35,7 +38,7 @@ record OutputFolder(Path dir) {
         return dir.resolve(SPLIT);
     }
 
-    /** The starting model's answers. */
+    /** The file with the initial model's answers to the held-out questions. */
     Path before() {
         return split().resolve("before.json");
     }
@@ -53,7 +56,10 @@ record OutputFolder(Path dir) {
         return Files.readString(request()).equals(request.identity());
     }
 
-    /** Creates the folder. Only what an interrupted start left behind is replaced. */
+    /**
+     * Creates the folder. Replaces the split folder of an interrupted earlier attempt, but fails if any other output
+     * exists.
+     */
     void begin(Request request) throws IOException {
         boolean reusable =
                 Files.exists(request()) && request.data().stream().noneMatch(path -> path.startsWith(split()));

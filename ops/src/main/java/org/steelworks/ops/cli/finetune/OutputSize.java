@@ -12,7 +12,10 @@ record OutputSize(RunSpec.Training run) {
     /** Bytes per parameter: the weight and two optimizer moments. */
     private static final int CHECKPOINT_BYTES = 3 * Float.BYTES;
 
-    /** A large model that a GPU computes in bf16 gains little from an export of twice the size. */
+    /**
+     * Returns whether to export in bf16. A large model trained in bf16 on a GPU gains little from an fp32 export of
+     * twice the size.
+     */
     boolean exportsBf16() {
         return run.train().device() == TrainSpec.Device.CUDA
                 && run.train().precision() == TrainSpec.Precision.BF16_MIXED

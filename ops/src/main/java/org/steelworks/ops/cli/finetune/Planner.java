@@ -51,13 +51,16 @@ import org.steelworks.ops.run.plan.Layout;
 import org.steelworks.ops.run.plan.PaceProbe;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** Splits the data, measures it and the machine, and writes the recipe that {@link FinetuneRule} chooses. */
+/**
+ * Plans a fine-tuning run. Splits the dataset, measures example lengths and step time, and writes a recipe with the
+ * hyperparameters that {@link FinetuneRule} chooses.
+ */
 final class Planner implements FinetuneRule.Machine {
     private static final String SAMPLE = "sample.jsonl";
     private static final int SAMPLE_ROWS = 2_000;
     private static final int SAMPLE_CHARACTERS = 2_000_000;
 
-    /** An empty system prompt must save this share of the tokens, and have this many examples to be learnt from. */
+    /** The minimum fraction of tokens that emptying the default system prompt must save. */
     private static final double MIN_SAVING = 0.1;
 
     private static final int MIN_EXAMPLES_FOR_EMPTY_SYSTEM = 200;
@@ -94,8 +97,8 @@ final class Planner implements FinetuneRule.Machine {
     private List<String> probeOverrides = List.of();
 
     /**
-     * @param deviceRequested whether the user named the device
-     * @param workerSettings the keys that {@code --workers} and {@code --threads} stand for
+     * @param deviceRequested whether the user specified the device
+     * @param workerSettings the recipe overrides derived from {@code --workers} and {@code --threads}
      */
     Planner(
             CommandSpec command,
@@ -161,7 +164,7 @@ final class Planner implements FinetuneRule.Machine {
                 .with("train.validate_batches", choice.validationBatches())
                 .with("checkpoint.every_minutes", choice.shape().lora() ? 2 : 10)
                 .with("checkpoint.keep", 1);
-        // a mistake in the user's settings is refused before the folder counts as started
+        // Validate the user's overrides before writing the recipe, which marks the folder as resumable.
         read(chosen);
         Files.deleteIfExists(folder.split().resolve(SAMPLE));
         OutputFolder.publish(
@@ -321,8 +324,8 @@ final class Planner implements FinetuneRule.Machine {
             draft = draft.with("dpo.beta", 0.1).with("dpo.sft_weight", 0.5).with("dpo.keep_reference", false);
         } else if (kind == RunKind.GRPO) {
             boolean builtIn = ObjectiveSpec.Grpo.REWARDS.contains(String.join(" ", request.reward()));
-            // A short run needs no reference pass to stay near its start. An entropy bonus would be the whole gradient
-            // of a step with equal rewards, and Adam would scale it up to a full update.
+            // A short run stays close to the initial policy without a KL penalty. If all rewards of a step were equal,
+            // an entropy bonus would be the only gradient, and Adam would scale it up to a full update.
             draft = draft.with("grpo.completions", COMPLETIONS)
                     .with("grpo.entropy", 0.0)
                     .with("grpo.kl", 0.0);
@@ -332,7 +335,9 @@ final class Planner implements FinetuneRule.Machine {
         }
     }
 
-    /** The training file is shuffled, so its start is a fair sample. */
+    /**
+     * Copies the first training examples to a sample file. The training file is shuffled, so the sample is unbiased.
+     */
     private void writeSample() throws IOException {
         try (BufferedReader in = Files.newBufferedReader(folder.split().resolve(ExampleSplit.TRAIN));
                 Writer out = Files.newBufferedWriter(folder.split().resolve(SAMPLE))) {
@@ -372,7 +377,10 @@ final class Planner implements FinetuneRule.Machine {
         return shorter;
     }
 
-    /** The reference answers may be bare numbers, so the starting model's own answers show how long completions are. */
+    /**
+     * Chooses GRPO's temperature and completion length from the initial model's own completions. The reference answers
+     * may be bare numbers, so their length is no guide.
+     */
     private void chooseSampling(int promptTokens, Lengths prompts) throws IOException, InterruptedException {
         RunSpec.Training run = read(draft.with("grpo.prompt_tokens", 1).with("grpo.new_tokens", 1))
                 .training();
@@ -446,9 +454,10 @@ final class Planner implements FinetuneRule.Machine {
                 model.maxPositions(),
                 !model.feedForward().mixesPositions(),
                 knowsMarkers);
-        // a toy model's matmuls are too small to gain from threads, or from a CPU's bf16
+        // A tiny model's matmuls are too small to benefit from multiple threads or CPU bf16.
         boolean mixed = !size.isToy() && hardware.cpuBf16();
-        // one worker with all cores holds the model once, and a small batch has no work for a second one
+        // One multi-threaded worker needs only one copy of the model, and a small batch cannot keep a second worker
+        // busy.
         int threads = size.isToy() ? 1 : Runtime.getRuntime().availableProcessors();
         if (hardware.hasGpus()) {
             draft = draft.with("train.device", TrainSpec.Device.CUDA.key());
@@ -509,7 +518,7 @@ final class Planner implements FinetuneRule.Machine {
                 return measured(run, workload, 1);
             }
             if (!DeviceFacts.hasNativeBf16(Placement.HOST)) {
-                // this CPU would emulate the cluster's bf16
+                // This CPU has no native bf16, so measure in fp32 to avoid timing an emulation.
                 run = read(shaped(shape).withAll(probeOverrides).with("train.precision", "fp32"))
                         .training();
             }
@@ -537,7 +546,7 @@ final class Planner implements FinetuneRule.Machine {
     private Optional<Shortage> shortageOf(RecipeDraft keys) {
         RunSpec.Training run = read(keys).training();
         if (hardware.hasGpus()) {
-            // the user's settings may ask for what the card lacks
+            // The user's overrides may select a precision that the GPU does not support.
             gpuRefusal(run.model().spec(), run.train().precision()).ifPresent(reason -> {
                 throw new DeviceMissingException(reason);
             });
@@ -550,7 +559,10 @@ final class Planner implements FinetuneRule.Machine {
         return hardware.gpus().size();
     }
 
-    /** Reads a draft as the recipe of the folder, with the user's settings and with placeholders for required keys. */
+    /**
+     * Parses a draft as if it were the output folder's recipe, after adding placeholders for required keys and the
+     * user's overrides.
+     */
     private Recipe read(RecipeDraft keys) {
         RecipeDraft complete = keys.withDefault("train.steps", 1)
                 .withDefault("train.global_batch", 1)

@@ -5,7 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The keys of a recipe that is being chosen, with their values as YAML. Immutable. */
+/** An immutable builder for a recipe, which maps dotted keys to YAML values. */
 final class RecipeDraft {
     private final Map<String, String> values;
 

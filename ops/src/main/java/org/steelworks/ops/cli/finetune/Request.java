@@ -28,7 +28,7 @@ record Request(
         return 60 * minutes;
     }
 
-    /** Equal for requests that lead to the same run. */
+    /** Returns a canonical string that is equal for requests that produce the same run. */
     String identity() {
         return List.of(model, data, new TreeMap<>(columns), reward, method, minutes, settings)
                 .toString();

@@ -55,7 +55,7 @@ public final class BenchCommand implements Runnable {
     @Spec
     private CommandSpec spec;
 
-    /** The dimensions that every measured model has. */
+    /** The model size options that all model benchmarks share. */
     static final class Size {
         @Option(
                 names = "--hidden",

@@ -51,9 +51,10 @@ final class Conversation {
     }
 
     /**
-     * Adds an output with both tags around its reasoning. Templates need them to tell earlier reasoning from answers.
+     * Appends an assistant turn, adding any missing opening or closing reasoning tag. Chat templates need both tags to
+     * separate reasoning from the answer.
      *
-     * @param startsInside whether the prompt has opened the reasoning block
+     * @param startsInside whether the prompt has already opened the reasoning block
      */
     void assistant(String output, boolean startsInside) {
         String text = FinalAnswer.withOpeningTag(output, startsInside);

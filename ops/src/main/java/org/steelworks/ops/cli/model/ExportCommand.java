@@ -203,7 +203,10 @@ public final class ExportCommand implements Callable<Integer> {
         }
     }
 
-    /** A fine-tuned model keeps its prompt, and a Hugging Face folder its generation settings. */
+    /**
+     * Returns the chat and generation settings to export. A fine-tuned model keeps its chat template, and a Hugging
+     * Face model keeps its generation config.
+     */
     private static ModelUsage usage(ModelFolder model, Path tokenizerDir) throws IOException {
         Optional<TrainedPrompt> trained =
                 tokenizerDir == null ? Optional.empty() : TrainedPrompt.of(model, tokenizerDir);

@@ -186,7 +186,10 @@ public final class ServeCommand implements Callable<Integer> {
         }
     }
 
-    /** A hub model is downloaded now, and is served under its hub name unless it is given another. */
+    /**
+     * Resolves a MODEL argument to a local folder, downloading it if it is a hub model. A hub model is served under its
+     * hub name unless NAME= is given.
+     */
     private String local(String model) {
         int equals = model.indexOf('=');
         Path argument = Path.of(model.substring(equals + 1));

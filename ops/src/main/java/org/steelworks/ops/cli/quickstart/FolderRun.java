@@ -55,7 +55,14 @@ final class FolderRun {
         this.stages = stages;
     }
 
-    /** The exported model, the hash of its weights, the text that the untrained model generated, and the device for both. */
+    /**
+     * The result of training and exporting.
+     *
+     * @param model the exported model's folder
+     * @param sha256 the hash of its weights
+     * @param before a text sample from the untrained model
+     * @param device the device to use for inference
+     */
     record Trained(Path model, String sha256, String before, ModelDevice device) {}
 
     /** The stages of a quickstart; returns the summary file. */
@@ -109,10 +116,10 @@ final class FolderRun {
     }
 
     /**
-     * Samples the untrained model, trains it and exports it.
+     * Generates a sample from the untrained model, then trains and exports the model.
      *
-     * @param sampling if it is not greedy, the exported model samples by default too
-     * @param training returns the step to export
+     * @param sampling the sampling settings. Unless they are greedy, the export enables sampling by default
+     * @param training runs the training and returns the step to export
      */
     Trained trainAndExport(Recipe recipe, String prompt, Sampling sampling, ModelCard card, Stages.Work<Long> training)
             throws Exception {
@@ -142,7 +149,10 @@ final class FolderRun {
                 DeviceChoice.forInference(recipe.training()));
     }
 
-    /** Trains to the end, and returns the last step. An interrupted run is resumed, and its earlier kills are counted. */
+    /**
+     * Trains to the end, killing workers along the way, and returns the last step. An interrupted run is resumed, and
+     * its earlier worker kills count towards {@code kills}.
+     */
     long train(LocalNode node, Recipe recipe, int kills) throws Exception {
         long steps = recipe.training().train().steps();
         RunRecord earlier = RunRecord.read(dir.resolve("run"));

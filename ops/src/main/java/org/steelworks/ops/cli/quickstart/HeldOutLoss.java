@@ -7,15 +7,15 @@ import java.util.NavigableMap;
 import java.util.Optional;
 
 /**
- * The loss on held-out text of the checkpoint that is exported: the one where that loss is lowest.
+ * The validation loss of the best checkpoint, which is the one that is exported.
  *
- * @param before loss of the untrained model
- * @param step of the checkpoint
- * @param loss at that step
- * @param last loss at the last validation
+ * @param before the loss of the untrained model
+ * @param step the step of the best checkpoint
+ * @param loss the loss at that step
+ * @param last the loss at the last validation
  */
 record HeldOutLoss(double before, long step, double loss, double last) {
-    /** A smaller rise is noise. */
+    /** Overfitting is reported if the final loss exceeds the best loss by this factor. A smaller increase is noise. */
     private static final double OVERFIT_RATIO = 1.02;
 
     /**

@@ -16,11 +16,14 @@ import java.util.List;
  */
 public final class HeldOutText {
     private static final double MAX_SHARE = 0.05;
-    /** Enough for a stable loss, and little enough to validate often. */
+    /** The maximum size of the held-out text: enough for a stable loss, but small enough to validate often. */
     private static final double MAX_BYTES = 50_000;
 
     private static final double PASSAGE_CHARACTERS = 1000;
-    /** A small text gets shorter passages. A character has up to 3 bytes, so this leaves room for two passages. */
+    /**
+     * Limits the passage length for small corpora. At up to 3 bytes per character, at least two passages fit in the
+     * held-out text.
+     */
     private static final double BYTES_PER_PASSAGE_CHARACTER = 8;
 
     private HeldOutText() {}
@@ -53,7 +56,9 @@ public final class HeldOutText {
         }
     }
 
-    /** Where the last {@code length} characters start, moved to the start of a line if one is near. */
+    /**
+     * Returns the index at which the last {@code length} characters start, moved back to a line start if one is near.
+     */
     private static int cut(String text, int length) {
         if (length >= text.length()) {
             return 0;

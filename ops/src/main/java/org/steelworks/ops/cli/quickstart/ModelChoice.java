@@ -13,7 +13,7 @@ import java.util.function.ToDoubleFunction;
  * @param textTokens the number of tokens in the packed text
  */
 record ModelChoice(Size size, int sequence, int microBatch, long steps, long textTokens) {
-    /** More epochs than this teach almost nothing. */
+    /** Further epochs bring almost no improvement. */
     static final int MAX_EPOCHS = 16;
     /**
      * Any model memorizes a text with fewer tokens within seconds, so training then stops after {@link #MAX_EPOCHS}
@@ -26,7 +26,7 @@ record ModelChoice(Size size, int sequence, int microBatch, long steps, long tex
     private static final int MIN_STEPS = 40;
     /** A short run learns more from many small steps than from few large ones. */
     private static final int TARGET_STEPS = 1000;
-    /** Smaller leaves compute inefficiently. */
+    /** The micro-batch is not reduced below this many tokens, because smaller ones are inefficient. */
     private static final int MIN_LEAF_TOKENS = 256;
     /** With fewer training tokens per parameter, a large model does worse than a smaller one. */
     private static final double TOKENS_PER_PARAMETER = 5;

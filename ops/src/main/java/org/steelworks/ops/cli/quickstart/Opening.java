@@ -33,7 +33,7 @@ record Opening(List<String> prompts, String question) {
 
     private static final Pattern ANSWER = Pattern.compile("<\\|im_start\\|>assistant\n([^<]+)");
 
-    /** A line that starts like a sentence, up to the end of the sentence or as far as a wrapped line goes. */
+    /** Matches the start of a line that looks like a sentence, up to the end of the sentence or about 50 characters. */
     private static final Pattern SENTENCE =
             Pattern.compile("(?:\\p{Lu}[\\p{Ll} ]|\\p{Lo})(?:.{5,50}?(?:[。！？]|\\p{L}[.!?](?: |$))|.{50})");
 
@@ -43,10 +43,11 @@ record Opening(List<String> prompts, String question) {
     private static final int MAX_CANDIDATES = 10_000;
 
     /**
-     * Prefers sentences to code and markup, prose to the answers of conversations, and held-out text to the rest.
+     * Selects the prompts. Prefers sentences to code and markup, prose to assistant turns, and held-out text to
+     * training text.
      *
-     * @param heldOut files of text that is not trained on
-     * @param cleaned files of all text
+     * @param heldOut the held-out files
+     * @param cleaned all cleaned files
      */
     static Opening of(List<Path> heldOut, List<Path> cleaned) throws IOException {
         Candidates unseen = Candidates.in(heldOut);

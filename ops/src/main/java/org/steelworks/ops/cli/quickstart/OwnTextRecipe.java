@@ -79,7 +79,7 @@ final class OwnTextRecipe {
                 && DECAY.matcher(text).find();
     }
 
-    /** Changes the length of the folder's recipe; returns the recipe's path. */
+    /** Rewrites the step count and decay steps in the folder's recipe, and returns the recipe's path. */
     static Path revise(Path dir, long steps, long decaySteps) throws IOException {
         Path recipe = dir.resolve("recipe.yaml");
         String text = STEPS.matcher(Files.readString(recipe)).replaceFirst("  steps: " + steps);
@@ -171,7 +171,7 @@ final class OwnTextRecipe {
                 model.vocabSize() - 3,
                 validates ? interval : 0,
                 interval,
-                // a text that is read several times may have its lowest held-out loss at any checkpoint
+                // With several epochs, any checkpoint may have the lowest validation loss, so keep more of them.
                 choice.epochs() > 1 ? 4 * VALIDATIONS : VALIDATIONS / 2,
                 workers);
     }

@@ -41,7 +41,7 @@ import org.steelworks.ops.run.plan.PaceProbe;
  */
 public final class OwnTextRun {
     private static final String CLEANING_RECIPE = "steel-text-corrected";
-    /** Training gets this long even if the earlier stages have used the budget. */
+    /** The minimum training time, even if the earlier stages have used up the budget. */
     private static final double MIN_TRAINING_SECONDS = 15;
     /** Corrects the probe's speed, which omits the time that workers wait for each other. */
     private static final double PROBE_CORRECTION = 1.35;
@@ -89,8 +89,8 @@ public final class OwnTextRun {
     }
 
     private Path runStages(LocalNode node, long seed) throws Exception {
-        // reserve the node's start-up time: it exceeds the JVM's start-up plus the work after training, even on a busy
-        // machine
+        // Use the node's start-up time as an estimate of the time needed outside the measured stages. It exceeds JVM
+        // start-up plus post-training work, even on a busy machine.
         double finishSeconds = stages.elapsed();
         PrepareReport cleaned = stages.run(Stage.PREPARE, () -> clean(node));
         printReport(cleaned);
@@ -271,7 +271,10 @@ public final class OwnTextRun {
         return tokenizer;
     }
 
-    /** The recipe of the folder, or a new one for the text, this machine and the time that is left. */
+    /**
+     * Reads the folder's recipe. If there is none, first creates one sized for the corpus, this machine's speed and the
+     * remaining time.
+     */
     private Recipe recipe(ShardIndex index, double finishSeconds, long seed) throws IOException {
         Path file = dir.resolve("recipe.yaml");
         if (!Files.exists(file)) {

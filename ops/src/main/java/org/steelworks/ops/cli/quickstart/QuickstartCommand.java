@@ -123,7 +123,7 @@ public final class QuickstartCommand implements Callable<Integer> {
         }
         Path folder = dir == null ? Path.of("quickstart") : dir;
         List<GpuBudget> gpus = gpus(folder);
-        // a second worker would get the second card, which may be of another kind
+        // A second worker would use the second GPU, which may be a different model.
         int defaultWorkers = gpus.size() == 1 && CudaDevices.detect().names().size() > 1 ? 1 : 2;
         QuickstartSpec run = new QuickstartSpec(
                 folder, workers == null ? defaultWorkers : workers, kills == null ? 1 : kills, resume, port, seed);
@@ -161,7 +161,7 @@ public final class QuickstartCommand implements Callable<Integer> {
                 .run();
     }
 
-    /** A folder with a recipe keeps its device. */
+    /** Returns the GPUs to use. If the folder already has a recipe, that recipe's device is kept. */
     private List<GpuBudget> gpus(Path folder) throws IOException {
         Path recipe = folder.resolve("recipe.yaml");
         return DeviceChoice.gpus(

@@ -12,11 +12,12 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.data.shard.ShardIndex;
 
 /**
- * The quickstart's model and recipe: 0.7 million parameters that learn the bundled corpus in 800 steps of 1,024 tokens.
- * The steps are small because learning to recall the subject of a question takes many of them.
+ * The quickstart's model and recipe: 0.7 million parameters, trained on the bundled corpus for 800 steps of 1,024
+ * tokens. The batch is small because the model needs many optimizer steps to learn to recall the subject of a question.
  *
- * <p>The model acquires that recall abruptly. With this corpus and learning rate it does so in the first half of the
- * run. At a rate of 0.008, rounding decides whether it does so at all. After a change, compare several seeds.
+ * <p>That ability appears abruptly. With this corpus and learning rate, it appears in the first half of the run. At a
+ * learning rate of 0.008, floating-point rounding differences decide whether it appears at all. After a change, compare
+ * several seeds.
  */
 final class QuickstartRecipe {
     /** The number of leaves per step. */

@@ -79,7 +79,10 @@ final class Stages {
         }
     }
 
-    /** Packs into a subfolder with the tokenizer of the folder, unless that is done. */
+    /**
+     * Tokenizes the inputs with {@code dir/tokenizer} and packs them into shards in the given subfolder, unless that
+     * subfolder already has a shard index.
+     */
     ShardIndex pack(List<Path> inputs, String folder, int blockLength) throws IOException {
         Path shards = dir.resolve(folder);
         if (Files.exists(shards.resolve(ShardIndex.FILE))) {
@@ -107,7 +110,7 @@ final class Stages {
     }
 
     /**
-     * Exports to {@code model}, unless that is done.
+     * Exports to {@code dir/model} unless an export exists.
      *
      * @param doSample whether the exported model samples by default instead of decoding greedily
      */

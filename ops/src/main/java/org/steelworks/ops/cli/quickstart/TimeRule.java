@@ -13,17 +13,26 @@ import org.steelworks.gpu.optim.LearningRateSchedule;
  * @param maxSteps the maximum number of steps
  */
 record TimeRule(double budget, double finishing, long maxSteps) {
-    /** Limits of the time that is reserved for the work after training, as shares of the budget. */
+    /** The bounds on the time reserved for post-training work, as fractions of the budget. */
     private static final double MIN_RESERVE = 0.03;
 
     private static final double MAX_RESERVE = 0.10;
-    /** The target is this share of the budget before the deadline, so that a slower decay can still finish. */
+    /**
+     * The gap between the target end time and the deadline, as a fraction of the budget. It lets the decay phase finish
+     * even if steps slow down.
+     */
     private static final double MARGIN = 0.04;
-    /** Training may end this share of the budget before or after its target. */
+    /** The allowed deviation from the target end time, as a fraction of the budget. */
     private static final double TOLERANCE = 0.025;
-    /** Corrections restart the job, so a small error waits until this share of the steps, shortly before the decay. */
+    /**
+     * Changing the step count restarts the job, so small corrections are deferred until this fraction of the steps is
+     * done, shortly before the decay phase.
+     */
     private static final double LATE = 0.8;
-    /** An error of this factor is corrected once {@link #EARLY} of the budget is used, to keep the progress line true. */
+    /**
+     * If the step count is off by more than this factor, it is corrected once the fraction {@link #EARLY} of the budget
+     * is used. This keeps the progress display accurate.
+     */
     private static final double LARGE_ERROR = 1.5;
 
     private static final double EARLY = 0.4;

@@ -77,7 +77,10 @@ final class TimedTraining {
 
     private record Mark(long step, double seconds) {}
 
-    /** Shows one job, measures its speed, and stops it when its steps do not fit the time. */
+    /**
+     * Displays a job's progress and measures its speed. Stops the job if the time is up or the step count needs
+     * correcting.
+     */
     private final class Watch implements JobFollower.Listener {
         private final LocalNode node;
         private final TrainSpec train;

@@ -38,7 +38,7 @@ public final class HubRecipes {
         }
     }
 
-    /** The hub models of the run in a folder, or of the stages of the pipeline in it. */
+    /** Returns the Hub models recorded by the run in {@code dir}, or by each stage if it holds a pipeline. */
     private static List<HubUse> recorded(Path dir) {
         if (dir == null) {
             return List.of();
@@ -55,12 +55,12 @@ public final class HubRecipes {
             }
             return uses;
         } catch (IOException e) {
-            // a new run has no folder yet; one that cannot be read is reported when the run opens it
+            // A new run has no folder yet. An unreadable folder is reported later, when the run opens it.
             return uses;
         }
     }
 
-    /** Downloads all that a run of the recipe needs. */
+    /** Downloads all Hub models and tokenizers that the recipe references. */
     public static void download(CommandSpec command, Recipe recipe) {
         warnOfMissing(command, recipe);
         recipe.hubModels().forEach(use -> HubArguments.fetch(command, use.name(), use.part()));

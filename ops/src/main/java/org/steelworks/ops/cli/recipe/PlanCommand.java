@@ -56,7 +56,10 @@ import picocli.CommandLine.TypeConversionException;
 public final class PlanCommand implements Callable<Integer> {
     /** Bytes per parameter: the weight and two optimizer moments in fp32. */
     private static final int STATE_BYTES = 12;
-    /** A spare is recommended if the loss of a worker multiplies the busiest worker's leaves by this much. */
+    /**
+     * A spare worker is recommended if losing a worker would multiply the busiest worker's load, in leaves, by at least
+     * this factor.
+     */
     private static final double SPARE_THRESHOLD = 1.5;
 
     @Spec
@@ -178,7 +181,10 @@ public final class PlanCommand implements Callable<Integer> {
                 source.passes() == 0 ? null : source.passes());
     }
 
-    /** The workers of a machine share one copy of the reference model or the frozen weights. */
+    /**
+     * Returns the host memory that a machine's workers need. They share one copy of the reference model or frozen
+     * weights.
+     */
     private static long hostBytes(PlanReport plan, long workerBytes, int workers) {
         Map<String, Long> memory = plan.memoryPerWorker();
         long shared = memory.getOrDefault("reference", 0L) + memory.getOrDefault("frozen_weights", 0L);
@@ -201,12 +207,17 @@ public final class PlanCommand implements Callable<Integer> {
         }
     }
 
-    /** @param localWorkers the number of workers on this machine */
+    /**
+     * Returns a message if the run does not fit in this machine's memory.
+     *
+     * @param localWorkers the number of workers on this machine
+     */
     private static List<String> shortages(PlanReport plan, int localWorkers) {
         List<String> shortages = new ArrayList<>();
         long needed = hostBytes(plan, plan.memoryPerWorker().get("total"), localWorkers);
         long available = MachineFacts.read().memoryBytes();
-        // a machine that lacks the recipe's device is not the one that will train
+        // Without a speed estimate, this machine lacks the recipe's device. It will not run the training, so its memory
+        // is irrelevant.
         if (needed > available && plan.pace() != null) {
             shortages.add(localWorkers + " workers need " + PlanText.size(needed) + ", this machine has "
                     + PlanText.size(available)
@@ -368,7 +379,7 @@ public final class PlanCommand implements Callable<Integer> {
                 network.seconds(traffic));
     }
 
-    /** The step time with one machine, and with half, as many and twice as many as planned. */
+    /** Estimates the step time for one machine, and for 0.5, 1 and 2 times the planned number of machines. */
     private List<PlanReport.Scaling> scaling(PaceProbe probe, Layout layout, NetworkPlan network) {
         return IntStream.of(1, machines / 2, machines, 2 * machines)
                 .distinct()

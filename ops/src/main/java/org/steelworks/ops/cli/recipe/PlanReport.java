@@ -7,11 +7,12 @@ import java.util.Map;
 import org.steelworks.core.json.SnakeCase;
 
 /**
- * The result of {@code steel plan}. A part that does not apply is null, and is absent from the JSON.
+ * The result of {@code steel plan}. Components that do not apply are null and are omitted from the JSON.
  *
- * @param trainedParameters the size of the LoRA adapter
- * @param memoryPerWorker bytes by use, followed by their total
- * @param paceUnknown why {@code pace} is null
+ * @param trainedParameters the LoRA adapter's parameter count
+ * @param memoryPerWorker host memory in bytes by category, followed by the total
+ * @param pace the estimated throughput and duration
+ * @param paceUnknown the reason why {@code pace} is null
  */
 @SnakeCase
 @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -50,7 +51,7 @@ record PlanReport(
             Long deviceFreeBytes,
             boolean partialSumsOnHost) {}
 
-    /** What a worker needs after the loss of another. The last two components are null on CPUs. */
+    /** The requirements per worker after one worker fails. The last two components are null for CPU runs. */
     @SnakeCase
     @JsonInclude(JsonInclude.Include.NON_NULL)
     record OneFewer(
@@ -83,6 +84,6 @@ record PlanReport(
             double totalSeconds,
             double overheadSeconds) {}
 
-    /** Unknown counts are written as null. */
+    /** A dataset with its sample count and number of epochs ({@code passes}). Unknown values are null. */
     record Source(String path, Long samples, Double passes) {}
 }

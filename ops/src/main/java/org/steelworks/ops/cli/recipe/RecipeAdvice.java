@@ -40,7 +40,7 @@ public final class RecipeAdvice {
         return recipe.spec().kind() == RunKind.PRETRAIN ? new RecipeAdvice(recipe).all() : List.of();
     }
 
-    /** The passes of a pretraining recipe over its shard sets. */
+    /** Returns the number of epochs that a pretraining recipe runs over each of its datasets. */
     static SourcePasses passes(Recipe recipe) {
         RecipeAdvice shards = new RecipeAdvice(recipe);
         RunSpec.Training run = recipe.training();
@@ -70,7 +70,7 @@ public final class RecipeAdvice {
                 RecipeProblem.Code.CONTRADICTION, recipe.location(key), key, warning.problem(), warning.hint());
     }
 
-    /** Returns the end token from the shard index, or else from the tokenizer. */
+    /** Returns the EOS token ID from the shard index, or else from the tokenizer. */
     private OptionalInt endToken() {
         for (ShardSource source : spec.data().train()) {
             Optional<ShardIndex> index = index(Path.of(source.path()));
@@ -99,7 +99,7 @@ public final class RecipeAdvice {
         }
     }
 
-    /** Returns the number of blocks that hold text, or 0 if unknown. */
+    /** Returns the number of token blocks (training sequences) that hold text, or 0 if unknown. */
     private long blocks(Path path) {
         Optional<ShardIndex> index = index(path);
         if (index.isPresent()) {

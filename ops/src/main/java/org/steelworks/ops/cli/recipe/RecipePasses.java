@@ -8,15 +8,16 @@ import org.steelworks.ops.run.data.SourcePasses;
 import org.steelworks.ops.run.finetune.TuningPasses;
 import org.steelworks.ops.run.finetune.Workload;
 
-/** Estimates how many passes a recipe makes over each data source, before its run starts. Reads from disk. */
+/** Estimates the number of epochs over each data source of a recipe, before its run starts. Reads from disk. */
 public final class RecipePasses {
     private RecipePasses() {}
 
-    /** The passes and their warnings as lines, for a recipe of any kind and its stages. */
+    /** Returns printable lines with the epoch counts and related warnings, for a recipe of any kind and its stages. */
     public static List<String> ofJob(Recipe recipe) {
         List<String> lines = new ArrayList<>();
         if (recipe.spec() instanceof RunSpec.Training run) {
-            // encoding takes seconds, and only packing makes the number of rows a poor estimate
+            // Tokenizing takes seconds, so do it only with packing, which makes the example count a poor estimate of
+            // the sample count.
             boolean encodes = run.kind().isFineTuning()
                     && run.examples().packed()
                     && run.model().init() != null;
@@ -32,7 +33,7 @@ public final class RecipePasses {
         return lines;
     }
 
-    /** Returns no passes for a fork, whose data come from its parent's folder. */
+    /** Estimates the epochs per source. The result is empty for a fork, whose data comes from its parent's folder. */
     static SourcePasses of(Recipe recipe, Workload workload) {
         RunSpec.Training run = recipe.training();
         if (run.fork() != null) {

@@ -60,7 +60,10 @@ public final class RecipeWarnings {
         }
     }
 
-    /** Warns of an end token that LoRA cannot learn. A run logs this itself, so only commands that do not show its log call this. */
+    /**
+     * Warns if the end-of-turn token is untrained and LoRA cannot learn it. A run logs this itself, so only commands
+     * that do not show the run's log call this.
+     */
     public static void printEndToken(Recipe recipe, PrintWriter err) {
         UntrainedEnd.warning(recipe.training()).ifPresent(warning -> print(recipe, "", warning, err));
     }

@@ -42,7 +42,7 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true)
 public final class BlameCommand implements Callable<Integer> {
 
-    /** The minimum rise that counts as a spike, as a fraction of the usual level. */
+    /** The minimum increase that counts as a spike, as a fraction of the baseline. */
     private static final double LOSS_RISE = 0.02;
 
     private static final double NORM_RISE = 0.5;
@@ -135,7 +135,7 @@ public final class BlameCommand implements Callable<Integer> {
                 + (baseline == null ? "" : String.format(Locale.ROOT, " (usually %.4f)", baseline));
     }
 
-    /** JSON has no NaN. */
+    /** Writes non-finite values as null, because JSON cannot represent them. */
     private static void put(ObjectNode node, String key, double value) {
         node.put(key, Double.isFinite(value) ? (Double) value : null);
     }

@@ -36,7 +36,7 @@ import picocli.CommandLine.Model.CommandSpec;
 
 /** Restores and updates the S3 mirror of a run that is not training, with console output. */
 record ConsoleMirror(CommandSpec command) {
-    /** In a resolved recipe, this is the first key of its section. */
+    /** Matches {@code checkpoint.dir}, which is the first key of its section in a resolved recipe. */
     private static final Pattern CHECKPOINT_DIR = Pattern.compile("(?m)^(checkpoint:\n  dir: ).*");
 
     /**
@@ -57,8 +57,8 @@ record ConsoleMirror(CommandSpec command) {
     }
 
     /**
-     * The stages before the first one that has begun, in reverse. A repeated command therefore finishes an interrupted restore, and an
-     * ordinary resume does not need the storage.
+     * Returns the stages to restore: those before the first locally started stage, in reverse order. Rerunning the
+     * command therefore completes an interrupted restore, and a normal resume does not access S3.
      */
     static List<Path> restoreOrder(Collection<Path> stages) {
         List<Path> order = new ArrayList<>(
@@ -113,7 +113,11 @@ record ConsoleMirror(CommandSpec command) {
         }
     }
 
-    /** @param url replaces the mirror in the run's recipe, unless it is null */
+    /**
+     * Uploads whatever the mirror is missing from the run in {@code dir}.
+     *
+     * @param url overrides the mirror in the run's recipe, unless it is null
+     */
     void catchUp(Path dir, String url) throws IOException {
         Path recipe = dir.resolve(RunFolder.RECIPE);
         List<String> sets = url == null
@@ -148,7 +152,10 @@ record ConsoleMirror(CommandSpec command) {
         }
     }
 
-    /** A finished job does not start again, so its command updates the mirror. A failure must not keep later stages from training. */
+    /**
+     * Updates the mirror of a finished job, which is not restarted and so cannot do this itself. Failures other than a
+     * conflict only print a warning, so that later stages still run.
+     */
     void catchUpFinished(Path dir, String url) throws MirrorConflict {
         try {
             catchUp(dir, url);

@@ -73,7 +73,7 @@ public final class ContinueCommand implements Callable<Integer> {
         long last = Math.addExact(finished.steps(), Long.parseLong(steps.substring(1)));
         List<String> overrides = new ArrayList<>(List.of("train.steps=" + last));
         if (run.kind().isFineTuning()) {
-            // these recipes derive their length and the end of the decay from each other
+            // Fine-tuning recipes derive the step count and the decay length, so set both explicitly.
             overrides.addAll(List.of(
                     "train.epochs=0",
                     "train.schedule.decay_steps=" + finished.schedule().decaySteps()));

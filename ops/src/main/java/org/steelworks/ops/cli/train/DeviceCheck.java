@@ -15,7 +15,7 @@ import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.ops.run.finetune.Workload;
 import org.steelworks.ops.run.plan.WorkerNeeds;
 
-/** Refuses a run that this machine's GPU cannot compute, before a node starts. */
+/** Checks that this machine's GPU supports a run, before a node starts. */
 final class DeviceCheck {
     private DeviceCheck() {}
 

@@ -101,7 +101,7 @@ public final class ForkCommand implements Callable<Integer> {
             throw new CommandFailure(CommandFailure.USAGE, "--cooldown " + cooldown + ": give 1 or more steps");
         }
         ForkRequest request = new ForkRequest(step, sets, skip, cooldown == null ? 0 : cooldown);
-        // a fork that is resumed needs no parent any more
+        // Resuming a fork does not require its parent.
         if (!resume && VerifyFollower.isJob(parent.toString()) && !Files.exists(parent)) {
             return submit(request);
         }
@@ -123,7 +123,7 @@ public final class ForkCommand implements Callable<Integer> {
         Recipe recipe;
         try (RecordedRun run = RecordedRun.open(parent)) {
             recipe = request.recipe(run);
-            // a wrong --workers is refused before the replay
+            // Validate overrides such as --workers before the slow replay.
             RunRecipes.reader()
                     .read(
                             recipe.resolvedYaml(),

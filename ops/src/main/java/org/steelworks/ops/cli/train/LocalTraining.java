@@ -75,7 +75,7 @@ public final class LocalTraining {
         return overrides;
     }
 
-    /** Whether a folder has steps of a run. */
+    /** Whether a folder contains the metrics or ledger of a run. */
     static boolean holdsRun(Path folder) {
         return Files.exists(folder.resolve("metrics.jsonl")) || Files.exists(folder.resolve("ledger.jsonl"));
     }
@@ -120,7 +120,7 @@ public final class LocalTraining {
         if (recipe.training().train().device() == TrainSpec.Device.CUDA) {
             GpuBudget first = DeviceCheck.requireGpu(recipe.training());
             if (!holdsRun(folder)) {
-                // other GPUs may be free, and each worker checks its own
+                // Other GPUs may have more free memory than the first, and each worker checks its own GPU.
                 DeviceCheck.requireMemory(
                         recipe.training(),
                         slots > 1 ? first.idle() : first,
@@ -141,7 +141,7 @@ public final class LocalTraining {
                     RecipeWarnings.localCpus(recipe, slots, 1),
                     command.commandLine().getErr());
             if (!recipe.spec().kind().isFineTuning()) {
-                // a fine-tuning run reports its passes once its examples are encoded
+                // A fine-tuning run reports its epoch count later, once its examples are tokenized.
                 RecipePasses.ofJob(recipe).forEach(command.commandLine().getErr()::println);
             }
         }
@@ -179,14 +179,17 @@ public final class LocalTraining {
         boolean isDefault = recipe.settings().stream()
                 .anyMatch(setting -> setting.key().equals(FixedRecipeKeys.THREADS)
                         && setting.origin().kind() == Origin.Kind.BUILT_IN);
-        // GPU runs of earlier releases have another default
+        // GPU runs started by earlier releases used a different default thread count.
         boolean usesGpuDefault = isDefault && recipe.training().train().device() == TrainSpec.Device.CUDA;
         return threads == null && existingThreads != null && (usesGpuDefault || requested == existingThreads.recorded())
                 ? existingThreads.present()
                 : requested;
     }
 
-    /** Returns the recipe text to compare with the run's. A new chapter may change the thread count. */
+    /**
+     * Returns the resolved recipe text to compare with the existing run's. A changed thread count is ignored if a new
+     * chapter was requested.
+     */
     private String resolved(Recipe recipe, RunThreads existingThreads, int kernelThreads) {
         boolean mayChangeThreads = chapter.requested() && existingThreads != null;
         return RunThreads.withThreads(

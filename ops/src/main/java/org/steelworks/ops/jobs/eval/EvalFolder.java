@@ -26,7 +26,10 @@ import org.steelworks.ops.run.files.RunRecipes;
 final class EvalFolder {
     private static final String PINNED_RECIPE_FILE = "evaluation.yaml";
     private static final String METADATA_FILE = "evaluation.json";
-    /** Holds the model of {@code RUN@STEP} until it is scored. */
+    /**
+     * The subfolder for a {@code RUN@STEP} model that is rebuilt by replaying training steps. It is deleted after
+     * scoring.
+     */
     private static final String REPLAYED = "replayed";
 
     private final Path dir;
@@ -129,7 +132,7 @@ final class EvalFolder {
         return dir.resolve(EvalScores.FOLDER);
     }
 
-    /** The model and fingerprint that the first process reported; empty before there was one. */
+    /** Returns the metadata that the first evaluation process reported, or empty if none has reported yet. */
     Optional<EvalMetadata> metadata() throws IOException {
         Path file = dir.resolve(METADATA_FILE);
         try {

@@ -31,7 +31,7 @@ import org.steelworks.ops.transfer.copy.RunCopies;
 public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
     public sealed interface Command {}
 
-    /** Published on the node's event stream: whether the worker of a slot serves a run. */
+    /** An event on the node's event stream that reports whether a worker slot is in use by a training run. */
     public record SlotUse(int slot, boolean trains) implements Command {}
 
     private record Request(Order order) implements Command {}
@@ -71,13 +71,13 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
     private final int maxProcesses;
     private final Path log;
     private final RunCopies copies;
-    /** The copied model that each slot uses. */
+    /** For each slot, the run whose model was copied to this node for it. */
     private final Map<Integer, RunId> copied = new HashMap<>();
 
     private final Map<String, ProcessState> processes = new HashMap<>();
     /** Slots whose process has not exited yet. This includes killed processes, which still hold memory. */
     private final BitSet alive = new BitSet();
-    /** Slots whose GPU a training run uses. A reference pass does not use them. */
+    /** Slots whose GPU a training run uses. DPO reference model scoring avoids them. */
     private final BitSet training = new BitSet();
 
     /**

@@ -32,10 +32,10 @@ import org.steelworks.ops.run.files.RunNews;
 import org.steelworks.ops.run.scores.NextCheckpoint;
 
 /**
- * A job of kind {@code eval}. Distributes samples to processes across the cluster, and journals each answer as it
- * arrives. States: answering → publishing → ended.
+ * A job of kind {@code eval}. Distributes samples to processes across the cluster, and journals each result as it
+ * arrives. States: evaluating → writing results → ended.
  *
- * <p>Results do not depend on which process answers a sample. A relaunched job skips the samples in its journal. To
+ * <p>Results do not depend on which process evaluates a sample. A relaunched job skips the samples in its journal. To
  * score all checkpoints of a run, the job repeats this cycle for each, and waits for new ones while the run trains.
  *
  * <p>Blocks on the journal, so spawn it on the blocking dispatcher.
@@ -160,7 +160,7 @@ public final class EvalJob extends ProcessPoolJob {
         }
     }
 
-    // ---- answering
+    // ---- evaluating
 
     /**
      * Sets up the journal and tracker from the metadata that the first process reported, possibly before a relaunch.
@@ -243,7 +243,7 @@ public final class EvalJob extends ProcessPoolJob {
         }
     }
 
-    // ---- publishing
+    // ---- writing results
 
     private void publishIfComplete() throws IOException {
         if (tracker.done() < tracker.total()) {

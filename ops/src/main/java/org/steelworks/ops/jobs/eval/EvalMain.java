@@ -38,12 +38,12 @@ import org.steelworks.ops.run.finetune.EvalRewards;
 import org.steelworks.ops.run.scores.RunScores;
 
 /**
- * The main class of a child process that answers evaluation samples, writes the final results, verifies a run's steps,
- * or scores DPO pairs. It reads JSON lines from standard input, starting with a {@link Begin}, and exits when that
- * stream ends. {@link EvalProcess} is the parent's side.
+ * The main class of a child process that evaluates samples, writes the final results, verifies a run's steps, or scores
+ * DPO pairs. It reads JSON lines from standard input, starting with a {@link Begin}, and exits when that stream ends.
+ * {@link EvalProcess} is the parent's side.
  */
 public final class EvalMain {
-    /** Lines of standard output begin with one of these. */
+    /** The prefixes that identify the type of each line on standard output. */
     static final String ABOUT = "about ";
 
     static final String SAMPLE = "sample ";
@@ -57,7 +57,8 @@ public final class EvalMain {
      *
      * @param recipe the resolved recipe text
      * @param out the results folder, which holds the journal
-     * @param publish the evaluation's start time in epoch milliseconds to write the results, or 0 to serve requests
+     * @param publish 0 to serve sample requests. Any other value makes the process write the final results, and is the
+     *     evaluation's start time in epoch milliseconds.
      */
     record Begin(String recipe, String out, long publish) {
         int threads() throws IOException {

@@ -30,7 +30,8 @@ final class EvalProcess {
      * Starts the process. Both callbacks run on a dedicated thread.
      *
      * @param slot the worker slot whose GPU it uses
-     * @param confined whether it starts without the node's tokens, which a verification's reward command would inherit
+     * @param confined whether to remove the node's access tokens from its environment, so that a reward command run
+     *     during verification cannot inherit them
      * @param log the file for its standard error
      * @param onLine receives each output line
      * @param onExit receives the exit reason

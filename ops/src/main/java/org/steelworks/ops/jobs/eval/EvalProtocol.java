@@ -5,7 +5,7 @@ import org.apache.pekko.actor.typed.receptionist.ServiceKey;
 
 /**
  * Messages between an evaluation job and the nodes that run its processes. Messages may be lost, so the job resends its
- * orders and ignores duplicate answers.
+ * assignments and ignores duplicate results.
  */
 public final class EvalProtocol {
     /** The receptionist key of the evaluation hosts. */
@@ -24,7 +24,7 @@ public final class EvalProtocol {
      * @param task the task of the samples, or empty if none are assigned yet
      * @param from the first sample that the job still needs
      * @param to the end of the slice, exclusive
-     * @param confined whether a new process starts without the node's tokens
+     * @param confined whether a new process starts without the node's access tokens
      */
     public record Order(
             String process, String recipe, String task, long from, long to, ActorRef<Report> replyTo, boolean confined)
@@ -38,7 +38,7 @@ public final class EvalProtocol {
     /** The process has loaded the model. {@code about} is an {@link EvalMetadata} as JSON. */
     public record Ready(String process, String about) implements Report {}
 
-    /** The result of one sample of the current order. {@code line} is its line in the samples file. */
+    /** The result of one sample of the current assignment. {@code line} is its line in the samples file. */
     public record Answered(String process, long sample, String line) implements Report {}
 
     /** The process has exited or could not start. */

@@ -23,7 +23,7 @@ public final class EvalScores {
     private EvalScores() {}
 
     /**
-     * Scores by task and metric; empty before there are any.
+     * Returns the scores by task and metric, or an empty map if there are no results yet.
      *
      * @param job the job's folder
      */
@@ -39,7 +39,7 @@ public final class EvalScores {
         return scores;
     }
 
-    /** The newest results of a job's folder, with their samples; empty before there are any. */
+    /** Returns a job's newest results file with its samples files, or empty if there are no results yet. */
     public static Optional<ResultFiles> files(Path job) throws IOException {
         return file(job).map(ResultFiles::new);
     }

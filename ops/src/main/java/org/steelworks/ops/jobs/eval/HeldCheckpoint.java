@@ -31,7 +31,7 @@ final class HeldCheckpoint {
         this.folder = folder;
     }
 
-    /** Creates a handle without writing anything. Only a model that is a run's checkpoint can be held. */
+    /** Creates a handle without writing anything. Only a run's checkpoint can be pinned. */
     static HeldCheckpoint of(Path model, JobId job) {
         Path parent = model.getParent();
         boolean checkpoint = parent != null
@@ -72,7 +72,7 @@ final class HeldCheckpoint {
         return folder == null || Files.exists(model) || !Files.exists(copy()) ? model : copy();
     }
 
-    /** The folder of the job's held checkpoints, or empty if it holds none. */
+    /** Returns the folder of the job's pinned checkpoints, or empty if there are none. */
     Optional<Path> folder() throws IOException {
         if (folder == null || !Files.isDirectory(folder)) {
             return Optional.empty();

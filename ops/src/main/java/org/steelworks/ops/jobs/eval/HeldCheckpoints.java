@@ -19,7 +19,7 @@ final class HeldCheckpoints {
     }
 
     /**
-     * Holds all complete checkpoints before the given step.
+     * Pins all complete checkpoints before the given step.
      *
      * @param checkpoints the checkpoint folder, which need not exist
      */
@@ -37,7 +37,8 @@ final class HeldCheckpoints {
     }
 
     /**
-     * The folder of held checkpoints, or the run's own folder if none could be held. Null if that does not exist yet.
+     * Returns the folder of pinned checkpoints, or the run's checkpoint folder if none could be pinned. Returns null if
+     * that folder does not exist yet.
      */
     Path path() {
         return Files.isDirectory(path) ? path : null;

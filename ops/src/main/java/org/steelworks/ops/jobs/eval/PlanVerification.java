@@ -9,7 +9,7 @@ import org.steelworks.ops.platform.child.ChildTask;
 import org.steelworks.ops.platform.child.TaskProgress;
 import org.steelworks.ops.run.replay.ReplayPlan;
 
-/** Reads the ledger of the run that a job verifies, holds its checkpoints, and divides its steps into parts. */
+/** Plans a verification job: reads the run's ledger, pins its checkpoints and splits its steps into ranges. */
 record PlanVerification(JobId job, Recipe recipe, Path dir) implements ChildTask<PlanVerification.Planned> {
     record Planned(VerifyFolder folder, List<ReplayPlan.Part> parts) {}
 
@@ -23,7 +23,7 @@ record PlanVerification(JobId job, Recipe recipe, Path dir) implements ChildTask
         return "reading the run in " + recipe.verification().run();
     }
 
-    /** Only the job that gets the result releases the checkpoints. */
+    /** This task must not be killed, because its result is needed to release the pinned checkpoints. */
     @Override
     public boolean killable() {
         return false;

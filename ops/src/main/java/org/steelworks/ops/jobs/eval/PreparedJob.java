@@ -16,7 +16,10 @@ import org.steelworks.core.job.RunUpdate;
 import org.steelworks.ops.platform.child.ChildTask;
 import org.steelworks.ops.platform.child.JobTasks;
 
-/** Runs a task in a child process, and then hands all commands to the job that is made from its result. */
+/**
+ * Runs a setup task in a child process, creates the job actor from its result, and then forwards all commands to that
+ * actor.
+ */
 final class PreparedJob extends AbstractBehavior<PreparedJob.Message> {
 
     sealed interface Message {}

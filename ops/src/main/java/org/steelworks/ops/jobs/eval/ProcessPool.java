@@ -101,7 +101,7 @@ final class ProcessPool {
         backoffUntilNs.keySet().retainAll(reachable);
     }
 
-    /** The processes of a node that left the cluster. */
+    /** Returns the processes on a host. */
     List<RemoteProcess> processesOn(ActorRef<Order> host) {
         return processes.values().stream()
                 .filter(process -> process.host.equals(host))
@@ -129,7 +129,7 @@ final class ProcessPool {
                 new Order(process.name, "", slice.task(), slice.from(), slice.to(), process.listener, confined));
     }
 
-    /** Periodically resends each process's order, because the order or its answers may have been lost. */
+    /** Periodically resends each process's work request, because the request or its replies may have been lost. */
     void resendOrders(long nowNs, Function<RemoteProcess, Optional<SampleTracker.Slice>> outstanding) {
         for (RemoteProcess process : processes.values()) {
             if (nowNs - process.lastSentNs >= RESEND_INTERVAL_NS) {

@@ -36,9 +36,9 @@ import org.steelworks.ops.run.finetune.ScoreFile;
 import org.steelworks.ops.transfer.copy.RunFilesHost;
 
 /**
- * Scores the pairs of a DPO run with the reference model, in processes on the GPU nodes. Each pair gets its own forward
- * pass, and all processes have the same weights and fingerprint. The scores therefore do not depend on which process
- * computes them.
+ * Precomputes the reference model's log-probabilities for the preference pairs of a DPO run, in processes on the GPU
+ * nodes. Each pair gets its own forward pass, and all processes have the same weights and fingerprint. The results
+ * therefore do not depend on which process computes them.
  */
 public final class ReferenceJob extends ProcessPoolJob {
     private static final String TASK = "pairs";
@@ -47,7 +47,7 @@ public final class ReferenceJob extends ProcessPoolJob {
     private final CompletableFuture<ReferencePass.Scored> result;
     private final int pairBytes;
     private final ScoreFile scores;
-    /** The Base64-encoded tokens of each process's current order. */
+    /** The Base64-encoded tokens of the slice assigned to each process. */
     private final Map<String, String> tokens = new HashMap<>();
 
     // null until the first process is ready

@@ -13,9 +13,9 @@ import java.util.function.Consumer;
 import org.steelworks.ops.run.finetune.ReferenceScorer;
 
 /**
- * The work of an {@link EvalMain} in DPO's reference pass. It replaces the recipe in an order, because the node may not
- * have the recipe's files. In later orders, the task field holds the Base64-encoded tokens of the pairs, ending with
- * the order's last pair.
+ * Describes the work of an {@link EvalMain} that computes DPO reference log-probabilities. It is sent instead of the
+ * recipe in the first request, because the node may not have the recipe's files. In later requests, the task field
+ * holds the Base64-encoded tokens of the pairs, ending with the request's last pair.
  *
  * @param source the name under which the control node serves the model's files
  * @param model the model folder
@@ -23,7 +23,7 @@ import org.steelworks.ops.run.finetune.ReferenceScorer;
 record ReferenceWork(String source, String model, ReferenceScorer.Settings settings, int pairBytes) {
     private static final String PREFIX = "reference ";
 
-    /** Empty for the recipe of an evaluation or a verification. */
+    /** Parses a request's recipe field. Returns empty if it holds an ordinary evaluation or verification recipe. */
     static Optional<ReferenceWork> read(String recipe) throws IOException {
         return recipe.startsWith(PREFIX)
                 ? Optional.of(JSON.readValue(recipe.substring(PREFIX.length()), ReferenceWork.class))
@@ -38,7 +38,7 @@ record ReferenceWork(String source, String model, ReferenceScorer.Settings setti
         return new ReferenceWork(source, copy.toString(), settings, pairBytes);
     }
 
-    /** The scores in an answer. */
+    /** Parses the space-separated scores of a reply. */
     static double[] scores(String line) {
         return Arrays.stream(line.split(" ")).mapToDouble(Double::parseDouble).toArray();
     }

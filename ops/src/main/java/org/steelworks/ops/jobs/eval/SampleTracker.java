@@ -15,8 +15,8 @@ final class SampleTracker {
     private static final long MIN_SLICE_SIZE = 4;
 
     /**
-     * The maximum number of batches in a generation slice. With several, new questions can reuse the rows of short
-     * answers.
+     * The maximum number of batches in a text-generation slice. With more than one, continuous batching can refill the
+     * slots of sequences that finish early.
      */
     private static final long MAX_BATCHES_PER_SLICE = 2;
 

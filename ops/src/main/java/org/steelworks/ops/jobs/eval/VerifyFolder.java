@@ -21,8 +21,8 @@ import org.steelworks.ops.run.replay.ReplayPlan;
 import org.steelworks.ops.run.replay.VerifiedPart;
 
 /**
- * The files of a verification job: {@code recipe.resolved.yaml}, {@code verification.yaml} (pins the last step) and
- * {@code verification.json} (the verdicts). The run's checkpoints are held while the job runs.
+ * The files of a verification job: {@code recipe.resolved.yaml}, {@code verification.yaml} (fixes the last step) and
+ * {@code verification.json} (the verdicts). The run's checkpoints are pinned while the job runs.
  */
 public final class VerifyFolder {
     private static final String PINNED = "verification.yaml";
@@ -65,7 +65,7 @@ public final class VerifyFolder {
         return new VerifyFolder(dir, recipe, identity, held);
     }
 
-    /** Records both recipes. The caller holds the folder's lock. */
+    /** Writes the submitted recipe and the recipe with the last step fixed. The caller must hold the folder's lock. */
     void record(Recipe submitted) throws IOException {
         Disk.replace(dir.resolve(RunFolder.RECIPE), submitted.resolvedYaml());
         Disk.replace(dir.resolve(PINNED), recipe.resolvedYaml());
@@ -105,7 +105,7 @@ public final class VerifyFolder {
         Disk.replace(dir.resolve(VERDICTS), JSON.writeValueAsString(new Verdicts(identity, parts)));
     }
 
-    /** Releases the held checkpoints. */
+    /** Releases the pinned checkpoints. */
     void release() throws IOException {
         held.release();
     }

@@ -30,7 +30,7 @@ import org.steelworks.ops.run.replay.VerifyTracker;
  * part. A relaunched job keeps the verified parts.
  */
 public final class VerifyJob extends ProcessPoolJob {
-    /** The task name in orders. */
+    /** The task name used in work requests. */
     private static final String STEPS = "steps";
 
     private final VerifyFolder folder;

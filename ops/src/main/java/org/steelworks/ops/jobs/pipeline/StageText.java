@@ -4,7 +4,7 @@ import java.util.List;
 import org.steelworks.ops.platform.child.ChildTask;
 import org.steelworks.ops.platform.child.TaskProgress;
 
-/** Resolves the recipe of a stage, which reads the model of the stage before. */
+/** Resolves a stage's recipe to YAML, which requires reading the model of the preceding training stage. */
 record StageText(PipelineStages stages, int stage) implements ChildTask<String> {
     @Override
     public ChildTask.Kind kind() {

@@ -28,12 +28,15 @@ import org.steelworks.ops.platform.child.TaskAborted;
 import org.steelworks.ops.platform.child.TaskProgress;
 
 /**
- * The steps of a {@code prepare} job, done in child processes. The reports that they return hold only the totals.
+ * Runs the phases of a {@code prepare} job in child processes. The returned reports contain only totals.
  *
- * @param planned has no operators, so the node's process holds no model
+ * @param planned the plan with its operators removed, so that the node's process does not load their models
  */
 record ChildSteps(JobTasks tasks, PreparePlan planned, RecipeText recipe) implements PrepareSteps {
-    /** About twice the size of a unit's paths and counts, with the copy that is sent to a child. */
+    /**
+     * The heap budget per work unit: about twice the size of its paths and counts, including the copy sent to a child
+     * process.
+     */
     private static final int HEAP_BYTES_PER_UNIT = 1792;
 
     /** Blocks until the job is planned. */

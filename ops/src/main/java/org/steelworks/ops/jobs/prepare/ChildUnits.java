@@ -14,7 +14,7 @@ import org.steelworks.ops.platform.child.TaskListener;
 import org.steelworks.ops.platform.child.TaskProgress;
 import org.steelworks.ops.platform.child.TaskSettings;
 
-/** Runs the units of a control node in child processes, within the limits of {@code steel.tasks.unit}. */
+/** Runs a control node's preprocessing work units in child processes, within the limits of {@code steel.tasks.unit}. */
 public final class ChildUnits implements UnitProcesses {
     private final ChildTasks tasks;
     private final int parallel;
@@ -49,7 +49,10 @@ public final class ChildUnits implements UnitProcesses {
         });
     }
 
-    /** Initialised by a child's first unit. The actor system ends with the process. */
+    /**
+     * Lazily starts the actor system when a child process runs its first unit. The system lives until the process
+     * exits.
+     */
     private static final class Streams {
         static final ActorSystem<Void> SYSTEM = LocalPrepare.start().system();
     }

@@ -19,11 +19,11 @@ import org.steelworks.ops.remote.s3.FetchInputs;
 import org.steelworks.ops.remote.s3.S3Input;
 
 /**
- * Reads the operator recipe of a {@code prepare} job and plans its units. The units are sent as parts, because their list may
- * exceed the size limit of a result.
+ * Reads the operator recipe of a {@code prepare} job and plans its work units. The units are streamed as partial
+ * results, because the full list may exceed the result size limit.
  *
  * @param dir the job's folder
- * @param maxUnits how many units the node's heap can track
+ * @param maxUnits the maximum number of units that fit in the node's heap
  */
 record PlanTask(org.steelworks.core.spec.PrepareSpec wanted, Path dir, long maxUnits)
         implements ChildTask<PlanTask.Result> {

@@ -7,7 +7,7 @@ import org.steelworks.data.finetune.example.RowsProgress;
 import org.steelworks.ops.platform.child.TaskProgress;
 import org.steelworks.ops.run.finetune.TuningRun;
 
-/** Reports the encoding of a job's examples once per second. */
+/** Reports the progress of tokenizing a job's examples once per second. */
 final class EncodingProgress implements RowsProgress {
     private static final long REPORT_NS = 1_000_000_000L;
 

@@ -33,7 +33,7 @@ final class ForkReplay extends AbstractBehavior<Object> {
     private final long steps;
     private final ActorRef<RunUpdate> scheduler;
     private ActorRef<RunCoordinator.Command> current;
-    /** The newest request for a number of workers, or null. */
+    /** The latest scaling request, which is repeated to each new coordinator, or null. */
     private RunCoordinator.Asked scale;
 
     private boolean stopRequested;
@@ -108,7 +108,7 @@ final class ForkReplay extends AbstractBehavior<Object> {
     private Behavior<Object> onFinished(RunUpdate.Finished finished) {
         if (remainingStages.isEmpty()
                 || finished.step() < remainingStages.getFirst().lastStep()) {
-            // a coordinator that has ended repeats its result to each command
+            // Ignore duplicates. A finished coordinator answers every command by resending its result.
             return this;
         }
         waitReason = Reason.NONE;
@@ -126,7 +126,7 @@ final class ForkReplay extends AbstractBehavior<Object> {
 
     private Behavior<Object> onUpdate(RunUpdate update) {
         if (remainingStages.isEmpty()) {
-            // a late message of the last stage
+            // Ignore a late message from the last replay stage.
             return this;
         }
         if (update instanceof RunUpdate.Progress progress) {

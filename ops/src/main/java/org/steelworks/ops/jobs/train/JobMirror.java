@@ -40,9 +40,9 @@ final class JobMirror implements Consumer<RunNews> {
     }
 
     /**
-     * Restores a run that has not begun in its folder. Blocks on the disk.
+     * Restores the run from its mirror, unless the local folder already holds a started run. Blocks on disk I/O.
      *
-     * @param access gives {@link RestoreRun#access}
+     * @param access supplies {@link RestoreRun#access}
      */
     CompletionStage<Void> restore(JobTasks tasks, Supplier<InputCheck> access) {
         if (location.isEmpty() || KeptInputs.hasBegun(request.dir())) {
@@ -52,7 +52,10 @@ final class JobMirror implements Consumer<RunNews> {
                 .thenAccept(result -> restored = result);
     }
 
-    /** Mirrors the files while they are open. Returns where the run's coordinator sends its updates. */
+    /**
+     * Uploads the run's files to the mirror for as long as they are open. Returns the actor to which the coordinator
+     * must send its updates.
+     */
     ActorRef<RunUpdate> follow(RunFiles files, ActorContext<?> context, Runnable stopRun) {
         if (mirror.isEmpty()) {
             return request.replyTo();

@@ -19,13 +19,17 @@ import org.steelworks.ops.run.history.JobReplay;
 import org.steelworks.ops.run.history.RunOrigin;
 
 /**
- * Fills a run's folder with its starting model and its encoded examples. It may be repeated after it was killed.
+ * Writes the initial model and the tokenized examples into a run's folder. Safe to retry after an interruption.
  *
- * @param scored the answer to an earlier {@link ReferencePass.ScoresMissing}, or null
+ * @param scored the reference log-probabilities requested by an earlier {@link ReferencePass.ScoresMissing}, or null
  */
 record PrepareFolder(JobId job, Recipe recipe, Path dir, boolean confined, ReferencePass.Scored scored)
         implements ChildTask<PrepareFolder.Prepared> {
-    /** @param examples describes the examples if they were just encoded; else empty */
+    /**
+     * The prepared run.
+     *
+     * @param examples a summary of the examples if they were just tokenized, otherwise empty
+     */
     record Prepared(RunSpec.Training spec, Arithmetic arithmetic, String examples) {}
 
     @Override

@@ -16,8 +16,8 @@ import org.steelworks.ops.run.files.ShardTrust;
 /** Re-hashes a run's shards during training, one at a time and at a limited rate, and pauses between passes. */
 final class ShardScrubber extends AbstractBehavior<ShardScrubber.Command> {
     /**
-     * A pause lasts this many times as long as a pass, within the limits below, so that the check does not slow a small
-     * run.
+     * The ratio of pause time to verification time, which keeps the check from slowing a small run. The pause is
+     * clamped to the limits below.
      */
     private static final long PAUSE_FACTOR = 10;
 
@@ -109,7 +109,10 @@ final class ShardScrubber extends AbstractBehavior<ShardScrubber.Command> {
         return this;
     }
 
-    /** The files close shortly before this actor stops. */
+    /**
+     * Logs the failure and pauses. It is expected at shutdown, because the run's files close shortly before this actor
+     * stops.
+     */
     private Behavior<Command> onFilesFailed(FilesFailed failed) {
         getContext().getLog().info("the shard check pauses: {}", Futures.message(Futures.cause(failed.failure())));
         return pause(MAX_FIRST_PAUSE_S);

@@ -328,7 +328,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         mirror.close();
         tasks.cancel();
         if (files != null) {
-            // no coordinator has closed them if the run ended during a replay
+            // If the run ended during a replay, no coordinator has closed the files.
             var unused = files.close();
         }
         JobAnswer ended = DataAnswers.refused(new IOException("the run of job " + request.job()

@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.steelworks.ops.platform.machine.WorkerJvm;
 
-/** How the baseline is run. */
+/** The PyTorch configuration that a benchmark compares against. */
 public enum Baseline {
     /** Eager PyTorch with scaled dot product attention and default settings. */
     EAGER("eager", false, false),

@@ -50,7 +50,7 @@ public record BenchModel(
                 .build();
     }
 
-    /** Sequences of a step. */
+    /** Returns the number of sequences per optimizer step. */
     public int globalBatch() {
         return microBatch * accumulate;
     }

@@ -156,9 +156,9 @@ public final class DataComparison {
     }
 
     /**
-     * Runs the comparison. A baseline's {@code ratio} is our single-core rate divided by its rate. {@code speed_up} is
-     * our multi-core rate divided by our single-core rate. Both are computed within each pair. The report describes any
-     * difference in a baseline's output.
+     * Runs the comparison. A baseline's {@code ratio} is Steelworks' single-core throughput divided by the baseline's.
+     * {@code speed_up} is Steelworks' multi-core throughput divided by its single-core throughput. Both are computed
+     * per repetition. The report describes any difference in a baseline's output.
      *
      * @throws BenchFailure if Steelworks' own runs differ in output
      */

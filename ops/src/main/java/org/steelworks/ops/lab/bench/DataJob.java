@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/** One program's preprocessing, tokenizing or packing of a whole corpus. Every run starts in an empty folder. */
+/**
+ * A benchmark job in which one program preprocesses, tokenizes or packs a whole corpus. Every run starts in an empty
+ * folder.
+ */
 interface DataJob {
     /**
      * The result of one run.

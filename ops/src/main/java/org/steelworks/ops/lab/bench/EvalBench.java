@@ -53,7 +53,7 @@ public record EvalBench(
      */
     record Sample(double seconds, double cpuSeconds, List<Double> scores) {}
 
-    /** Runs the benchmark. Every pair starts with an empty cache. */
+    /** Runs the benchmark. Every repetition starts with an empty cache. */
     public ObjectNode run(Path folder) throws IOException {
         if (baseline != null && !baseline.programs(folder).contains(BASELINE_NAME)) {
             throw new BenchFailure(baseline.python()

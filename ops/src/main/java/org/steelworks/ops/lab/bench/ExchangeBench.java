@@ -47,7 +47,7 @@ public record ExchangeBench(int mebibytes, int members, int rounds) {
      * @param bytes the gradient size
      */
     record Sample(List<Double> seconds, double cpuSeconds, long bytes) {
-        /** CPU time of a member for sending one gigabyte and receiving another. */
+        /** Returns a worker's CPU seconds per gigabyte sent. It receives the same amount in that time. */
         double cpuSecondsPerGigabyte(int members) {
             double sent = 2.0 * (members - 1) / members * bytes * seconds.size();
             return cpuSeconds / (sent / 1e9);
@@ -76,7 +76,7 @@ public record ExchangeBench(int mebibytes, int members, int rounds) {
                 .build();
     }
 
-    /** Starts driver and members, and waits for them. */
+    /** Starts the media driver and the worker processes, and waits for them to finish. */
     Sample run(Path folder) throws IOException {
         AeronSettings aeron = ExchangeSettings.aeron();
         try (MediaDriverOwner driver =
@@ -135,8 +135,10 @@ public record ExchangeBench(int mebibytes, int members, int rounds) {
     }
 
     /**
-     * @param driver folder of the media driver that all members share, or null if each is on its own machine
-     * @param addresses of all members if each is on its own machine; otherwise empty
+     * Builds the command line of one worker.
+     *
+     * @param driver the folder of the shared media driver, or null if each worker is on its own machine
+     * @param addresses the addresses of all workers if each is on its own machine, otherwise empty
      */
     List<String> command(int member, int warmUp, Path driver, List<String> addresses, List<String> jvmFlags) {
         ObjectNode config = JsonNodeFactory.instance.objectNode();

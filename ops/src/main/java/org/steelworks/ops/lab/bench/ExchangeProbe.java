@@ -42,12 +42,13 @@ import org.steelworks.gpu.reduce.RootMemory;
 import org.steelworks.gpu.tensor.FlatVectors;
 
 /**
- * Runs a training step's gradient exchange without the forward and backward passes, for benchmarking. Each member has
- * one leaf's gradient and sends its roots to the primaries. Each primary reduces on the device thread (sum, division,
- * sum of squares, digest) and broadcasts the bucket. A round ends when every member has confirmed all buckets.
+ * Benchmarks a training step's gradient all-reduce, without the forward and backward passes. Each member has one leaf's
+ * gradient, and sends each bucket of it to the member that owns that bucket (its primary). The primary reduces the
+ * bucket on the device thread (sum, division, sum of squares, digest) and broadcasts the result. A round ends when
+ * every member has confirmed all buckets.
  *
- * <p>The data plane, memory and reducer are the real ones, but a fixed plan replaces the step machine. Construct and
- * run it on the same thread.
+ * <p>The data plane, memory and reducer are the real ones, but a fixed plan replaces the step state machine. Construct
+ * and run it on the same thread.
  */
 public final class ExchangeProbe implements AutoCloseable {
     private static final long RUN_TAG = 1;
@@ -168,7 +169,7 @@ public final class ExchangeProbe implements AutoCloseable {
         return processNs - device.progress().cpuNs();
     }
 
-    /** Exchanges greetings with all members, retrying until their streams are open. */
+    /** A start-up barrier: sends a hello message to each peer once its stream is open, and waits for theirs. */
     private void awaitPeers() {
         long lastHelloNs = System.nanoTime() - HELLO_NS;
         boolean[] greeted = new boolean[members];

@@ -20,7 +20,7 @@ final class Figures {
         return Math.round(value * THOUSANDTHS) / THOUSANDTHS;
     }
 
-    /** Writes the median and the range of one figure of the samples. */
+    /** Writes the median and range of one metric over the samples. */
     static <S> void put(ObjectNode node, String name, List<S> samples, ToDoubleFunction<S> figure) {
         put(node, name, Median.of(samples, figure));
     }

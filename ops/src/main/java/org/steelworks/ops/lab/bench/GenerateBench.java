@@ -51,7 +51,7 @@ public record GenerateBench(
 
     private record Sample(double prefill, double decode) {}
 
-    /** Runs the benchmark. The model is built once, and every pair starts with an empty cache. */
+    /** Runs the benchmark. The model is built once, and every repetition starts with an empty cache. */
     public ObjectNode run(Path folder) throws IOException {
 
         Optional<TorchBaseline> library = library(folder);

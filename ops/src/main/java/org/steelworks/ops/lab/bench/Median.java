@@ -26,7 +26,7 @@ record Median(double value, double min, double max) {
         return of(samples.stream().mapToDouble(figure).toArray());
     }
 
-    /** Summarises the pairwise ratios of a figure between two lists of samples. */
+    /** Summarises the element-wise ratios of a metric between two lists of samples. */
     static <S> Median ofRatios(List<S> numerators, List<S> denominators, ToDoubleFunction<S> figure) {
         return of(IntStream.range(0, numerators.size())
                 .mapToObj(pair ->

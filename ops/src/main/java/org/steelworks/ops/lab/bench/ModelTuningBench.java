@@ -141,7 +141,10 @@ public record ModelTuningBench(
         node.put("ratio", Figures.round(planned / measured));
     }
 
-    /** Keeps the training rows for the baseline, and returns the tokens of the timed steps. */
+    /**
+     * Writes the tokenized training examples to {@code file} for the baseline, and returns the token count of the timed
+     * steps.
+     */
     private long writeRows(String rowsJsonl, Path file) throws IOException {
         List<String> lines = new ArrayList<>();
         long tokens = 0;
@@ -194,7 +197,7 @@ public record ModelTuningBench(
                                 BATCH / MICRO_BATCH));
     }
 
-    /** A quarter of each example is its question. */
+    /** Generates random instruction examples as JSON Lines. The instruction takes a quarter of each example's words. */
     private static String examples(SplittableRandom random, int count) {
         StringBuilder lines = new StringBuilder();
         for (int i = 0; i < count; i++) {

@@ -18,14 +18,14 @@ import org.steelworks.ops.lab.Lab;
 import org.steelworks.ops.platform.machine.WorkerJvm;
 
 /**
- * The gradient exchange between lab machines with one worker each: in plain text, encrypted, and with Gloo over the same link. Needs
- * root.
+ * Benchmarks the gradient exchange between lab machines with one worker each: unencrypted, encrypted, and with Gloo
+ * over the same link. Needs root.
  *
  * @param baseline null for none
  */
 public record NetworkExchangeBench(ExchangeBench bench, TorchBaseline baseline, int pairs, Consumer<String> progress) {
     private static final int WARM_UP = 30;
-    /** Each lab machine has its own ports. */
+    /** A fixed port is safe, because each lab machine has its own port space. */
     private static final int DATA_PORT = 7711;
 
     private static final int GLOO_PORT = 29500;

@@ -46,7 +46,7 @@ final class PairedRuns<S> {
         return installed ? add(name, trial) : List.of();
     }
 
-    /** Runs each program once per pair, in the order in which they were added. */
+    /** Runs all programs in the order in which they were added, and repeats this {@code pairs} times. */
     void run(int pairs, Consumer<String> progress) throws IOException {
         for (int pair = 1; pair <= pairs; pair++) {
             for (Series<?> program : series) {

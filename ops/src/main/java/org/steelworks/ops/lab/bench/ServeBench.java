@@ -62,7 +62,7 @@ public record ServeBench(
         }
     }
 
-    /** Runs the benchmark. Both servers stay up for all pairs. */
+    /** Runs the benchmark. Both servers stay up for all repetitions. */
     public ObjectNode run(Path folder) throws IOException {
         Path model = UntrainedFolder.write(spec, folder);
         List<Sample> ours;
@@ -122,7 +122,10 @@ public record ServeBench(
         return new BatchTiming(sequences * newTokens, seconds, server.cpuSeconds() - before);
     }
 
-    /** Measures prefix caching: the mean time to score a question's later answer letters, relative to the first. */
+    /**
+     * Measures prefix caching: the mean time to score the second to fourth choices of a multiple-choice question,
+     * relative to the first.
+     */
     private static double laterLetter(ServeClient client) {
         List<Double> shares = new ArrayList<>();
         for (int question = 0; question < QUESTIONS; question++) {

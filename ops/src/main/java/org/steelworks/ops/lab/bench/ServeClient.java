@@ -59,7 +59,10 @@ final class ServeClient {
         return (System.nanoTime() - startNs) / 1e9;
     }
 
-    /** Scores a question's answer letters one by one, as lm-eval does with a server. Returns the seconds for each. */
+    /**
+     * Scores the choices of a multiple-choice question in separate requests, as lm-eval does with a server. Returns the
+     * seconds for each.
+     */
     List<Double> timeLetters(int promptTokens) {
         int[] question = prompt(promptTokens);
         return IntStream.range(0, LETTERS)

@@ -113,7 +113,7 @@ public record TrainBench(
         }
     }
 
-    /** Trains once in a new folder below {@code folder}, and removes it. */
+    /** Trains once in a temporary subfolder of {@code folder}, and returns the measurements. */
     Sample run(Path folder) throws IOException {
         SteelTraining.Run run = new SteelTraining(steel, workers, threads).run(folder.resolve("recipe.yaml"), folder);
         List<Double> rates = new ArrayList<>();

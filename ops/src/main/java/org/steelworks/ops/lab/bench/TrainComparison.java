@@ -14,8 +14,8 @@ import org.steelworks.core.model.FlopCount;
 import org.steelworks.core.model.ParameterTable;
 
 /**
- * Compares training speed with baselines. Each pair runs Steelworks and then every baseline, so that background load
- * affects all alike. Ratios are computed within a pair, and their median is reported.
+ * Compares training speed with baselines in paired runs. Each round runs Steelworks and then every baseline, so that
+ * background load affects all alike. Ratios are computed within a round, and their median is reported.
  */
 public final class TrainComparison {
     private static final double MEBI = 1 << 20;
@@ -29,7 +29,7 @@ public final class TrainComparison {
     private final Map<Baseline, List<JsonNode>> theirs = new EnumMap<>(Baseline.class);
     private List<Double> gemm = List.of();
 
-    /** @param baseline null for none */
+    /** @param baseline the PyTorch baseline script, or null to measure only Steelworks */
     public TrainComparison(
             TrainBench bench, TorchBaseline baseline, List<Baseline> variants, int pairs, Consumer<String> progress) {
         this.bench = bench;

@@ -30,9 +30,9 @@ public record TuningBench(
     private static final String BASELINE_NAME = "transformers";
     private static final int ROW_TOKENS = 512;
     private static final int MICRO_BATCH = 4;
-    /** Examples of a step, whether or not they share rows. */
+    /** The number of examples per step, with or without packing. */
     private static final int EXAMPLES = 32;
-    /** Examples that a row holds on average. */
+    /** The average number of examples in a packed row. */
     private static final int EXAMPLES_PER_ROW = 4;
 
     private static final long SEED = 1;

@@ -45,7 +45,7 @@ final class UntrainedFolder {
                 .folder();
     }
 
-    /** The f32 GGUF export of such a folder. The first call writes it beside the folder. */
+    /** Returns the f32 GGUF export of a model folder. The first call writes it next to the folder. */
     static Path gguf(Path model) throws IOException {
         Path file = model.resolveSibling("model.gguf");
         if (!Files.exists(file)) {

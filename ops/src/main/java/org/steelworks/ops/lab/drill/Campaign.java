@@ -24,8 +24,8 @@ public final class Campaign {
     private static final double METRICS_LAG_SECONDS = 5;
 
     /**
-     * Covers a full checkpoint interval after the cold steps, so that the reference step time includes the usual share
-     * of checkpoints.
+     * Covers a full checkpoint interval after the warm-up steps, so that the reference step time includes the amortized
+     * cost of checkpointing.
      */
     private static final int CALIBRATION_STEPS = TimeBudget.COLD_STEPS + DrillRun.CHECKPOINT_EVERY;
 
@@ -63,7 +63,7 @@ public final class Campaign {
     /** The machines with an active fault. */
     private final TreeSet<Integer> faultedMachines = new TreeSet<>();
 
-    /** Machines that are gone or cut off, and those that are starting. */
+    /** The machines that are killed, partitioned from the network, or still restarting. */
     private final TreeSet<Integer> downMachines = new TreeSet<>();
 
     private final List<Waiting> waiting = new ArrayList<>();
@@ -84,7 +84,7 @@ public final class Campaign {
         this.progress = progress;
     }
 
-    /** Seconds since the campaign was made. */
+    /** Returns the seconds since this campaign was created. */
     public double now() {
         return (System.nanoTime() - beganNs) / 1e9;
     }
@@ -141,7 +141,10 @@ public final class Campaign {
         }
     }
 
-    /** Follows the run and performs what is due until the given time, at least once. */
+    /**
+     * Polls the run's metrics, and injects or undoes the faults that are due, until the given time. Polls at least
+     * once.
+     */
     public void watch(double seconds) throws IOException, InterruptedException {
         do {
             while (!undos.isEmpty() && undos.peek().atSeconds() <= now()) {
@@ -192,7 +195,8 @@ public final class Campaign {
         }
         double began = entry.begun.beganSeconds();
         if (steps.newestOf(entry.generation) > began + METRICS_LAG_SECONDS) {
-            // Steps wait for all members, so the lost worker was not a member.
+            // The generation kept completing steps, which requires all members. The lost worker therefore was not a
+            // member.
             return steps.firstAfter(began);
         }
         return steps.generation() > entry.generation ? now() : Double.NaN;
@@ -262,7 +266,7 @@ public final class Campaign {
                     ? "skipped: the database is already down"
                     : "skipped: the machine already has a fault";
         }
-        // control nodes have the lowest numbers; any number of worker machines may be away
+        // Control nodes have the lowest numbers. Any number of worker machines may be down.
         boolean controlAway = !downMachines.isEmpty() && lab.isControl(downMachines.first());
         return database != null && takesMachine(fault.kind()) && controlAway && lab.isControl(fault.machine())
                 ? "skipped: machine " + downMachines.first() + " is down, and two of three must stay up"

@@ -6,10 +6,10 @@ import org.steelworks.core.spec.Keyed;
 /** Classifies the CPU time of a node's or worker's thread by the thread's name. */
 public enum CpuCategory implements Keyed {
     KERNELS("kernels", "steel-device", "steel-reduce"),
-    /** A shared media driver's thread has the name of its folder. */
+    /** The "/" prefix matches the thread of a shared Aeron media driver, which is named after the driver's folder. */
     DATA_PLANE("data plane", "steel-agent", "steel-tcp", "feed-", "/", "driver-", "sender", "receiver"),
     COMPILERS("JVM compilers", "C1 Compiler", "C2 Compiler"),
-    /** The main thread ends once a process is up. */
+    /** Start-up time. The JVM's main thread, named "java", ends once the process has started. */
     START("start of processes", "java"),
     ACTORS("actors", "steel-pekko", "steel-worker"),
     OTHER("other");

@@ -2,7 +2,7 @@ package org.steelworks.ops.lab.drill;
 
 import org.steelworks.core.spec.Keyed;
 
-/** The faults that can be injected, each with its promised recovery time and behaviour. */
+/** The faults that can be injected, each with its recovery time objective and expected behaviour. */
 public enum FaultKind implements Keyed {
     /** Kills a worker process. */
     KILL_WORKER(2, 40, "the other workers continue from the last decided step"),
@@ -12,9 +12,9 @@ public enum FaultKind implements Keyed {
     KILL_MACHINE(5, 12, "the other workers continue from the last decided step"),
     /** Kills the active control machine and restarts it later. */
     KILL_CONTROL(90, 6, "its jobs resume automatically, on another control node or once it is back"),
-    /** A machine is off the network for a while. */
+    /** Temporarily partitions a machine from the network. */
     CUT_MACHINE(6, 12, "it is removed, and rejoins later"),
-    /** A machine's network is slow for a while. */
+    /** Temporarily throttles a machine's network. */
     SLOW_MACHINE(6, 6, "training continues more slowly"),
     /** Changes the run's number of workers. */
     SCALE(6, 12, "training continues with that many workers"),
@@ -31,7 +31,7 @@ public enum FaultKind implements Keyed {
         this.promise = promise;
     }
 
-    /** Returns the promised maximum time from the fault to the next decided step. */
+    /** Returns the recovery time objective: the maximum time from the fault to the next completed step. */
     public double promisedSeconds() {
         return promisedSeconds;
     }

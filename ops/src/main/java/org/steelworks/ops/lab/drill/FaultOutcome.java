@@ -10,7 +10,7 @@ package org.steelworks.ops.lab.drill;
  */
 public record FaultOutcome(Fault fault, double beganSeconds, long step, double recoverySeconds, String note) {
     /**
-     * Returns whether recovery met the promised time. Also true if the fault was skipped or no recovery was observed.
+     * Returns whether recovery met its time objective. Also true if the fault was skipped or no recovery was observed.
      */
     public boolean metPromise() {
         return !(recoverySeconds > fault.kind().promisedSeconds());

@@ -11,11 +11,14 @@ public final class FaultPlan {
     /** The cycle of worker counts for scaling, which alternates between up and down. */
     private static final int[] WORKERS = {4, 2, 3, 1};
 
-    /** Seconds between two losses of a burst. */
+    /** The possible intervals, in seconds, between two machine failures in a burst. */
     private static final int[] BURST_GAPS = {2, 4, 8, 12};
-    /** One in this many losses of a worker machine starts a burst. */
+    /** One in this many machine failures starts a burst. */
     private static final int BURST_ONE_IN = 3;
-    /** A burst lasts this long after its last loss: by default the cluster removes a silent machine after about 14 s. */
+    /**
+     * How long a burst lasts after its last failure. By default, the cluster removes an unresponsive machine after
+     * about 14 s.
+     */
     private static final double BURST_TAIL_SECONDS = 18;
     /** The number of control nodes in a cluster with a shared database. */
     private static final int SHARED_CONTROLS = 3;
@@ -23,8 +26,8 @@ public final class FaultPlan {
     private FaultPlan() {}
 
     /**
-     * Generates a plan with exponentially distributed times between faults. Some losses of a worker machine start a
-     * burst, in which all worker machines are killed or cut off 2, 4, 8 or 12 s apart.
+     * Generates a plan with exponentially distributed times between faults. Some machine failures start a burst, in
+     * which all worker machines are killed or partitioned 2, 4, 8 or 12 s apart.
      *
      * @param meanSeconds the mean time between faults
      * @param machines the number of machines, of which the first is the control node
@@ -61,7 +64,10 @@ public final class FaultPlan {
         return withBursts(faults, shared ? SHARED_CONTROLS + 1 : 2, machines, random);
     }
 
-    /** A burst replaces as many of the following faults as it adds, so the mean time between faults stays as asked. */
+    /**
+     * Expands some machine failures into bursts. A burst replaces as many of the following faults as it adds, which
+     * preserves the mean time between faults.
+     */
     private static List<Fault> withBursts(List<Fault> single, int firstMachine, int machines, SplittableRandom random) {
         int size = machines - firstMachine + 1;
         List<Fault> faults = new ArrayList<>();

@@ -58,7 +58,7 @@ public final class StepClock {
         return last;
     }
 
-    /** Membership version of the newest step; 0 before the first. */
+    /** Returns the generation of the newest step, or 0 before the first step. */
     public long generation() {
         return steps.isEmpty() ? 0 : steps.get(steps.size() - 1).generation();
     }
@@ -72,7 +72,7 @@ public final class StepClock {
                 .orElse(Double.NaN);
     }
 
-    /** When the first step after a moment was seen; NaN while there is none. */
+    /** Returns the first time after {@code seconds} at which a new step was observed, or NaN if there is none yet. */
     public double firstAfter(double seconds) {
         return steps.stream()
                 .mapToDouble(ObservedStep::atSeconds)

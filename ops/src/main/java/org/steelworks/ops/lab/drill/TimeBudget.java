@@ -63,7 +63,7 @@ public record TimeBudget(double useful, double slower, double stalled) {
         return useful + slower + stalled;
     }
 
-    /** Effective training time: the share that was useful. */
+    /** Returns the effective training time ratio (goodput): useful time divided by total time. */
     public double effective() {
         return useful / seconds();
     }

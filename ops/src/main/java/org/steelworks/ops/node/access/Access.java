@@ -19,7 +19,7 @@ import org.steelworks.ops.run.files.UploadId;
 import org.steelworks.ops.run.inputs.InputCheck;
 import org.steelworks.ops.transfer.upload.UploadStore;
 
-/** Works out what a token below the role admin may use on this node. Thread-safe. */
+/** Computes the permissions of non-admin API tokens on this node. Thread-safe. */
 public final class Access {
     /** These folders expose the environment and the memory of the node's processes. */
     private static final List<Path> SYSTEM_FOLDERS = List.of(Path.of("/proc"), Path.of("/sys"), Path.of("/dev"));
@@ -76,7 +76,7 @@ public final class Access {
         return new RestoredAccess(new ListedAccess(listed, reads), settings.s3ReadPrefixes());
     }
 
-    /** Everything that a token may read in place. */
+    /** Returns the folders that an API token may read: the read roots, its own jobs and its uploads. */
     private Set<Path> readableFolders(JobOwner token, Set<Path> ownJobs) {
         Set<Path> folders = withTargets(settings.readRoots());
         folders.addAll(ownJobs);
@@ -105,7 +105,10 @@ public final class Access {
         return withTargets(denied);
     }
 
-    /** Returns each folder both as given and with its links resolved. For folders that the administrator chose. */
+    /**
+     * Returns each folder both as given and with symbolic links resolved. Use it only for trusted folders that the
+     * administrator configured.
+     */
     private static Set<Path> withTargets(Collection<Path> folders) {
         Set<Path> both = new HashSet<>(folders);
         folders.forEach(folder -> Links.resolve(folder).ifPresent(both::add));

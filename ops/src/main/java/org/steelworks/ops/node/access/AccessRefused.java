@@ -1,6 +1,9 @@
 package org.steelworks.ops.node.access;
 
-/** A token's request is refused. The message quotes no file, and does not say whether a forbidden path exists. */
+/**
+ * Thrown when an API token's request is denied. The message never includes file contents, and does not reveal whether a
+ * forbidden path exists.
+ */
 public final class AccessRefused extends RuntimeException {
     /** The cause of a refusal. */
     public enum Kind {

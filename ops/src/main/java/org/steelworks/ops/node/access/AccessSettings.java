@@ -113,7 +113,10 @@ public record AccessSettings(
         return models;
     }
 
-    /** Files that settings name, and the files of the settings themselves, which may hold a database's password. */
+    /**
+     * Returns the key and password files referenced by the settings, and the configuration files themselves, which may
+     * contain a database password.
+     */
     private static Set<Path> secrets(Config config) {
         Set<Path> secrets = new HashSet<>();
         for (var setting : config.getConfig("steel").entrySet()) {

@@ -9,7 +9,7 @@ import java.util.Optional;
 
 /** Resolves symbolic links. Unlike {@link Path#toRealPath}, the result does not depend on whether the target exists. */
 final class Links {
-    /** The limit of Linux. */
+    /** Linux's limit on the number of symbolic links followed in one path. */
     private static final int MAX_LINKS = 40;
 
     private Links() {}

@@ -18,7 +18,8 @@ record ListedAccess(JobInputs listed, ReadAccess links) implements InputCheck {
     @Override
     public void require(Input input) {
         if (input instanceof Input.Read read) {
-            // RUN@STEP is listed as its run, and reads as a plain path once that run is deleted
+            // For RUN@STEP, the approved list contains the run folder. Once that run is deleted, the name is parsed as
+            // a plain path, so strip the suffix.
             Path path = Files.exists(read.path())
                     ? read.path()
                     : Path.of(read.path().toString().replaceFirst("@[0-9]+$", ""));
@@ -64,7 +65,7 @@ record ListedAccess(JobInputs listed, ReadAccess links) implements InputCheck {
         return true;
     }
 
-    /** The job reports a missing file if it still needs it. */
+    /** Ignores a missing file. The job itself reports the error if it still needs the file. */
     @Override
     public void missing(String key, Path path) {}
 }

@@ -5,8 +5,9 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Decides whether a token may use a path. The nearest listed ancestor decides. For example, a root that contains the
- * node's folder grants no access to it, but a job's folder inside the node's folder is accessible to its owner.
+ * Decides whether an API token may use a path. The closest ancestor in {@code allowed} or {@code denied} determines the
+ * result. For example, an allowed root that contains the node's folder grants no access to that folder, but a job's
+ * folder inside the node's folder is accessible to its owner.
  *
  * <p>Compares absolute, normalized paths and does not resolve links.
  *

@@ -14,7 +14,10 @@ import java.util.Optional;
 import java.util.Set;
 import org.steelworks.ops.node.access.AccessRefused.Kind;
 
-/** Applies a token's {@link PathRule} to the disk, with links resolved. For one request and one thread. Blocks on the disk. */
+/**
+ * Checks read access to files against an API token's {@link PathRule}, resolving symbolic links. Use an instance for
+ * one request on one thread. Blocks on disk I/O.
+ */
 public final class ReadAccess {
     private static final String HINT =
             "Use an upload or a result of this token's jobs, or ask an administrator to add the folder to "

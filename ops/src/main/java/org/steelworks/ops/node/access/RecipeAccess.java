@@ -47,7 +47,8 @@ final class RecipeAccess implements InputCheck {
             boolean probes = resolver.uses(text, name, folder).stream()
                     .anyMatch(use -> use instanceof RecipeUse.Program
                             || (use instanceof RecipeUse.File file && file.hub().isPresent()));
-            // a folder that appears after this check, such as an upload, could supply such a file unchecked
+            // The folder must exist now. One created after this check, such as an upload, could supply such a file
+            // unchecked.
             boolean usable =
                     access.reads().target(folder).filter(Files::isDirectory).isPresent();
             Path base = probes && !usable ? InputResolver.NO_FOLDER : folder;
@@ -84,7 +85,10 @@ final class RecipeAccess implements InputCheck {
         return access.reads().allows(path);
     }
 
-    /** A file that can name other files must exist now, or the list would be incomplete. */
+    /**
+     * Rejects the recipe. A file that can reference other files must exist at submission, or the list of inputs would
+     * be incomplete.
+     */
     @Override
     public void missing(String key, Path path) {
         throw new AccessRefused(
@@ -93,7 +97,7 @@ final class RecipeAccess implements InputCheck {
                 "Correct the path. Nothing was submitted");
     }
 
-    /** Turns the resolver's failures into refusals. */
+    /** Runs {@code work} and converts its exceptions to {@link AccessRefused}. */
     static <T> T refusing(Supplier<T> work) {
         try {
             return work.get();
@@ -106,7 +110,7 @@ final class RecipeAccess implements InputCheck {
         } catch (AccessRefused e) {
             throw e;
         } catch (RuntimeException e) {
-            // the message may quote a file
+            // The exception message may contain file contents, so it is only logged.
             LoggerFactory.getLogger(RecipeAccess.class).warn("The inputs of a recipe cannot be resolved", e);
             throw new AccessRefused(
                     Kind.INVALID,

@@ -23,7 +23,7 @@ record RestoredAccess(ListedAccess job, List<S3Url> prefixes) implements InputCh
             if (url.isPresent()) {
                 require(new Input.Stored(read.key(), url.get(), false));
             } else if (model.isPresent()) {
-                // the hub cache of the old machine had another path
+                // This is a path in the previous machine's hub cache, so check it as a hub model.
                 job.require(new Input.HubModel(read.key(), model.get()));
             } else if (!job.links().allows(read.path())) {
                 throw refused(input, read.path(), AccessSettings.READ_ROOTS);
@@ -50,7 +50,7 @@ record RestoredAccess(ListedAccess job, List<S3Url> prefixes) implements InputCh
         return job.links().allows(path);
     }
 
-    /** The job reports a missing file if it needs it. */
+    /** Ignores a missing file. The job itself reports the error if it needs the file. */
     @Override
     public void missing(String key, Path path) {}
 }

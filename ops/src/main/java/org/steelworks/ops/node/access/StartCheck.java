@@ -8,7 +8,10 @@ import org.steelworks.ops.platform.child.TaskProgress;
 import org.steelworks.ops.remote.hub.HubSettings;
 import org.steelworks.ops.run.inputs.InputResolver;
 
-/** Resolves the recipe of a job that starts, and throws an {@link IOException} if it leads to an input that is not listed. */
+/**
+ * Resolves a job's recipe again when the job starts. Throws an {@link IOException} if the recipe references an input
+ * that was not approved at submission.
+ */
 record StartCheck(String recipe, Path dir, ListedAccess listed, HubSettings hub) implements ChildTask<JobInputs> {
     @Override
     public ChildTask.Kind kind() {

@@ -128,7 +128,10 @@ public final class TokenAccess {
         }
     }
 
-    /** The cache may hold private models, so a copy in it counts only if the hub serves the model to everyone. */
+    /**
+     * Requires a hub model to be on the allowlist or public. A cached copy is not sufficient, because the cache may
+     * contain private models.
+     */
     void requireHubModel(String key, HubName name) {
         if (settings.listsHubModel(name) || publicModels.contains(name)) {
             return;

@@ -18,7 +18,10 @@ import org.steelworks.ops.node.access.AccessRefused.Kind;
 record WriteAccess(String token, PathRule rule, Set<Path> ownJobFolders, Set<Path> otherJobFolders) {
     private static final String ROOTS = AccessSettings.WRITE_ROOTS;
 
-    /** A token may read the folders of its jobs, so a job must not take over a folder with someone else's files. */
+    /**
+     * Requires a job's folder to be new, empty or already owned by the API token. A token may read its jobs' folders,
+     * so it must not claim a folder with someone else's files.
+     */
     void requireJobFolder(Path dir) {
         Path target = target(dir)
                 .orElseThrow(() -> refused(
@@ -40,7 +43,11 @@ record WriteAccess(String token, PathRule rule, Set<Path> ownJobFolders, Set<Pat
         }
     }
 
-    /** @param dir the job's folder; null if the scheduler will choose it */
+    /**
+     * Requires an output path to be inside the job's folder.
+     *
+     * @param dir the job's folder, or null if the scheduler will choose it
+     */
     void requireInside(String key, Path path, Path dir) {
         boolean inside = dir != null
                 && path.startsWith(dir)
@@ -56,7 +63,10 @@ record WriteAccess(String token, PathRule rule, Set<Path> ownJobFolders, Set<Pat
         }
     }
 
-    /** Evaluations and verifications add files to the folder of the run that they read. */
+    /**
+     * Requires write access to a run's folder, because evaluations and verifications add files to the run that they
+     * read.
+     */
     void requireRun(String key, Path run) {
         if (target(run).isEmpty()) {
             throw refused(

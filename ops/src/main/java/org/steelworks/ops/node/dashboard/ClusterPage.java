@@ -5,7 +5,7 @@ import java.util.function.Predicate;
 import org.steelworks.core.html.Html;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 
-/** Members, workers, actors and their health. */
+/** The dashboard page that lists the cluster's members, workers and actors with their health. */
 record ClusterPage(Html html, Words words) {
 
     static String render(Language language, ClusterSnapshot snapshot, PageRequest request) {

@@ -7,7 +7,10 @@ import org.steelworks.core.job.JobView;
 final class DownloadButton {
     private DownloadButton() {}
 
-    /** A training job has a model while it runs. Other jobs have results once they have ended. */
+    /**
+     * Renders the link if there is something to download. A training job's model is available after its first step.
+     * Other jobs' results are available once they have ended.
+     */
     static void render(Html html, Words words, JobView job) {
         if (job.trains() ? job.step() > 0 : job.state().ended()) {
             String label = words.translate(job.trains() ? "action.download.model" : "action.download.results");

@@ -7,7 +7,7 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.run.curves.LineChart;
 
-/** The forks of a run as a tree, and the forms to fork it and to compare it. */
+/** Renders a run's fork tree, and the forms for forking the run and comparing it with another. */
 record ForksSection(Html html, Words words) {
 
     /** The maximum number of jobs in the drop-down list. */

@@ -16,12 +16,12 @@ final class Frame {
         this.path = path;
     }
 
-    /** A page that keeps itself up to date. */
+    /** Renders a page that refreshes automatically. */
     String live(String title, Consumer<Html> content) {
         return page(title, true, content);
     }
 
-    /** A page without navigation that does not change. */
+    /** Renders a static page without navigation. */
     String plain(String title, Consumer<Html> content) {
         return page(title, false, content);
     }

@@ -96,7 +96,7 @@ record MembersSection(Html html, Words words, Sections sections) {
         html.close("section");
     }
 
-    /** The members, and after them the missing nodes with the status {@code expected} or {@code lost}. */
+    /** Returns the members, followed by the missing nodes with the status {@code expected} or {@code lost}. */
     static List<ClusterView.Member> withMissing(ClusterSnapshot snapshot) {
         return Stream.concat(
                         snapshot.members().stream(),

@@ -10,7 +10,9 @@ import org.steelworks.core.id.JobId;
 import org.steelworks.core.io.RecentMap;
 import org.steelworks.ops.node.metrics.OperatorCounts;
 
-/** The operator counts on the pages of preprocessing jobs. Blocks on the disk; thread-safe. */
+/**
+ * Reads and caches the per-operator counts shown on the pages of preprocessing jobs. Thread-safe. Blocks on disk I/O.
+ */
 final class OperatorTables {
     private static final Logger LOG = LoggerFactory.getLogger(OperatorTables.class);
     private static final int MAX_JOBS = 20;
@@ -27,7 +29,10 @@ final class OperatorTables {
 
     private final Map<JobId, JobCounts> jobs = new RecentMap<>(MAX_JOBS);
 
-    /** The newest counts that could be read. Pages refresh themselves, so a lasting failure is logged only once. */
+    /**
+     * Returns the most recent counts that were read successfully. A persistent failure is logged only once, because
+     * pages refresh automatically.
+     */
     synchronized List<OperatorCounts.Count> of(JobId job, Path dir) {
         JobCounts counts = jobs.computeIfAbsent(job, id -> new JobCounts(dir));
         try {

@@ -15,7 +15,10 @@ import org.steelworks.ops.run.curves.Metric;
 import org.steelworks.ops.run.curves.StepMetrics;
 import org.steelworks.ops.run.history.RunComparison;
 
-/** Training runs side by side: their curves in one chart, where their ledgers differ, and the recipe keys that differ. */
+/**
+ * Renders the page that compares training runs: their overlaid metric curves, the first step at which their ledgers
+ * diverge, and their recipe differences.
+ */
 record RunsPage(Html html, Words words, List<JobView> jobs) {
 
     /** The query parameter with the IDs of the other jobs, separated by commas. */

@@ -5,7 +5,7 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.ops.node.http.HistoryRoutes;
 import org.steelworks.ops.run.history.Sample;
 
-/** The samples that a step trained on. */
+/** Renders the page that lists the training samples of one step. */
 final class SamplesPage {
 
     private SamplesPage() {}

@@ -50,7 +50,10 @@ record Words(Language language) {
                 beginsWithArgument(reason) ? text : Character.toUpperCase(text.charAt(0)) + text.substring(1));
     }
 
-    /** Names and settings keep their spelling at the start of a sentence. */
+    /**
+     * Whether a message starts with an argument, such as a name or setting, which must not be capitalized. Also true
+     * for unknown codes.
+     */
     private static boolean beginsWithArgument(Reason reason) {
         String sentence =
                 ReasonCode.find(reason.code()).map(ReasonCode::english).orElse(null);
@@ -61,7 +64,10 @@ record Words(Language language) {
                 || beginsWithArgument(reason.arguments().get(0));
     }
 
-    /** The name of an actor's role or of an answer rule. A name without a translation is marked as English. */
+    /**
+     * Translates the name of an actor role or an answer extraction rule. An untranslated name is tagged with
+     * {@code lang="en"}.
+     */
     String name(String kind, String name) {
         String key = kind + "." + name.replace(' ', '_');
         return language.keys().contains(key) ? Sections.text(translate(key)) : english(name);
@@ -120,7 +126,7 @@ record Words(Language language) {
         };
     }
 
-    /** A member's status; unreachable ones are shown as such. */
+    /** Returns the badge for a cluster member's status. Being unreachable overrides the status. */
     String member(String status, boolean reachable) {
         if (!reachable) {
             return badge("bad", "✕", "member.unreachable");
@@ -145,7 +151,7 @@ record Words(Language language) {
         return badge("busy", "◑", "node.other_build");
     }
 
-    /** Version and build of a node's program. */
+    /** Renders a node's software version and build ID. */
     static String build(NodeFigures node) {
         return node.build() == null
                 ? "–"

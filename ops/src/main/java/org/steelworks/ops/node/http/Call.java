@@ -27,7 +27,7 @@ public record Call(
         String requestId,
         byte[] body) {
 
-    /** The job in the path. */
+    /** Returns the job ID from the path's {@code id} parameter. */
     public JobId job() {
         return new JobId(params.get("id"));
     }

@@ -11,13 +11,16 @@ import org.steelworks.ops.node.access.Access;
 import org.steelworks.ops.node.access.AccessRefused;
 import org.steelworks.ops.node.access.TokenAccess;
 
-/** Applies {@link Access} to requests of tokens below the role admin, and turns its refusals into problems. */
+/**
+ * Enforces {@link Access} restrictions on requests with non-admin tokens, and converts denials into HTTP error
+ * responses.
+ */
 record Confinement(Access access, JobClient jobs, Executor blocking) {
 
     /**
-     * Runs a check of the caller's access on a thread that may block.
+     * Runs an access check on the blocking executor.
      *
-     * @param forAdmin gives the result for an administrator, who is not checked
+     * @param forAdmin supplies the result for an administrator, for whom the check is skipped
      */
     <T> CompletionStage<T> check(Call call, Supplier<T> forAdmin, Function<TokenAccess, T> check) {
         JobOwner token = call.principal().owner();

@@ -86,7 +86,7 @@ public final class DownloadRoute {
         this.host = host;
     }
 
-    /** The API's route, and the dashboard's, which shows refusals as a page. */
+    /** Returns the API route and the dashboard route, which renders errors as an HTML page. */
     public List<Endpoint> endpoints() {
         return List.of(
                 Endpoint.get("/api/v1/jobs/{id}/download", Role.SUBMITTER, this::download),
@@ -131,7 +131,10 @@ public final class DownloadRoute {
                 system.scheduler());
     }
 
-    /** The first block is read before the status is sent. A client whose transfer broke thus learns why when it resumes. */
+    /**
+     * Reads the first block before sending the HTTP status, so that a client that resumes a broken transfer receives
+     * the cause as an error response.
+     */
     private CompletionStage<HttpResponse> begin(Call call, Query query, Opened archive) {
         if (query.offset() >= archive.bytes()) {
             throw JsonBody.malformed("the archive has only " + archive.bytes() + " bytes", "Give a smaller offset");

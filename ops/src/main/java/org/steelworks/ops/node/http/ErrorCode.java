@@ -1,6 +1,6 @@
 package org.steelworks.ops.node.http;
 
-/** Errors of the API that are not the job scheduler's, with HTTP status and title. */
+/** The API's error codes, with their HTTP status and title. The job scheduler defines its own codes. */
 public enum ErrorCode {
     MALFORMED("STEEL-3001", 400, "Malformed request"),
     UNAUTHORISED("STEEL-3002", 401, "Not signed in"),

@@ -21,7 +21,7 @@ import org.steelworks.ops.run.history.ForkRequest;
 import org.steelworks.ops.run.history.RunQuery;
 import org.steelworks.ops.run.history.Sample;
 
-/** Forks of a training job, and the samples of its steps. */
+/** Routes that fork a training job and list the samples of its steps. */
 public final class HistoryRoutes {
 
     /** The number of samples per response. Each may be in a different shard, which is read in full. */
@@ -107,7 +107,10 @@ public final class HistoryRoutes {
         return elements;
     }
 
-    /** The samples that the query's {@code step} and {@code offset} name, if the caller may read the run's data. */
+    /**
+     * Returns the page of samples selected by the {@code step} and {@code offset} query parameters. Fails unless the
+     * caller may read the run's data.
+     */
     public CompletionStage<Samples> samples(Call call) {
         long step = call.number("step", 1, 1, Long.MAX_VALUE);
         int offset = (int) call.number("offset", 0, 0, Integer.MAX_VALUE);

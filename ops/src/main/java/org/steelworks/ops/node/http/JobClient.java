@@ -21,8 +21,8 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.ops.node.status.ClusterStateSource;
 
 /**
- * Sends requests to the job scheduler on any node, and converts refusals into problems. If the scheduler does not
- * respond, reads fall back to this node's last known state of the jobs.
+ * Sends requests to the job scheduler on any node, and converts its rejections into HTTP error responses. If the
+ * scheduler does not respond, reads fall back to this node's last known state of the jobs.
  */
 record JobClient(ActorRef<JobScheduler.Command> scheduler, ActorSystem<?> system, ClusterStateSource state) {
     static final int MAX_PAGE = 200;

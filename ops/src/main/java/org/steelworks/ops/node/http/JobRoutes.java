@@ -57,7 +57,7 @@ record JobRoutes(JobClient jobs, SubmitRoute submit, Confinement confinement, Ex
         return json;
     }
 
-    /** Adds a verification's verdicts so far. */
+    /** Adds the results that a ledger verification job has produced so far. */
     private static ObjectNode withVerdicts(JobView job, ObjectNode json) {
         if (RunKind.ofJob(job.kind()) == RunKind.VERIFY) {
             ArrayNode verdicts = json.putArray("verdicts");

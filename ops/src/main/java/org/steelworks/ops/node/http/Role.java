@@ -13,7 +13,7 @@ public enum Role {
     /** Make and revoke tokens. */
     ADMIN;
 
-    /** Whether this role may do what {@code needed} may. */
+    /** Whether this role has all permissions of {@code needed}. */
     public boolean covers(Role needed) {
         return compareTo(needed) >= 0;
     }

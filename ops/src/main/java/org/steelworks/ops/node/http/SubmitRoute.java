@@ -108,7 +108,10 @@ record SubmitRoute(JobClient jobs, Path nodeDir, RecipeCheck check, Confinement 
                 });
     }
 
-    /** Nothing that the recipe names is opened before this has succeeded. */
+    /**
+     * Checks that the caller's token may use everything that the recipe refers to. None of those resources is opened
+     * before this check passes.
+     */
     private CompletionStage<AllowedRecipe> authorized(Call call, Request request) {
         return confinement.check(call, request::unrestricted, access -> {
             confinement.requirePriority(call, request.priority());

@@ -68,9 +68,9 @@ public final class Tokens {
     }
 
     /**
-     * Reads the tokens of a node, or makes the first one.
+     * Loads a node's tokens, creating the admin token at the first start.
      *
-     * @throws IOException when the files cannot be read or written
+     * @throws IOException if the files cannot be read or written
      */
     public static Tokens open(Path dir, Clock clock, SecureRandom random) throws IOException {
         Files.createDirectories(dir);

@@ -181,7 +181,10 @@ final class UploadRoutes {
         }
     }
 
-    /** A path that the token may not read is answered like one that does not exist. */
+    /**
+     * Reports whether the token's jobs can read a path without an upload. A forbidden path gets the same response as a
+     * missing one.
+     */
     private CompletionStage<HttpResponse> inPlace(Call call) {
         if (!call.query().containsKey("path")) {
             throw JsonBody.malformed("the query parameter path is missing", "Give an absolute path");

@@ -29,7 +29,7 @@ public final class KeptWorkers implements AutoCloseable {
         }
     }
 
-    /** The slot's process, or null if there is none. */
+    /** Removes and returns the slot's process, or null if there is none. */
     synchronized Kept take(int slot) {
         return slots.remove(slot);
     }

@@ -66,9 +66,13 @@ final class SlotClaim {
         usesCopies = keptUsesCopies;
     }
 
-    /** Whether the slot's process was kept for a run of this name that had another setup. */
+    /**
+     * Returns whether the slot holds a stale setup for the requested run, so that its process must leave the run and
+     * reopen it.
+     */
     boolean isOutdatedBy(RunSetup requested) {
-        // each stage of a fork's replay has its own number of steps, and the release between two stages may be lost
+        // Each stage of a fork's replay has a different step count, and the Release message between two stages may be
+        // lost.
         return serves(requested.run())
                 && !setup.equals(requested)
                 && (coordinator == null
@@ -117,7 +121,7 @@ final class SlotClaim {
         return setup != null && setup.run().equals(run);
     }
 
-    /** The run it serves, or null. */
+    /** Returns the run that has claimed this slot, or null. */
     RunId run() {
         return setup == null ? null : setup.run();
     }

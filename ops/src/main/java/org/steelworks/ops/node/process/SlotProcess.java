@@ -46,7 +46,7 @@ final class SlotProcess {
         /** @param killed whether the slot itself killed the process */
         void ended(WorkerProcess ended, int exitCode, Reason reason, boolean killed);
 
-        /** The slot was given up, or is usable again. */
+        /** Called when the slot is marked failed after repeated startup failures, and when it recovers. */
         void givenUp(boolean givenUp);
 
         void changed();
@@ -73,7 +73,9 @@ final class SlotProcess {
     private Reason killedBecause = Reason.NONE;
     private Reason lastFailure = Reason.NONE;
     private Instant lastProgress;
-    /** Whether the slot is given up. It then stays FAILED and unlisted until a retried process is up. */
+    /**
+     * Whether startup has failed repeatedly. The slot then stays FAILED and deregistered until a retried process is up.
+     */
     private boolean givenUp;
 
     private long staleFrames;
@@ -100,7 +102,7 @@ final class SlotProcess {
         this.listener = listener;
     }
 
-    /** The newest process, which may have ended. */
+    /** Returns the member ID of the latest process, which may have exited. */
     Member member() {
         return new Member(worker, incarnation);
     }
@@ -122,7 +124,7 @@ final class SlotProcess {
         return givenUp;
     }
 
-    /** The process must be up. */
+    /** Sends a message to the process, which must be up. */
     void tell(WorkerProtocol.ToWorker message) {
         processRef.tell(message);
     }
@@ -233,7 +235,7 @@ final class SlotProcess {
         }
         timers.cancel(UP_TIMER);
         if (ended.exitCode() == WorkerProcess.OTHER_LIBTORCH && wasUp()) {
-            // The process has not offered itself to its run, so the run loses nothing.
+            // The process has not registered with its run yet, so no training state is lost.
             context.getLog().info("worker {} restarts to load another build of libtorch", worker);
             processRef = null;
             processActor = null;

@@ -39,7 +39,7 @@ final class SlotTransfers {
         return fetching;
     }
 
-    /** Call {@link #fetched} when the result completes. */
+    /** Starts downloading the files that the plan starts from. Call {@link #fetched} when the result completes. */
     CompletionStage<Done> fetch(RunSetup setup, GenerationPlan plan) {
         fetching = true;
         return copies.fetch(setup, plan, worker.node());
@@ -56,16 +56,16 @@ final class SlotTransfers {
         }
     }
 
-    /** Call {@link #sent} when the result completes. */
+    /** Starts uploading a checkpoint part. Call {@link #sent} when the result completes. */
     CompletionStage<Done> send(WorkerProtocol.Saved part) {
         sending.add(part.step());
         return copies.send(part);
     }
 
     /**
-     * The report for the coordinator.
+     * Records the end of an upload and returns the report to forward to the coordinator.
      *
-     * @param failure null after a success
+     * @param failure the error, or null on success
      */
     WorkerProtocol.PartReport sent(WorkerProtocol.Saved part, Throwable failure) {
         sending.remove(Long.valueOf(part.step()));
@@ -79,7 +79,10 @@ final class SlotTransfers {
                         "its part was not copied to the run's checkpoints: " + causeMessage(failure));
     }
 
-    /** A fetch counts as the worker's progress, and a part counts as saved only once it has arrived. */
+    /**
+     * Adjusts a heartbeat for transfers. Downloaded bytes count as progress, and a checkpoint part counts as saved only
+     * after its upload completes.
+     */
     StepNotice.Heartbeat addTo(StepNotice.Heartbeat beat) {
         Progress progress = fetching ? beat.progress().plusReceived(copies.fetched()) : beat.progress();
         long savedThrough = beat.savedThrough();

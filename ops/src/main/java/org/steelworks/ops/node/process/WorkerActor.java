@@ -21,11 +21,12 @@ import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.ops.transfer.copy.RunCopies;
 
 /**
- * Owns one device slot of a node. {@link SlotProcess} keeps its process running, and {@link SlotRun} serves one run at a time. This
- * actor passes messages to them, and lists the slot with the receptionist unless it is drained or given up.
+ * Owns one device slot of a node. {@link SlotProcess} keeps its process running, and {@link SlotRun} serves one run at
+ * a time. This actor forwards messages to them. It registers the slot with the receptionist unless the slot is drained
+ * or has failed repeatedly.
  *
- * <p>Starting a process blocks shortly: spawn on the blocking dispatcher. When the actor ends, it leaves a process that is
- * up to its successor ({@link KeptWorkers}). A restart of the actor kills the process.
+ * <p>Starting a process blocks briefly, so spawn this actor on the blocking dispatcher. When the actor stops, a running
+ * process is handed to the next actor through {@link KeptWorkers}. A restart of the actor kills the process.
  */
 public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     private static final Duration DRAIN_RETRY_INTERVAL = Duration.ofMillis(250);

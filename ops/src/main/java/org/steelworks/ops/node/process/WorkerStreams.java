@@ -11,7 +11,7 @@ import org.steelworks.core.aeron.StreamPlan;
 public final class WorkerStreams {
     private final Map<Integer, Integer> starts = new ConcurrentHashMap<>();
 
-    /** The stream of the next process of a slot. */
+    /** Allocates the Aeron stream ID for a slot's next process. */
     int next(int slot) {
         return StreamPlan.inboxStream(slot, starts.merge(slot, 1, Integer::sum));
     }

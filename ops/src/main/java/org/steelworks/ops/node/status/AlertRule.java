@@ -18,7 +18,7 @@ import org.steelworks.ops.platform.machine.NodeFigures;
  * a minute are omitted, so that every alert deserves a response.
  */
 final class AlertRule {
-    /** The scheduler reports every 5 s. */
+    /** The time without a report after which the scheduler is considered down. It normally reports every 5 s. */
     static final long SCHEDULER_SILENT_MS = 15_000;
     /** How long a job may wait without an alert, for example for a worker to restart. */
     static final long MAX_WAIT_MS = 60_000;
@@ -26,8 +26,8 @@ final class AlertRule {
     static final long RESTARTS_WITHIN_MS = 600_000;
 
     /**
-     * The tolerated clock skew. It exceeds a message's delay, including that of a reading that is replayed to a new
-     * board.
+     * The tolerated clock skew. It allows for message latency, and for the age of a resource sample that is replayed to
+     * a new status board.
      */
     private static final long MAX_CLOCK_SKEW_MS = 10_000;
 

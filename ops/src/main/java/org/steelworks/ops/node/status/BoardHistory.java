@@ -37,7 +37,11 @@ final class BoardHistory {
         scheduler = report;
     }
 
-    /** {@code before} is the view that this one replaces, or null. */
+    /**
+     * Records a job update.
+     *
+     * @param before the job's previous view, or null
+     */
     void job(JobView before, JobView job, long nowMs) {
         String id = job.id().value();
         if (job.state().ended()) {
@@ -70,7 +74,11 @@ final class BoardHistory {
         }
     }
 
-    /** {@code before} is the view that this one replaces, or null. */
+    /**
+     * Records a worker exit if its restart count has increased.
+     *
+     * @param before the worker's previous view, or null
+     */
     void worker(WorkerView before, WorkerView worker, long nowMs) {
         if (before == null || worker.restarts() <= before.restarts()) {
             return;

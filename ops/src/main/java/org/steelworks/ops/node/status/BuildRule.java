@@ -14,7 +14,10 @@ public final class BuildRule {
 
     private BuildRule() {}
 
-    /** Returns the names of those nodes. Empty until a control node has reported its build. */
+    /**
+     * Returns the names of the nodes whose build differs from the control node's. Empty until a control node has
+     * reported its build.
+     */
     public static Set<String> others(List<ClusterView.Member> members, List<NodeFigures> nodes) {
         Optional<String> build = members.stream()
                 .filter(member -> member.roles().contains(CONTROL))

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * The control nodes' record of one node.
+ * A node's entry in the {@link NodeRoster}.
  *
  * @param stay a counter that increases each time the node rejoins. For a given value, the state only advances.
  * @param sinceMs the wall-clock time at which the node was found missing, or 0 unless it is lost

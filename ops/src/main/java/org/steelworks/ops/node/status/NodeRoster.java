@@ -15,10 +15,13 @@ import org.steelworks.ops.node.status.KnownNode.State;
  * the entries of the others into it. Owned by the board's thread.
  */
 final class NodeRoster {
-    /** Beyond this many entries the oldest released one is dropped, or else the oldest one. */
+    /**
+     * The maximum number of entries. The oldest released node is evicted first, or the oldest entry if none is
+     * released.
+     */
     static final int MAX_NODES = 2_000;
 
-    /** After a control node has started, the nodes that it remembers get this long to join. */
+    /** The time that an expected node may be absent, as after a control node restart, before it is marked as lost. */
     static final long REJOIN_MS = 60_000;
 
     private final String self;
@@ -33,7 +36,7 @@ final class NodeRoster {
         this.self = self;
     }
 
-    /** Takes in entries from the disk or from another control node. */
+    /** Merges entries loaded from disk or received from another control node. */
     void merge(Collection<KnownNode> entries) {
         entries.forEach(this::put);
     }
@@ -48,15 +51,15 @@ final class NodeRoster {
     }
 
     /**
-     * Compares the roster with the members.
+     * Updates the roster from the current cluster membership.
      *
-     * @param drained names of the nodes that are drained
+     * @param drained the names of the drained nodes
      */
     void update(List<ClusterView.Member> now, Set<String> drained, long nowMs) {
         List<ClusterView.Member> before = members;
         members = now;
         memberNames = now.stream().map(ClusterView.Member::node).collect(Collectors.toSet());
-        // a node that leaves the cluster, or is downed, sees all others disappear
+        // Skip the update while this node is not up: when it leaves or is downed, all other nodes appear to vanish.
         if (now.stream().noneMatch(member -> member.node().equals(self) && isUp(member))) {
             absentSinceMs.clear();
             return;
@@ -112,7 +115,7 @@ final class NodeRoster {
         }
     }
 
-    /** Stops expecting a node. Returns false if it is not missing. */
+    /** Removes a node from the missing list. Returns false if it was not missing. */
     boolean dismiss(String name) {
         boolean missing = missing().stream().anyMatch(node -> node.name().equals(name));
         if (missing) {
@@ -121,7 +124,10 @@ final class NodeRoster {
         return missing;
     }
 
-    /** Nodes that are not members although they never left, sorted by name: lost ones, and those that may still rejoin. */
+    /**
+     * Returns the nodes that are absent without having left gracefully, sorted by name. This includes lost nodes and
+     * those still within the rejoin timeout.
+     */
     List<KnownNode> missing() {
         return nodes.inOrder().stream()
                 .filter(node -> node.state() != State.RELEASED && !memberNames.contains(node.name()))

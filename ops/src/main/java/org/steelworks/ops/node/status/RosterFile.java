@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
 
-/** The {@link NodeRoster} of a control node on disk, so that it outlives a restart. A disk failure is logged and stops nothing. */
+/** Persists a control node's {@link NodeRoster} across restarts. I/O errors are logged and otherwise ignored. */
 final class RosterFile {
     static final String FILE = "known-nodes.json";
 

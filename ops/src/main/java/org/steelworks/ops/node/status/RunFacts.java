@@ -8,8 +8,8 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
 /**
- * The history of a job as a status board observed it, which the job's latest view does not contain. Times are
- * wall-clock milliseconds, or 0 if not observed.
+ * The progress and checkpoint timing of a job, as observed by a status board. Times are wall-clock milliseconds, or 0
+ * if not observed.
  *
  * @param sinceMs when the board first saw the job in its current state
  * @param step the latest step
@@ -18,10 +18,10 @@ import org.steelworks.core.reason.ReasonCode;
  * @param waitMs when the job began waiting for its current reason
  * @param checkpointMs the time of the latest checkpoint
  * @param checkpointStep the step of that checkpoint. If none was seen, the step from which the job resumed.
- * @param checkpointEvery the largest number of steps between two checkpoints
+ * @param checkpointEvery the largest observed number of steps between two checkpoints
  * @param failingMs when checkpoints began to fail
  * @param failure why they fail
- * @param signs the signals in the run's events since its last step
+ * @param signs the {@code working} and {@code repeating} events since the last step
  */
 public record RunFacts(
         long sinceMs,

@@ -55,10 +55,10 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
     private static final int MAX_NODES = 1_000;
     private static final Duration TICK_INTERVAL = Duration.ofSeconds(2);
 
-    /** The roster is sent again this often, because messages between nodes can be lost. */
+    /** The interval at which the roster is rebroadcast, because messages between nodes can be lost. */
     private static final Duration SHARE_INTERVAL = Duration.ofSeconds(20);
 
-    /** This many entries of the roster fit into one message. */
+    /** The maximum number of roster entries per message. */
     private static final int ROSTER_BATCH_SIZE = 200;
 
     /** Updates and requests. */
@@ -139,7 +139,8 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
         roster.merge(RosterFile.read(dir));
         this.rosterFile = context.spawnAnonymous(RosterFile.writer(dir), DispatcherSelector.blocking());
         var receptionist = context.getSystem().receptionist();
-        // not a message adapter: all adapters share one reference, which a receptionist cannot watch in two roles
+        // Use a child actor rather than a message adapter. All adapters share one ActorRef, which the receptionist
+        // cannot watch as both a subscriber and a registered service.
         ActorRef<Command> self = context.getSelf();
         ActorRef<Receptionist.Listing> listings = context.spawnAnonymous(Behaviors.receiveMessage(listing -> {
             self.tell(new Boards(listing.getServiceInstances(KEY)));

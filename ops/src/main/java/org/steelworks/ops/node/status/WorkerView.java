@@ -46,7 +46,7 @@ public record WorkerView(
         RUNNING,
         /** The process exited and will be restarted, or the node is unreachable. */
         LOST,
-        /** The process exited, and its slot was given up. */
+        /** The process exited and will not be restarted. */
         STOPPED,
         /** Its node is drained: it serves no run. */
         DRAINED

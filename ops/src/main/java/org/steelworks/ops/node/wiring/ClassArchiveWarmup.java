@@ -24,7 +24,10 @@ import org.steelworks.core.protocol.WorkerProtocol;
  * class data sharing archive. Nodes and workers that start from the archive skip reading and verifying those classes.
  */
 public final class ClassArchiveWarmup {
-    /** A run uses most of these classes. Running them here would load libtorch, which takes seconds. */
+    /**
+     * The classes that workers use. They are only loaded, not initialized, because initialization would load libtorch,
+     * which takes seconds.
+     */
     private static final Pattern WORKER_CLASSES = Pattern.compile(
             "(org/steelworks/(gpu|checkpoint|core/(aeron|digest|frame|generation|protocol|step|tcp))/.*)\\.class");
 

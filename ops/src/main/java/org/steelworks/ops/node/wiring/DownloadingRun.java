@@ -142,7 +142,10 @@ final class DownloadingRun extends AbstractBehavior<DownloadingRun.Message> {
         return this;
     }
 
-    /** The scheduler restarts a run that ended without a result, and logs the cause. */
+    /**
+     * Propagates the child's termination or failure to the scheduler, which logs the cause and restarts a run that
+     * ended without a result.
+     */
     private Behavior<Message> onRunGone(Terminated signal) throws Exception {
         if (signal instanceof ChildFailed failed) {
             throw failed.getCause() instanceof Exception cause ? cause : new IllegalStateException(failed.getCause());

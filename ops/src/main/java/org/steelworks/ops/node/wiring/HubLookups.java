@@ -32,11 +32,12 @@ import org.steelworks.ops.remote.hub.HubSettings;
 import org.steelworks.ops.run.files.RunRecipes;
 
 /**
- * Holds back a submission that names hub models until their commits and configurations are in this node's cache. The job
- * scheduler reads only the cache, so it never waits for a network. Weights are left to {@link DownloadingRun}.
+ * Delays a job submission that references Hugging Face Hub models until their revisions and configurations are in this
+ * node's cache. The job scheduler reads only the cache, so it never blocks on the network. {@link DownloadingRun}
+ * downloads the weights later.
  */
 final class HubLookups extends BehaviorInterceptor<Command, Command> {
-    /** Less than the time for which the HTTP API waits for the scheduler. A slower lookup continues in the background. */
+    /** Shorter than the HTTP API's timeout for scheduler requests. A slower lookup continues in the background. */
     static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(7);
 
     /** At most 16 lookups run concurrently. Further ones are dropped, and time out. */

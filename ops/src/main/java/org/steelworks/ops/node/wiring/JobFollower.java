@@ -20,7 +20,7 @@ import org.steelworks.core.job.JobView;
 /** Follows a job of a local node until it ends, by tailing its metrics and events and polling its state. */
 public final class JobFollower {
     private static final long POLL_MS = 100;
-    /** About 2,000 steps. */
+    /** The number of bytes of existing metrics to replay, which is about 2,000 steps. */
     private static final int EARLIER_BYTES = 512 << 10;
 
     /** Receives updates on the thread that called {@link JobFollower#follow}. */

@@ -110,9 +110,9 @@ public final class LocalNode implements AutoCloseable {
     }
 
     /**
-     * Starts a node and waits until it serves.
+     * Starts a node and waits until it accepts requests.
      *
-     * @throws NodeFailure naming what cannot start, and why
+     * @throws NodeFailure if a component cannot start. The message names the component and the cause
      */
     public static LocalNode start(Options options) {
         Config config = config(options);
@@ -165,7 +165,7 @@ public final class LocalNode implements AutoCloseable {
                 started);
         Node node = Node.start(settings, guardian::behavior);
         opened.push(node);
-        // a node that the cluster refuses ends without being closed
+        // If the cluster rejects the node, it terminates without a call to close().
         var unused = node.closed().thenRun(kept::close);
         ready.get(START_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         return new LocalNode(feed, node, kept, tokens, slots, started);
@@ -192,7 +192,7 @@ public final class LocalNode implements AutoCloseable {
         values.put("steel.node.roles", List.of("control", "data", "gpu"));
         values.put("steel.http.port", options.httpPort());
         if (options.holdsJobs()) {
-            // the node of a single command has no other jobs to protect
+            // A single-command node runs no other jobs, so its tasks need no process isolation.
             values.put(TaskSettings.ISOLATED, false);
         }
         values.putAll(options.settings());
@@ -219,12 +219,12 @@ public final class LocalNode implements AutoCloseable {
         return node.system();
     }
 
-    /** Asks the job scheduler. */
+    /** Sends a request to the job scheduler and waits for the reply. */
     public JobAnswer ask(java.util.function.Function<ActorRef<JobAnswer>, JobScheduler.Command> command) {
         return ask(command, ASK_TIMEOUT);
     }
 
-    /** Asks the job scheduler, with a custom timeout. */
+    /** Sends a request to the job scheduler and waits for the reply, with a custom timeout. */
     JobAnswer ask(java.util.function.Function<ActorRef<JobAnswer>, JobScheduler.Command> command, Duration timeout) {
         return join(AskPattern.<JobScheduler.Command, JobAnswer>ask(
                 started.get().scheduler(),
@@ -233,12 +233,15 @@ public final class LocalNode implements AutoCloseable {
                 node.system().scheduler()));
     }
 
-    /** Returns the failure if all of this node's slots are given up, and otherwise an empty string. */
+    /**
+     * Returns an error message if all of this node's worker slots have failed permanently, and otherwise an empty
+     * string.
+     */
     public String workersGivenUp() {
         return slots.givenUp();
     }
 
-    /** Kills a slot's process, as a fault would. Returns false if the slot does not exist. */
+    /** Kills a slot's worker process to simulate a failure. Returns false if the slot does not exist. */
     public boolean killWorker(int slot) {
         return join(AskPattern.<WorkerSupervisor.Command, Boolean>ask(
                 started.get().workers(),
@@ -256,8 +259,8 @@ public final class LocalNode implements AutoCloseable {
     }
 
     /**
-     * Makes the runs that stop with this node save their last decided step. See {@link Suspension}. No job starts on
-     * this node afterwards, so close it next.
+     * Checkpoints the last decided step of each run that stops when this node shuts down. See {@link Suspension}. No
+     * job starts on this node afterwards, so close it next.
      *
      * @param console receives progress messages
      */

@@ -37,7 +37,7 @@ import org.steelworks.ops.transfer.upload.UploadStore;
 import org.steelworks.ops.transfer.upload.UploadUsers;
 import org.steelworks.ops.transfer.upload.Uploads;
 
-/** API and dashboard of a node. */
+/** Starts the HTTP servers for a node's API and dashboard. */
 final class NodeApi {
     private NodeApi() {}
 

@@ -117,7 +117,7 @@ public final class RecipeFiles {
         }
     }
 
-    /** Data in S3 is downloaded when its job starts. */
+    /** S3 data never counts as missing, because it is downloaded when the job starts. */
     private static boolean isMissing(Path path) {
         return !Files.exists(path) && !S3Cache.ofProcess().holds(path);
     }

@@ -18,7 +18,7 @@ final class SlotTracker {
         slots.put(status.worker().slot(), status);
     }
 
-    /** Returns the last failure of slot 0 if all slots are given up, and otherwise an empty string. */
+    /** Returns the last failure of slot 0 if all slots have failed permanently, and otherwise an empty string. */
     String givenUp() {
         boolean allFailed = slots.size() == count
                 && slots.values().stream().allMatch(slot -> slot.state() == SlotStatus.State.FAILED);

@@ -25,8 +25,8 @@ record Suspension(LocalNode node, Consumer<String> console) {
     private static final Duration GRACE = Duration.ofSeconds(30);
 
     /**
-     * Returns once all runs are saved or have given up. A healthy save has no time limit, because its coordinator
-     * detects dead and hung workers, and reports a failing save as the job's reason.
+     * Returns once every run has been saved or has failed to save. A healthy save has no timeout, because its
+     * coordinator detects dead and hung workers and reports a failing save in the job's status.
      */
     void run() {
         if (!isLastControlNode()) {
@@ -88,7 +88,7 @@ record Suspension(LocalNode node, Consumer<String> console) {
         return jobs.stream().map(job -> job.id().toString()).collect(Collectors.joining(", "));
     }
 
-    /** Returns the jobs that have not ended after a few seconds. */
+    /** Requests the suspension of all jobs, and returns those that have not ended after a few seconds. */
     private List<JobId> suspend() {
         JobAnswer answer = node.ask(JobScheduler.Suspend::new);
         return answer instanceof JobAnswer.Suspended suspended ? suspended.unfinished() : List.of();

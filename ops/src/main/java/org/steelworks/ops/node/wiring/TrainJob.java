@@ -55,10 +55,10 @@ public final class TrainJob {
     }
 
     /**
-     * Like {@link #run}, but on a signal the run saves its last decided step, so that it can be resumed.
+     * Like {@link #run}, but on SIGINT or SIGTERM the run saves its last decided step, so that it can be resumed.
      *
      * @param console receives progress messages
-     * @throws ShutdownSignals.EndAsked after a signal
+     * @throws ShutdownSignals.ShutdownRequested after a signal
      */
     public JobView runUntilSignal(JobFollower.Listener listener, Consumer<String> console) throws InterruptedException {
         try (ShutdownSignals signals = ShutdownSignals.install()) {

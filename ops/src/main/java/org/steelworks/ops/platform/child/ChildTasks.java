@@ -38,7 +38,7 @@ public final class ChildTasks {
         return new ChildTasks(pools);
     }
 
-    /** Keeps a process for this kind of task started, so that the next task does not wait for a JVM. */
+    /** Keeps a warm process for this kind of task, so that the next task does not wait for JVM start-up. */
     public void keepReady(ChildTask.Kind kind) {
         if (!pools.isEmpty()) {
             pools.get(kind).keepReady(kind);

@@ -30,7 +30,10 @@ public final class JobTasks implements TaskListener {
         return tasks.start(task, this).whenComplete((result, failure) -> progress(Reason.NONE));
     }
 
-    /** Blocks until the task has ended, and passes its parts to the receiver. Only one such task may run at a time. */
+    /**
+     * Blocks until the task has ended, and passes its partial results to the receiver. Only one such task may run at a
+     * time.
+     */
     public <R> R run(ChildTask<R> task, Consumer<Object> receiver) throws IOException {
         parts = receiver;
         try {

@@ -38,7 +38,7 @@ import org.objenesis.strategy.StdInstantiatorStrategy;
 final class TaskCodec {
     static final int MAX_MB = 16;
 
-    /** Starts each frame, because native code may print to the same pipe. */
+    /** A sync marker that starts each frame. The reader skips to it, because native code may print to the same pipe. */
     private static final long MARK = 0xFF53_5445_454C_00FEL;
 
     private final Kryo kryo = new Kryo() {

@@ -30,7 +30,8 @@ public final class TaskMain implements TaskProgress {
     private TaskMain() {}
 
     public static void main(String[] arguments) throws InterruptedException {
-        // a terminal or systemd signals the whole group; the node then suspends its jobs, which must not fail first
+        // Terminals and systemd signal the whole process group. Ignore that, so that tasks do not fail before the node
+        // has suspended their jobs.
         for (String name : List.of("INT", "TERM", "HUP")) {
             Signal.handle(new Signal(name), signal -> {});
         }
@@ -72,7 +73,7 @@ public final class TaskMain implements TaskProgress {
         }
     }
 
-    /** The limit that caused a failure, which a library or a future may have wrapped. */
+    /** Searches the cause chain for an exceeded memory, stack or result-size limit. */
     private static Optional<TaskMessage> abort(Throwable thrown) {
         for (Throwable cause = thrown; cause != null; cause = cause.getCause()) {
             if (cause instanceof OutOfMemoryError) {

@@ -20,7 +20,7 @@ sealed interface TaskMessage {
         MEMORY,
         STACK,
         RESULT_SIZE,
-        /** Not sent: the parent found the end of the stream. */
+        /** Never sent by the child. The parent generates it when the child's output ends. */
         EXITED
     }
 }

@@ -10,15 +10,15 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The processes for one kind of task. It limits how many work at a time, and keeps idle ones for later tasks. Thread-safe. */
+/** A pool of child processes for one kind of task. It limits concurrency and reuses idle processes. Thread-safe. */
 final class TaskPool {
     private static final Logger LOG = LoggerFactory.getLogger(TaskPool.class);
     private static final long IDLE_MINUTES = 5;
-    /** The scheduler and the download host limit the other kinds. */
+    /** The queue limit for REQUEST tasks. Other kinds are limited by the scheduler and the download host. */
     private static final int MAX_QUEUED_REQUESTS = 256;
 
     private final TaskSettings limits;
-    /** The first {@code limits.parallel()} of these may run. */
+    /** The calling threads in arrival order. The first {@code limits.parallel()} may run their tasks. */
     private final List<Thread> callers = new ArrayList<>();
 
     /** The most recently used comes first. */
@@ -26,7 +26,11 @@ final class TaskPool {
     /** Null unless {@link #keepReady} was called. */
     private ChildTask.Kind spareKind;
 
-    /** @param timer completed by the task that takes the process */
+    /**
+     * An idle process.
+     *
+     * @param timer the idle timeout, which a task completes to claim the process
+     */
     private record Idle(TaskProcess process, CompletableFuture<Void> timer) {}
 
     TaskPool(TaskSettings limits) {

@@ -30,7 +30,10 @@ final class TaskProcess {
     private static final int HEAP_EXHAUSTED = 3;
     /** A process that has grown beyond this exits after its task, to free the memory. */
     private static final int REUSABLE_MB = 512;
-    /** Operators allocate on many threads, which all pause for each collection. */
+    /**
+     * The young generation size for preprocessing units. Their operators allocate on many threads, and each GC pauses
+     * all of them.
+     */
     private static final int UNIT_YOUNG_MB = 128;
 
     private final ChildProcess child;
@@ -50,7 +53,7 @@ final class TaskProcess {
     TaskProcess(TaskSettings limits, ChildTask.Kind kind) throws IOException {
         this.limits = limits;
         boolean units = kind == ChildTask.Kind.UNIT;
-        // the next unit needs the same models, however large they are
+        // Allow a large process to be reused, because the next unit needs the same loaded models.
         this.reusableMb = units ? limits.memoryMb() * 3 / 4 : Math.min(REUSABLE_MB, limits.memoryMb() / 2);
         List<String> flags = new ArrayList<>(List.of(
                 "-Xms32m",
@@ -67,7 +70,8 @@ final class TaskProcess {
             flags.addAll(List.of("-Xmn" + youngMb + "m", "-Xms" + 2 * youngMb + "m"));
         }
         if (kind == ChildTask.Kind.REQUEST) {
-            // C2 would take a core from short requests. Long ones need it, for example to hash added shards.
+            // Delay C2 JIT compilation, which would compete with short requests for a core. Long requests, such as
+            // hashing shards, still reach it.
             flags.addAll(List.of(
                     "-XX:Tier4InvocationThreshold=500000",
                     "-XX:Tier4MinInvocationThreshold=60000",
@@ -215,7 +219,10 @@ final class TaskProcess {
         }
     }
 
-    /** libtorch keeps process-wide state, such as its thread count, which must not reach the next task. */
+    /**
+     * Returns whether the process can run another task. It cannot once libtorch is loaded, because process-wide state
+     * such as the thread count would leak into the next task.
+     */
     boolean isReusable() {
         return !busy
                 && !warned

@@ -6,7 +6,7 @@ import java.util.OptionalLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Numbers of bytes as text, in the binary units of the settings. */
+/** Formats and parses byte sizes in binary units (KiB, MiB and so on). */
 public final class ByteSize {
     private static final List<String> UNITS = List.of("B", "KiB", "MiB", "GiB", "TiB");
     private static final Pattern SIZE = Pattern.compile("([1-9][0-9]{0,5}) ?(B|[KMGT]iB)");

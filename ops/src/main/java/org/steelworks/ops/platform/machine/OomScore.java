@@ -10,7 +10,9 @@ import org.slf4j.LoggerFactory;
 public final class OomScore {
     private static final Logger LOG = LoggerFactory.getLogger(OomScore.class);
 
-    /** Counts as half of the machine's memory, which is more than a node's largest heap. */
+    /**
+     * The score increment. The kernel weighs it like half of the machine's memory, which exceeds a node's largest heap.
+     */
     private static final int ABOVE_NODE = 500;
 
     private static final int MAX = 1000;

@@ -16,7 +16,7 @@ import org.steelworks.gpu.tensor.Placement;
  */
 public record Processors(boolean cpuBf16, int gpus, int gpuCapability, long gpuMemory) {
 
-    /** Loads no libtorch and takes no GPU memory. */
+    /** Detects the capabilities without loading libtorch or allocating GPU memory. */
     public static Processors read() {
         boolean bf16 = DeviceFacts.hasNativeBf16(Placement.HOST);
         Processors cpu = new Processors(bf16, 0, 0, 0);

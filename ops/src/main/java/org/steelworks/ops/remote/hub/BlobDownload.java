@@ -20,8 +20,8 @@ import org.steelworks.ops.remote.hub.HubHttp.Response;
 import org.steelworks.ops.remote.hub.HubHttp.Transient;
 
 /**
- * Downloads one file into its blob. The bytes go to one of its {@link PartialFiles}, which a later attempt continues. The blob gets
- * its name only after size and checksum are verified. Not thread-safe.
+ * Downloads one file into the cache. The data goes to a partial file ({@link PartialFiles}) from which a later attempt
+ * can resume. That file is renamed to the blob only after its size and checksum are verified. Not thread-safe.
  */
 final class BlobDownload {
     private static final int BUFFER_BYTES = 256 << 10;

@@ -53,7 +53,8 @@ public final class BlobLock implements AutoCloseable {
             }
             throw new IOException(file + ": " + e.getMessage(), e);
         }
-        // The mode of huggingface_hub, for a group's cache. This has no effect on another user's file.
+        // Use the same mode as huggingface_hub, so that a group can share the cache. This has no effect on another
+        // user's file.
         LIBC.fchmod(lock.descriptor, GROUP_WRITABLE);
         boolean held = false;
         try {

@@ -34,7 +34,7 @@ final class CachedRepository {
         return root.resolve("snapshots").resolve(pinned.revision());
     }
 
-    /** The folders of all commits that the cache has files of. */
+    /** Lists the snapshot folders of all cached commits. */
     List<Path> snapshots() {
         try {
             return Disk.list(root.resolve("snapshots"));
@@ -94,7 +94,7 @@ final class CachedRepository {
         }
     }
 
-    /** Makes a verified blob a file of the snapshot. */
+    /** Links a verified blob into the snapshot, or copies it if symbolic links are unsupported. */
     void link(HubName pinned, RemoteFile file) throws IOException {
         Path snapshot = Files.createDirectories(snapshot(pinned));
         Path temporary = temporary();

@@ -69,14 +69,14 @@ public final class Hub implements HubModels {
         return resolve(use.name(), use.part(), false);
     }
 
-    /** The folder with a part of a model, complete and verified. */
+    /** Downloads and verifies the requested part of a model, and returns its snapshot folder. */
     public Path fetch(HubName name, HubPart part) throws HubException {
         return folder(resolve(name, part, true));
     }
 
     /**
-     * The folder of a whole model or of a PEFT adapter, whose base is not fetched. Recipes do not take an adapter by its hub name,
-     * because the base that it names would escape the check of what their owner may read.
+     * Downloads a whole model or a PEFT adapter (without its base model), and returns its folder. Recipes cannot refer
+     * to an adapter by hub name, because its base model would bypass the job owner's access check.
      */
     public Path fetchModelOrAdapter(HubName name) throws HubException {
         return folder(resolve(name, HubPart.MODEL, true, true));
@@ -205,7 +205,8 @@ public final class Hub implements HubModels {
                     .run();
             done += file.size();
         }
-        // linked together, so an interrupted download leaves no tokenizer without its configuration
+        // Link the files only after all are downloaded, so that an interruption never leaves a tokenizer without its
+        // config.
         for (RemoteFile file : missing) {
             cache.link(model, file);
         }
@@ -225,7 +226,7 @@ public final class Hub implements HubModels {
         }
     }
 
-    /** A number of bytes in the decimal units of the hub's pages. */
+    /** Formats a size in decimal units, as the hub's website does. */
     public static String size(long bytes) {
         if (bytes < 1e6) {
             return (bytes + 999) / 1000 + " kB";

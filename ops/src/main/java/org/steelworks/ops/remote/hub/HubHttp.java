@@ -110,11 +110,12 @@ final class HubHttp {
     }
 
     /**
-     * Sends a request. A {@code HEAD} ends at a redirect that states the file's checksum and size.
+     * Sends a request and follows redirects. A {@code HEAD} stops at a redirect whose headers give the file's checksum
+     * and size.
      *
-     * @param path below the endpoint, encoded
-     * @param from the first byte that is wanted
-     * @return a response with any status but 408, 429 and 5xx
+     * @param path the URL-encoded path relative to the endpoint
+     * @param from the start offset for a range request, or 0
+     * @return a response with any status except 408, 429 and 5xx
      */
     Response send(String method, String path, long from) throws HubException, Transient {
         return send(method, URI.create(endpoint + path), from);

@@ -7,9 +7,9 @@ public interface HubProgress {
     /** Ignores everything. */
     HubProgress NONE = new HubProgress() {};
 
-    /** Of the {@code total} bytes that the cache lacked, {@code done} are on the disk. */
+    /** Reports that {@code done} of the {@code total} uncached bytes have been downloaded. */
     default void bytes(HubName model, long done, long total) {}
 
-    /** A sentence that the user should see. */
+    /** Shows a message to the user. */
     default void note(String sentence) {}
 }

@@ -18,9 +18,10 @@ import org.steelworks.core.hub.HubException.Kind;
 import org.steelworks.ops.platform.machine.NodeTokens;
 
 /**
- * The environment variables of {@code huggingface_hub}, with the same meanings. A variable is checked only when it is used.
+ * The environment variables of {@code huggingface_hub}, with the same meanings. A variable is validated only when it is
+ * used.
  *
- * @param firstPause before the first retry of a request; each further pause is twice as long
+ * @param firstPause the initial retry delay, which doubles with each retry
  */
 public record HubSettings(Map<String, String> environment, Duration firstPause) {
     private static final String NO_TOKEN = "HF_HUB_DISABLE_IMPLICIT_TOKEN";
@@ -112,7 +113,7 @@ public record HubSettings(Map<String, String> environment, Duration firstPause) 
         return token;
     }
 
-    /** What to do so that a token is sent. */
+    /** Returns a hint on how to configure a token. */
     String tokenAdvice() {
         return isOn(NO_TOKEN) ? "unset " + NO_TOKEN + " and set HF_TOKEN" : "set HF_TOKEN";
     }

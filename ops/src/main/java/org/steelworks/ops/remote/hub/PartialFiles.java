@@ -10,8 +10,9 @@ import java.util.stream.Stream;
 import org.slf4j.LoggerFactory;
 
 /**
- * The unfinished downloads of one blob. Each download writes its own file, because {@code flock} succeeds for everybody on some
- * cluster file systems. It resumes from a copy: the writer of a renamed file could still change it after it was verified.
+ * Manages the partial downloads of one blob. Each download writes its own file, because {@code flock} is not exclusive
+ * on some cluster file systems. Resuming copies the partial file instead of renaming it, since its original writer
+ * could otherwise modify it after verification.
  */
 record PartialFiles(Path blob) {
     private static final String INFIX = ".steel-";
@@ -55,7 +56,7 @@ record PartialFiles(Path blob) {
         }
     }
 
-    /** The file of earlier versions of Steelworks and {@code huggingface_hub}. */
+    /** Returns the partial file path used by {@code huggingface_hub} and by earlier versions of Steelworks. */
     private Path shared() {
         return blob.resolveSibling(blob.getFileName() + SUFFIX);
     }

@@ -79,7 +79,7 @@ record ProxyChoice(Proxy proxy, PasswordAuthentication login) {
         return Stream.of(address.split("\\.")).mapToLong(Long::parseLong).reduce(0, (high, low) -> high * 256 + low);
     }
 
-    /** For messages: empty, or words that name the proxy without its credentials. */
+    /** Returns a message suffix that names the proxy without credentials, or an empty string if there is no proxy. */
     String described() {
         return proxy.address() instanceof InetSocketAddress address
                 ? " through the proxy " + address.getHostString() + ":" + address.getPort()

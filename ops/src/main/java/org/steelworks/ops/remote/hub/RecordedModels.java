@@ -71,7 +71,7 @@ public final class RecordedModels implements HubModels {
                     ? Optional.empty()
                     : missing(AdaptedModel.baseFolder(checkpoint));
         } catch (IOException | FormatException noCheckpoint) {
-            // it is another kind of model, or opening it reports the damage
+            // Either this is not a checkpoint, or it is corrupt and the error will be reported when it is opened.
             return Optional.empty();
         }
     }

@@ -19,7 +19,7 @@ import org.steelworks.ops.remote.hub.HubHttp.Transient;
 
 /** One commit of a repository, as the hub describes it. Not thread-safe. */
 final class RemoteCommit {
-    /** A listing of 100,000 files, the most that a repository may have, is smaller. */
+    /** Large enough for a listing of 100,000 files, the hub's limit per repository. */
     private static final int MAX_LISTING_BYTES = 32 << 20;
 
     private final HubHttp http;
@@ -84,7 +84,10 @@ final class RemoteCommit {
         return files.getOrDefault(file, Optional.empty());
     }
 
-    /** Size and checksum of a file. Mirrors state them in the listing, in the file's headers or in the tree. */
+    /**
+     * Returns a file's size and checksum. Mirrors differ, so this tries the listing, then a HEAD request, then the tree
+     * API.
+     */
     RemoteFile describe(String file) throws HubException {
         if (known(file).isEmpty()) {
             files.put(file, retried(() -> head(file)));
@@ -100,7 +103,7 @@ final class RemoteCommit {
                         "set HF_ENDPOINT to another hub"));
     }
 
-    /** A hub lists the files of a gated model to everyone, and refuses only requests for the files themselves. */
+    /** Checks access with a HEAD request for one file, because the file listing of a gated model is public. */
     void requireAccess() throws HubException {
         String file = files.keySet().stream()
                 .filter(listed -> listed.matches("[\\w.-]+\\.(safetensors|json)"))
@@ -133,7 +136,10 @@ final class RemoteCommit {
         }
     }
 
-    /** The bytes of a file: from {@code from} on with status 206, all with status 200, none with status 416. */
+    /**
+     * Requests a file from offset {@code from}. The status is 206 for that range, 200 for the whole file, or 416 if the
+     * range is unsatisfiable.
+     */
     Response content(String file, long from) throws HubException, Transient {
         Response response = http.send("GET", path(file), from);
         if (response.status() == 200 || (from > 0 && (response.status() == 206 || response.status() == 416))) {

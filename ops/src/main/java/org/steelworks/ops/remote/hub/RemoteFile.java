@@ -21,7 +21,7 @@ record RemoteFile(String name, long size, String checksum) {
                 : Optional.empty();
     }
 
-    /** Whether a file of this size is there. */
+    /** Whether the path is a regular file of the expected size. */
     boolean isAt(Path path) {
         return Files.isRegularFile(path) && path.toFile().length() == size;
     }

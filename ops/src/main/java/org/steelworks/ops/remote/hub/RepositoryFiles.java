@@ -16,7 +16,7 @@ import org.steelworks.core.hub.HubException;
 import org.steelworks.core.hub.HubException.Kind;
 import org.steelworks.core.hub.HubPart;
 
-/** Which files of a repository are ever fetched. None of them is code or a pickle. */
+/** The allowlist of repository files to download. It contains no code or pickle files. */
 public final class RepositoryFiles {
     public static final String CONFIG = "config.json";
     public static final String INDEX = "model.safetensors.index.json";

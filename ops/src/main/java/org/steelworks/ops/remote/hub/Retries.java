@@ -6,11 +6,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.steelworks.core.hub.HubException;
 
-/** Counts the failed attempts of one request and pauses between them. Not thread-safe. */
+/** Counts the failed attempts of one request and applies exponential backoff between them. Not thread-safe. */
 final class Retries {
-    /** Attempts in a row that may fail without progress. */
+    /** The maximum number of consecutive attempts without progress. */
     private static final int MAX_ATTEMPTS = 5;
-    /** The hub's window of five minutes, rounded up. A longer pause is reported to the user, who may prefer a mirror. */
+    /**
+     * The Hugging Face Hub's five-minute rate-limit window, rounded up. A longer requested delay is reported as an
+     * error, since the user may prefer a mirror.
+     */
     private static final Duration MAX_PAUSE = Duration.ofSeconds(301);
 
     private static final Pattern RESET = Pattern.compile(";\\s*t\\s*=\\s*([0-9]{1,9})\\b");
@@ -26,9 +29,10 @@ final class Retries {
     }
 
     /**
-     * The pause that a response's headers ask for, or zero.
+     * Returns the retry delay that a response's headers request, or zero.
      *
-     * @param rateLimit a list of limits such as {@code "api";r=0;t=55}, with the requests and whole seconds that are left
+     * @param rateLimit a list of limits such as {@code "api";r=0;t=55}, where r is the remaining requests and t is the
+     *     seconds until reset
      */
     static Duration requested(String retryAfter, String rateLimit) {
         long seconds = retryAfter.strip().matches("[0-9]{1,9}") ? Long.parseLong(retryAfter.strip()) : 0;

@@ -20,7 +20,10 @@ import javax.net.ssl.TrustManagerFactory;
 import org.steelworks.core.hub.HubException;
 import org.steelworks.core.io.Disk;
 
-/** The certificate authorities that downloads trust: those of a PEM bundle that the environment names, or else Java's. */
+/**
+ * Provides the trusted certificate authorities for downloads. Uses the PEM bundle named by an environment variable, or
+ * else Java's default trust store.
+ */
 public final class TrustedCertificates {
     private TrustedCertificates() {}
 
@@ -52,7 +55,7 @@ public final class TrustedCertificates {
         return trust.getTrustManagers();
     }
 
-    /** @param bundle a file, or a folder in the form that {@code c_rehash} leaves */
+    /** @param bundle a PEM file, or a folder of certificates in OpenSSL's {@code c_rehash} layout */
     private static KeyStore store(Path bundle) throws IOException, GeneralSecurityException {
         List<Path> files = Files.isDirectory(bundle)
                 ? Disk.list(

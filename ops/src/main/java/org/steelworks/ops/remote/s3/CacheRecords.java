@@ -37,7 +37,7 @@ record CacheRecords(S3Cache cache) {
         return file("listings", input.part() + " " + input.url());
     }
 
-    /** Whether the cache has this version, and nobody has written to the file since. */
+    /** Whether this version of the object is cached and the local file is unmodified. */
     boolean isCurrent(S3Object object) throws IOException {
         Path version = version(object.url());
         return stamp(object.url()).equals(stamp(object))
@@ -55,7 +55,10 @@ record CacheRecords(S3Cache cache) {
         return file.isFile() ? file.length() + " " + file.lastModified() + " " + url.key() : "";
     }
 
-    /** Waits until no other thread or process downloads the object, and runs {@code onWait} meanwhile. */
+    /**
+     * Acquires an object's download lock, which covers all threads and processes. Calls {@code onWait} repeatedly while
+     * waiting.
+     */
     BlobLock lock(S3Url url, Runnable onWait) throws IOException {
         while (!Thread.currentThread().isInterrupted()) {
             Optional<BlobLock> lock = BlobLock.tryAcquire(version(url));
@@ -68,20 +71,23 @@ record CacheRecords(S3Cache cache) {
         throw new InterruptedIOException(url + ": the download was stopped");
     }
 
-    /** Removes any other version before this one is downloaded. The caller holds the lock. */
+    /**
+     * Deletes the cached file and records the ETag of the version about to be downloaded. The caller must hold the
+     * lock.
+     */
     void expect(S3Object object) throws IOException {
         Disk.delete(cache.path(object.url()));
         Files.writeString(version(object.url()), object.etag());
     }
 
-    /** Records that these are all objects of an input, before they are downloaded. */
+    /** Saves an input's complete object list, before the objects are downloaded. */
     void saveListing(S3Input input, List<S3Object> objects) throws IOException {
         Path file = listing(input);
         Path next = Files.createDirectories(file.getParent()).resolve(UUID.randomUUID() + ".tmp");
         Disk.publish(Files.write(next, objects.stream().map(CacheRecords::stamp).toList()), file);
     }
 
-    /** Whether all objects of the input's last listing are here. */
+    /** Whether all objects of the input's last saved listing are cached. */
     boolean isComplete(S3Input input) throws IOException {
         try (Stream<String> lines = Files.lines(listing(input))) {
             return lines.allMatch(

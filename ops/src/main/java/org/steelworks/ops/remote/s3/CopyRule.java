@@ -12,7 +12,9 @@ final class CopyRule {
 
     private CopyRule() {}
 
-    /** The objects that become files. Some tools mark a folder with an empty object of its name. */
+    /**
+     * Returns the objects to download as files. Omits the empty placeholder objects that some tools create for folders.
+     */
     static List<S3Object> files(S3Url folder, List<S3Object> objects) throws S3Failure {
         if (objects.isEmpty()) {
             throw new S3Failure(

@@ -15,7 +15,10 @@ import software.amazon.awssdk.core.ResponseInputStream;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 
-/** The download of one version of an object, in parallel ranges. A broken range continues where it ended. */
+/**
+ * Downloads one version of an object with parallel range requests. An interrupted range resumes at its last written
+ * byte.
+ */
 record Download(Requests requests, S3Object object, Path target, long partBytes, LongConsumer progress) {
     private static final int BUFFER_BYTES = 256 << 10;
 
@@ -46,7 +49,7 @@ record Download(Requests requests, S3Object object, Path target, long partBytes,
                 .ifMatch(object.etag())
                 .range("bytes=" + position.get() + "-" + (end - 1)));
         try {
-            // not every server honours the condition or the range
+            // Some servers ignore the If-Match or Range header.
             if (!object.etag().equals(S3Storage.quoted(body.response().eTag()))) {
                 throw S3Failure.changed(url);
             }
@@ -70,7 +73,7 @@ record Download(Requests requests, S3Object object, Path target, long partBytes,
             return null;
         } finally {
             if (position.get() < end) {
-                // closing would read the rest
+                // Abort, because close() would drain the rest of the response.
                 body.abort();
             }
         }

@@ -13,10 +13,13 @@ import org.steelworks.ops.platform.child.TaskListener;
 import org.steelworks.ops.platform.child.TaskProgress;
 import org.steelworks.ops.platform.machine.ByteSize;
 
-/** Brings a node's copies of a job's inputs up to date. It resumes after it was killed. */
+/**
+ * A child-process task that syncs a job's S3 inputs to the node's cache. If it is killed, the next attempt resumes the
+ * downloads.
+ */
 public record FetchInputs(List<S3Input> inputs) implements ChildTask<Boolean> {
 
-    /** Fetches shards for a feed, with the given tasks. */
+    /** Returns a shard downloader for a data feed, which runs its downloads through {@code tasks}. */
     public static ShardCopies.Remote shards(ChildTasks tasks) {
         return new ShardCopies.Remote() {
             @Override

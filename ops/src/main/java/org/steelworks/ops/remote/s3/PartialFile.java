@@ -13,8 +13,8 @@ import org.steelworks.core.digest.Sha256;
 import org.steelworks.core.io.Disk;
 
 /**
- * An unfinished download: two hidden files beside its target. One has the data. The other names the object's version, followed by one
- * byte for each part, which is set once the part is on the disk.
+ * A resumable download, stored as two hidden files next to its target. The data file holds the content. The progress
+ * file holds the object's version, followed by one byte per part that is set once the part is on disk.
  */
 record PartialFile(S3Object object, Path target, long partBytes) {
 
@@ -26,7 +26,10 @@ record PartialFile(S3Object object, Path target, long partBytes) {
         return hidden(".parts");
     }
 
-    /** The target's name may be too long for a suffix. */
+    /**
+     * Returns a hidden sibling path. It uses a hash of the target's name, because adding a suffix could exceed the file
+     * name limit.
+     */
     private Path hidden(String suffix) {
         return target.resolveSibling(
                 ".s3-" + Sha256.of(target.getFileName().toString()).substring(0, 32) + suffix);
@@ -71,7 +74,10 @@ record PartialFile(S3Object object, Path target, long partBytes) {
         }
     }
 
-    /** The file gets the object's time, so that all copies of it agree. */
+    /**
+     * Moves the data file to the target. Sets the object's modification time on it, so that all nodes' copies have the
+     * same timestamp.
+     */
     void publish() throws IOException {
         Files.setLastModifiedTime(data(), FileTime.from(object.modified()));
         Disk.rename(data(), target);

@@ -34,7 +34,10 @@ import software.amazon.awssdk.regions.providers.AwsProfileRegionProvider;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
 
-/** Sends requests through the SDK. The retries are made here, because the SDK cannot continue a broken response. Thread-safe. */
+/**
+ * Sends S3 requests through the AWS SDK. Implements its own retries, because the SDK cannot resume an interrupted
+ * response. Thread-safe.
+ */
 final class Requests implements AutoCloseable {
     /**
      * The maximum number of requests in flight. One connection to S3 carries about 90 MB/s, so these fill a link of 10
@@ -46,12 +49,15 @@ final class Requests implements AutoCloseable {
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
     private static final Logger LOG = LoggerFactory.getLogger(Requests.class);
 
-    /** One attempt. An {@link IOException} counts as a failure of the network, and a {@link DiskFailure} ends the attempts. */
+    /**
+     * One attempt at a request. An {@link IOException} is treated as a network failure, whereas a {@link DiskFailure}
+     * is never retried.
+     */
     interface Request<T> {
         T send(S3Client client) throws IOException;
     }
 
-    /** Carries a failure of a local file through the SDK. */
+    /** Wraps a local file error, so that it propagates through the SDK. */
     static final class DiskFailure extends UncheckedIOException {
         DiskFailure(Path file, IOException cause) {
             super(new IOException(
@@ -145,7 +151,11 @@ final class Requests implements AutoCloseable {
         return send(url, () -> 0, request);
     }
 
-    /** @param progress grows while the request advances; an attempt that advanced is not counted */
+    /**
+     * Sends a request with retries.
+     *
+     * @param progress an increasing progress counter. An attempt that advances it resets the failure count.
+     */
     <T> T send(S3Url url, LongSupplier progress, Request<T> request) throws IOException {
         int failures = 0;
         while (true) {

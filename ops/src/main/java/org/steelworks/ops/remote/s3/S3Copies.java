@@ -79,7 +79,7 @@ public final class S3Copies implements AutoCloseable {
         }
     }
 
-    /** Downloads single objects of a folder, chosen by the paths of their copies. */
+    /** Downloads the objects of a folder whose local cache paths match {@code wanted}. */
     public void fetch(S3Url folder, Predicate<Path> wanted) throws IOException {
         List<S3Object> missing = missing(listing(folder).stream()
                 .filter(object -> wanted.test(cache.path(object.url())))
@@ -116,7 +116,10 @@ public final class S3Copies implements AutoCloseable {
         return listings.get(url);
     }
 
-    /** Other users of the machine may lack the credentials for what is cached. An existing folder keeps its permissions. */
+    /**
+     * Creates the cache folder with owner-only permissions, because other users may not be authorized to read the
+     * objects. An existing folder keeps its permissions.
+     */
     static void createPrivately(S3Cache cache) throws IOException {
         if (!Files.isDirectory(cache.root())) {
             Files.createDirectories(

@@ -15,7 +15,7 @@ public final class S3Failure extends IOException {
         CHANGED,
         /** The network or the server has failed. The same request may succeed later. */
         UNREACHABLE,
-        /** Any other cause, which a retry does not remove. */
+        /** Any other error. It is not retryable. */
         REFUSED
     }
 

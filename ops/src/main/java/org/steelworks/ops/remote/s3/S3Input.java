@@ -16,10 +16,10 @@ import org.steelworks.core.spec.RunSpec;
 /** An object or a folder that a job reads, and which of the folder's objects it needs. */
 public record S3Input(S3Url url, Part part) {
 
-    /** A selection from a folder. */
+    /** Selects which objects of a folder to download. */
     public enum Part {
         ALL(".*"),
-        /** The indexes of shards, which say how many tokens there are. */
+        /** Only the shard index, which holds the token counts. */
         INDEX("index\\.json"),
         /** A Hugging Face model, without its subfolders and weights in other formats. */
         MODEL("[^/]*\\.safetensors|" + Part.SMALL),
@@ -57,7 +57,9 @@ public record S3Input(S3Url url, Part part) {
                 part);
     }
 
-    /** The example files of a run. A fork has its parent's rows instead. */
+    /**
+     * Returns a fine-tuning run's example files in S3. A fork has none, because it reuses its parent's tokenized data.
+     */
     public static List<S3Input> examples(RunSpec.Training run) {
         ExamplesSpec files = run.examples();
         return files == null || run.fork() != null

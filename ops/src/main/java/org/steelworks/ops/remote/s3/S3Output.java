@@ -19,8 +19,9 @@ import org.steelworks.core.s3.S3Url;
 import org.steelworks.ops.remote.hub.BlobLock;
 
 /**
- * A result that a command writes into the cache and then uploads. The local folder depends only on the URL, so a repeated command finds
- * its earlier work. S3 cannot publish a folder atomically, so a marker object keeps readers and other writers away until it is complete.
+ * A command's output, which is staged in the local cache and then uploaded. The staging folder is derived from the URL,
+ * so a rerun can resume earlier work. S3 cannot publish a folder atomically, so a marker object blocks readers and
+ * other writers until the upload is complete.
  */
 public final class S3Output implements Closeable {
     private static final int MAX_MARKER_BYTES = 1024;
@@ -71,10 +72,10 @@ public final class S3Output implements Closeable {
     }
 
     /**
-     * Reserves an empty folder, which also proves the right to write before the work begins.
+     * Reserves an empty S3 folder by writing the marker, which also verifies write access before the work begins.
      *
-     * @param command identifies the result
-     * @return whether that result is complete, and only its upload is missing
+     * @param command identifies the output
+     * @return whether this output is already complete locally and only needs uploading
      */
     public boolean claimFolder(String command) throws IOException {
         Path owner = work.resolve("owner");
@@ -172,7 +173,7 @@ public final class S3Output implements Closeable {
         return new FileAlreadyExistsException(url + ": " + reason + "; choose another --out, or delete what is there");
     }
 
-    /** Frees the folder if nothing was uploaded. */
+    /** Releases the reservation of the S3 folder if its upload never started. */
     @Override
     public void close() throws IOException {
         try (lock;

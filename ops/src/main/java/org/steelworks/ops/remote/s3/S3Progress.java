@@ -11,7 +11,9 @@ public interface S3Progress {
     /** Called by one thread at a time. An exception stops the transfer. */
     void bytes(S3Url url, long done, long total);
 
-    /** Reports the start, and returns a thread-safe counter of further bytes that reports once a second. */
+    /**
+     * Reports zero progress, and returns a thread-safe consumer of byte increments that reports at most once a second.
+     */
     default LongConsumer counting(S3Url url, long total) {
         bytes(url, 0, total);
         return new LongConsumer() {

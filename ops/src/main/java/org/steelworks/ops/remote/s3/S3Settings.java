@@ -49,7 +49,10 @@ public record S3Settings(
                 .findFirst();
     }
 
-    /** The server, unless the SDK chooses it. The message of a failure does not quote the value, which may hold credentials. */
+    /**
+     * Returns the configured endpoint, or empty for the SDK's default. The error for an invalid value omits the value,
+     * which may contain credentials.
+     */
     Optional<URI> endpoint() {
         Optional<String> given = first("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL");
         if (given.isPresent()

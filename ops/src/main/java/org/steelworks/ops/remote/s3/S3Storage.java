@@ -108,7 +108,7 @@ public final class S3Storage implements AutoCloseable {
         }
     }
 
-    /** Empty if there is no such object. The answer does not distinguish that from a missing bucket. */
+    /** Returns an object's metadata, or empty if the object or its bucket does not exist. */
     public Optional<S3Object> head(S3Url url) throws IOException {
         return ifFound(url, client -> {
             HeadObjectResponse head =
@@ -117,7 +117,9 @@ public final class S3Storage implements AutoCloseable {
         });
     }
 
-    /** Listings have milliseconds, but headers do not. */
+    /**
+     * Truncates the modification time to seconds, because listings have millisecond precision and HTTP headers do not.
+     */
     private static S3Object object(S3Url url, Long bytes, String etag, Instant modified) {
         return new S3Object(
                 url,
@@ -126,12 +128,12 @@ public final class S3Storage implements AutoCloseable {
                 modified == null ? Instant.EPOCH : modified.truncatedTo(ChronoUnit.SECONDS));
     }
 
-    /** Some servers omit the quotes of an ETag in some answers. */
+    /** Normalizes an ETag to its quoted form, because some servers omit the quotes in some responses. */
     static String quoted(String etag) {
         return "\"" + Objects.toString(etag, "").replace("\"", "") + "\"";
     }
 
-    /** Empty if there is no such object. One of more than {@code maxBytes} is refused. */
+    /** Reads a small object, or returns empty if it does not exist. Fails if it is larger than {@code maxBytes}. */
     public Optional<Content> get(S3Url url, int maxBytes) throws IOException {
         return ifFound(url, client -> {
             ResponseInputStream<GetObjectResponse> body =
@@ -198,7 +200,7 @@ public final class S3Storage implements AutoCloseable {
                         client.putObject(request, RequestBody.fromBytes(bytes)).eTag());
             });
         } catch (S3Failure e) {
-            // an attempt whose answer was lost may have written it
+            // An earlier attempt may have succeeded even though its response was lost.
             if (e.kind() == Kind.CHANGED
                     && attempts.get() > 1
                     && head(url).filter(found -> found.bytes() == bytes.length).isPresent()) {

@@ -10,7 +10,10 @@ import org.steelworks.core.s3.S3Url;
 import org.steelworks.ops.remote.s3.S3Failure.Kind;
 import software.amazon.awssdk.awscore.exception.AwsServiceException;
 
-/** Explains the SDK's exceptions. A server's own message is never quoted, because it may repeat the request's credentials. */
+/**
+ * Converts AWS SDK exceptions to {@link S3Failure}s. The server's message is never included, because it may echo the
+ * request's credentials.
+ */
 final class SdkFailures {
     static final String CREDENTIALS =
             "Check AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN, or AWS_PROFILE";

@@ -18,14 +18,17 @@ import software.amazon.awssdk.services.s3.model.CompletedPart;
 import software.amazon.awssdk.services.s3.model.HeadObjectResponse;
 import software.amazon.awssdk.utils.Md5Utils;
 
-/** The upload of a range of a file, in parallel parts. Each part is read for its checksum and again to send it, so none is held in memory. */
+/**
+ * Uploads a range of a file, as a parallel multipart upload if it is large. Each part is read twice, for its checksum
+ * and for sending, so no part is held in memory.
+ */
 record Upload(Requests requests, Path path, FileChannel file, S3Url url, LongConsumer progress) {
     /** The limit of S3. */
     private static final int MAX_PARTS = 10_000;
 
     private static final int BUFFER_BYTES = 256 << 10;
 
-    /** Metadata that identifies the upload which made an object. */
+    /** The metadata key for a random token that identifies which upload created an object. */
     private static final String MARK = "steel-upload";
 
     /** Returns the object's ETag. */
@@ -84,7 +87,7 @@ record Upload(Requests requests, Path path, FileChannel file, S3Url url, LongCon
                     .eTag());
         } catch (S3Failure e) {
             if (e.kind() == S3Failure.Kind.NOT_FOUND) {
-                // an attempt whose answer was lost may have completed it
+                // An earlier attempt may have completed the upload even though its response was lost.
                 HeadObjectResponse head = requests.send(
                         url,
                         client -> client.headObject(
@@ -97,7 +100,10 @@ record Upload(Requests requests, Path path, FileChannel file, S3Url url, LongCon
         }
     }
 
-    /** The server keeps the parts of an unfinished upload, and charges for them. A stop waits only briefly for their removal. */
+    /**
+     * Aborts a multipart upload, because the server would keep its parts and charge for them. The short timeout keeps
+     * cancellation fast.
+     */
     private void abort(String id) {
         boolean interrupted = Thread.interrupted();
         try {

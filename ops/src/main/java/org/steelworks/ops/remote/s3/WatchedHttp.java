@@ -15,11 +15,14 @@ import software.amazon.awssdk.http.HttpExecuteRequest;
 import software.amazon.awssdk.http.SdkHttpClient;
 import software.amazon.awssdk.http.SdkHttpMethod;
 
-/** Aborts a request whose thread is interrupted, or whose body the server no longer reads. Java's sockets notice neither. */
+/**
+ * An HTTP client that aborts a request if its thread is interrupted or its upload stalls. Java's blocking sockets
+ * ignore interrupts and have no write timeout.
+ */
 final class WatchedHttp implements SdkHttpClient {
     private static final long CHECK_MS = 250;
 
-    /** @param sentNs when the body last advanced; null if there is none */
+    /** @param sentNs the time of the last upload progress, or null if the request is not an upload */
     private record Call(ExecutableHttpRequest request, AtomicLong sentNs) {}
 
     private final SdkHttpClient http;
@@ -55,7 +58,8 @@ final class WatchedHttp implements SdkHttpClient {
                     }
                 }));
         ExecutableHttpRequest prepared = http.prepareRequest(watched.build());
-        // the answer to the POST that completes an upload may take minutes, during which S3 sends blanks
+        // Only PUTs are checked for stalls. The POST that completes a multipart upload may take minutes, during which
+        // S3 sends whitespace.
         boolean sends = request.httpRequest().method() == SdkHttpMethod.PUT;
         calls.put(Thread.currentThread(), new Call(prepared, sends ? sentNs : null));
         return prepared;

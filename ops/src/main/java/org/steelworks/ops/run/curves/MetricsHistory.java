@@ -10,7 +10,7 @@ import java.util.TreeMap;
 import org.steelworks.checkpoint.ledger.Bookmark;
 import org.steelworks.checkpoint.store.DirectoryStore;
 
-/** The curves of a run in bounded memory, from {@code metrics.jsonl}. Thread-safe. */
+/** Reads a run's {@code metrics.jsonl} and keeps downsampled curves in bounded memory. Thread-safe. */
 public final class MetricsHistory {
     private record State(long position, long unreadable, ThinnedSteps.State steps, ThinnedSteps.State validated) {}
 

@@ -4,6 +4,6 @@ package org.steelworks.ops.run.curves;
 public interface StepListener {
     void step(String job, StepMetrics metrics);
 
-    /** No more steps of the job follow on this node. */
+    /** Called when this node will report no more steps for the job. */
     void ended(String job);
 }

@@ -34,7 +34,10 @@ final class TensorBoardSteps {
         return last;
     }
 
-    /** Steps rise within a file, so it is read from its end, in windows that overlap by more than a record. */
+    /**
+     * Returns the last step in a file. Steps are increasing, so the file is scanned backwards, in windows that overlap
+     * by more than one record.
+     */
     private static long lastOf(Path file) throws IOException {
         try (FileChannel channel = FileChannel.open(file)) {
             long last = 0;
@@ -47,7 +50,10 @@ final class TensorBoardSteps {
         }
     }
 
-    /** Records are recognized by their two checksums. */
+    /**
+     * Returns the highest step in the window. Record boundaries are found by validating the length and data checksums
+     * at each offset.
+     */
     private static long lastOf(ByteBuffer window) {
         long last = 0;
         for (int offset = 0; offset + HEADER_BYTES < window.limit(); offset++) {
@@ -67,7 +73,7 @@ final class TensorBoardSteps {
         return window.getInt(from + length) == TensorBoardFile.maskedCrc(window.array(), from, length);
     }
 
-    /** The step of an event: its fields before the summary are a fixed 64-bit time and the step. */
+    /** Decodes an event's step, or returns 0 if it has none. Only the 64-bit wall time may precede the step field. */
     private static long step(ByteBuffer event) {
         while (event.hasRemaining()) {
             long tag = varint(event);

@@ -65,7 +65,7 @@ final class ThinnedSteps {
         }
     }
 
-    /** The first, every {@code stride}-th after it, and the newest. */
+    /** Returns the first step, every {@code stride}-th step after it, and the latest step. */
     List<StepMetrics> points() {
         List<StepMetrics> points = new ArrayList<>(kept);
         if (last != null && (points.isEmpty() || points.get(points.size() - 1).step() != last.step())) {

@@ -74,7 +74,10 @@ public final class RunData implements AutoCloseable {
         }
     }
 
-    /** Takes ownership of added shards. They are read once the record assigns them a position in the sample order. */
+    /**
+     * Takes ownership of added shards. They are not read until the run's data file assigns them a position in the
+     * sample order.
+     */
     public void adopt(AddedShards added) {
         shards = shards.with(added.addition().set(), added.offer());
     }
@@ -84,7 +87,7 @@ public final class RunData implements AutoCloseable {
         return state.record();
     }
 
-    /** The data ledger, without changes that have no position yet. */
+    /** Returns the data ledger, excluding changes that have not been scheduled at a step yet. */
     public DataLedger ledger() {
         return state.ledger();
     }

@@ -175,7 +175,7 @@ public final class RunDataState {
         return record;
     }
 
-    /** The data ledger, without changes that have no position yet. */
+    /** Returns the data ledger, excluding changes that have not been scheduled at a step yet. */
     public DataLedger ledger() {
         return record.ledger();
     }
@@ -198,14 +198,14 @@ public final class RunDataState {
                 spec.data().order(), spec.train().seed(), spec.train().steps(), validation, node, repaired);
     }
 
-    /** The size of all samples with 32-bit ids. */
+    /** Returns the total size in bytes of all training and validation samples, at 4 bytes per token. */
     public long sampleBytes() {
         long blocks = ledger().blocks()
                 + (listing.validation() == null ? 0 : listing.validation().blocks());
         return blocks * sampleLength(spec) * Integer.BYTES;
     }
 
-    /** Micro-batches of a validation, 0 for none. */
+    /** Returns the number of micro-batches per validation pass, or 0 if validation is disabled. */
     public int validationBatches() {
         return validationBatches;
     }
@@ -215,7 +215,7 @@ public final class RunDataState {
         return digests.recipe();
     }
 
-    /** The frozen model of a run that trains an adapter; else null. */
+    /** Returns the frozen base model of a LoRA run, or null for other runs. */
     public BaseModel base() {
         return digests.base();
     }

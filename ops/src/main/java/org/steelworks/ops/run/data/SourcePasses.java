@@ -8,10 +8,10 @@ import org.steelworks.data.finetune.row.InputReport;
 
 /** The number of passes (epochs) that a run makes through each source of its training data. */
 public record SourcePasses(List<Passes> sources) {
-    /** The minimum number of passes for a repetition warning. */
+    /** The minimum number of epochs for a repetition warning. */
     private static final double WARN_MIN_PASSES = 2;
 
-    /** A warning also requires this many times the passes through the other sources combined. */
+    /** For a warning, a source must also have at least this many times the epochs of the other sources combined. */
     private static final double WARN_MIN_RATIO = 4;
 
     /**
@@ -22,10 +22,10 @@ public record SourcePasses(List<Passes> sources) {
     public record Source(String path, double weight, long samples) {}
 
     /**
-     * The passes through a source.
+     * The number of epochs over one source.
      *
-     * @param samples 0 if unknown
-     * @param passes 0 if unknown
+     * @param samples the source's size, or 0 if unknown
+     * @param passes the number of epochs, or 0 if unknown
      */
     public record Passes(String path, long samples, double passes) {
         public Passes {
@@ -37,7 +37,7 @@ public record SourcePasses(List<Passes> sources) {
         sources = List.copyOf(sources);
     }
 
-    /** Computes the passes of a run that mixes the sources by weight. */
+    /** Computes the epochs per source for a run that mixes the sources by weight. */
     public static SourcePasses of(long steps, int batch, List<Source> sources) {
         double perWeight = (double) steps
                 * batch
@@ -50,7 +50,7 @@ public record SourcePasses(List<Passes> sources) {
                 .toList());
     }
 
-    /** A line for each source whose passes are known. */
+    /** Returns a display line for each source whose epoch count is known. */
     public List<String> lines() {
         return sources.stream()
                 .filter(source -> source.passes() > 0)

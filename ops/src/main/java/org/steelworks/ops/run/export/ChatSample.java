@@ -15,20 +15,24 @@ import org.steelworks.text.chat.ChatRequest;
 import org.steelworks.text.chat.ToolCall;
 
 /**
- * A conversation whose values are markers, so that they can be found in a template's output.
+ * A synthetic conversation for probing a chat template. Its values are unique markers that can be located in the
+ * rendered output.
  *
- * @param turns a letter for each of at most ten messages: {@code u} for the user, {@code a} for an answer, {@code c} for a call,
- *     {@code d} for two calls, {@code b} for both text and a call, and {@code r} for a tool's result
+ * @param turns one letter per message, at most ten: {@code u} for user, {@code a} for assistant text, {@code c} for a
+ *     tool call, {@code d} for two tool calls, {@code b} for both text and a tool call, and {@code r} for a tool result
  * @param system whether a system message comes first
- * @param tools the number of tools that are offered
+ * @param tools the number of tool definitions
  */
 record ChatSample(String turns, boolean system, int tools) {
 
     private static final String PREFIX = "Sample0";
-    /** Nine letters and digits, which Mistral requires of a call id. The groups are the slot and the number. */
+    /**
+     * Matches a marker. Markers have nine alphanumeric characters, as Mistral requires for tool call IDs. The groups
+     * are the slot letter and the index.
+     */
     static final Pattern MARKER = Pattern.compile(PREFIX + "([A-O])(\\d)");
 
-    /** A value of a conversation, and the Go expression that gives it in Ollama. */
+    /** A field of a conversation, with the Go template expression that reads it in Ollama. */
     enum Slot {
         SYSTEM("$.System"),
         USER(".Content"),
@@ -63,12 +67,12 @@ record ChatSample(String turns, boolean system, int tools) {
         }
     }
 
-    /** The same system message and tools with other messages. */
+    /** Returns a copy with different turns. */
     ChatSample with(String otherTurns) {
         return new ChatSample(otherTurns, system, tools);
     }
 
-    /** Empty before the first message and after the last. */
+    /** Returns the role of a turn, or an empty string if the index is out of range. */
     String role(int turn) {
         if (turn < 0 || turn >= turns.length()) {
             return "";
@@ -144,7 +148,10 @@ record ChatSample(String turns, boolean system, int tools) {
         return text;
     }
 
-    /** Whether a text holds a part of a sample that no marker stands for, such as a single argument. */
+    /**
+     * Returns whether the text contains probe data that was not replaced by a marker, such as an individual tool
+     * argument.
+     */
     static boolean hasUnmarkedValue(String text) {
         return MARKER.matcher(text).replaceAll("").contains(PREFIX);
     }

@@ -60,7 +60,8 @@ public final class ExportDetails {
      */
     public static ModelLicence licence(ModelFolder model, Path path, Consumer<String> notes) throws IOException {
         Optional<ModelLicence> found;
-        // a run records its licence, but a PEFT folder and a checkpoint outside its run only lead to their base
+        // A run records its licence. For a PEFT folder or a checkpoint outside its run, the licence must come from the
+        // base model.
         if (model.source() instanceof AdaptedModel adapted
                 && (PeftConfig.isIn(path)
                         || adapted.hasOtherBase()
@@ -78,10 +79,11 @@ public final class ExportDetails {
     }
 
     /**
-     * The model card.
+     * Builds the model card.
      *
-     * @param run the folder that the model was opened from; its ledger, if it has one, names the run's chapters
-     * @param scores folders that are searched for evaluation results of these weights
+     * @param run the folder that the model was opened from. If it has a ledger, the card lists the run's forks and
+     *     chapters.
+     * @param scores the folders to search for evaluation results of these weights
      */
     public static ModelCard card(String title, ModelLicence licence, ModelFolder model, Path run, List<Path> scores)
             throws IOException {

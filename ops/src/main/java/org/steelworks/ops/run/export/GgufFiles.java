@@ -88,7 +88,7 @@ public record GgufFiles(Path file, Path modelfile, long bytes, List<String> note
         return new GgufFiles(file, modelfile, report.bytes(), notes);
     }
 
-    /** The names that the Modelfile of a GGUF file may get. */
+    /** Returns the candidate Modelfile names for a GGUF file, in order of preference. */
     public static List<String> modelfileNames(String file) {
         return List.of(MODELFILE, file + "." + MODELFILE);
     }
@@ -141,12 +141,15 @@ public record GgufFiles(Path file, Path modelfile, long bytes, List<String> note
         } else {
             text.append("PARAMETER temperature 0\n");
         }
-        // Ollama's own default would change the answers of a model that was trained without a penalty
+        // Always set repeat_penalty, because Ollama's default would otherwise change the model's output.
         return text + "PARAMETER repeat_penalty "
                 + settings.path("repetition_penalty").asDouble(1) + "\n";
     }
 
-    /** A Modelfile has no escapes: three quotation marks would end the text, and Ollama drops invisible characters. */
+    /**
+     * Builds the LICENSE commands. Triple quotes and invisible characters are replaced, because a Modelfile has no
+     * escapes and Ollama drops invisible characters.
+     */
     private static String licenceCommands(ModelLicence licence, List<String> notes) {
         StringBuilder commands = new StringBuilder();
         licence.files().forEach((name, bytes) -> {

@@ -32,10 +32,10 @@ import org.steelworks.text.tokens.Tokenizer;
 import org.steelworks.text.tokens.TokenizerDefinition;
 
 /**
- * A tokenizer and its chat format in the forms that llama.cpp and Ollama read.
+ * A tokenizer and chat template converted for llama.cpp and Ollama.
  *
  * @param ollamaTemplate empty if the model has no chat template, or if it cannot be translated
- * @param notes where llama.cpp or Ollama will differ, a sentence each
+ * @param notes warnings about behaviour that will differ in llama.cpp or Ollama, one sentence each
  */
 record GgufTokenizer(GgufVocabulary vocabulary, Optional<String> ollamaTemplate, List<String> notes) {
 
@@ -137,7 +137,10 @@ record GgufTokenizer(GgufVocabulary vocabulary, Optional<String> ollamaTemplate,
         return (unnamed ? "{%- set bos_token = '' %}\n" : "") + template.text();
     }
 
-    /** Empty if the template cannot run here. llama.cpp has its own interpreter, so the file still gets the template. */
+    /**
+     * Parses the template, or returns empty if it uses unsupported Jinja. The GGUF file still includes the template,
+     * because llama.cpp has its own interpreter.
+     */
     private static Optional<ModelTemplate> program(ChatTemplateText template) {
         try {
             return Optional.of(ModelTemplate.of(template.text(), template.tokens()));
@@ -168,7 +171,10 @@ record GgufTokenizer(GgufVocabulary vocabulary, Optional<String> ollamaTemplate,
         return endIds.stream().filter(id -> id >= 0 && id < spec.vocabSize()).toList();
     }
 
-    /** The BOS token of a tokenizer that adds none. Without this key, llama.cpp would take the id 11. */
+    /**
+     * Chooses the BOS ID to store for a tokenizer that does not prepend BOS. If the key were missing, llama.cpp would
+     * default to ID 11.
+     */
     private static int namedBos(
             Tokenizer tokenizer, Optional<ChatTemplateText> chat, ModelSpec spec, List<Integer> endIds) {
         int fallback = spec.bosId() >= 0 && spec.bosId() < spec.vocabSize()

@@ -26,10 +26,12 @@ record GoTemplate(String source, Function<Context, String> output) {
     static final Condition TOOLS = new Condition("$.Tools", context -> context.sample.tools() > 0);
     static final Condition CONTENT = new Condition(
             ".Content", context -> !context.sample.content(context.turn).isEmpty());
-    /** Spelled with {@code $m}, so that Ollama does not mistake it for the condition in {@link #eachCall}. */
+    /**
+     * Uses {@code $m}, so that Ollama's tool call detection does not mistake it for the condition in {@link #eachCall}.
+     */
     static final Condition CALLS = new Condition("$m.ToolCalls", context -> context.sample.calls(context.turn) > 0);
 
-    /** System messages do not count. */
+    /** True for the first non-system message. */
     static final Condition FIRST = new Condition("eq $previous \"none\"", context -> context.turn == 0);
 
     static final Condition LAST = new Condition(
@@ -42,7 +44,7 @@ record GoTemplate(String source, Function<Context, String> output) {
     static final Condition AFTER_RESULT = new Condition(
             "eq $previous \"tool\"",
             context -> context.sample.role(context.turn - 1).equals("tool"));
-    /** Fails in Go for the last message. */
+    /** True if the next message is a tool result. Evaluating it for the last message is an error in Go. */
     static final Condition BEFORE_RESULT = new Condition(
             "eq (index (slice $.Messages $i) 1).Role \"tool\"",
             context -> context.sample.role(context.turn + 1).equals("tool"));
@@ -69,7 +71,7 @@ record GoTemplate(String source, Function<Context, String> output) {
                 .choose(body, EMPTY);
     }
 
-    /** Fixed text, in which each marker stands for its value. */
+    /** Creates a template from literal text, replacing each marker with its Go expression. */
     static GoTemplate text(String text) {
         StringBuilder source = new StringBuilder();
         Matcher marker = ChatSample.MARKER.matcher(text);
@@ -138,7 +140,7 @@ record GoTemplate(String source, Function<Context, String> output) {
                         .collect(Collectors.joining()));
     }
 
-    /** A condition on the request for use outside all loops, where {@code $} is not needed. */
+    /** Strips the leading {@code $} from a condition, for use outside all loops. */
     static Condition atTop(Condition condition) {
         return new Condition(condition.source.substring(1), condition.holds);
     }

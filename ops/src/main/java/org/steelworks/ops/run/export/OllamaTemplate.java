@@ -24,14 +24,14 @@ import org.steelworks.text.chat.template.value.RefusedConversation;
 import org.steelworks.text.chat.template.value.UnknownConstruct;
 
 /**
- * Translates a Jinja chat template into Ollama's Go template language. It renders sample conversations, takes the text around each
- * kind of message, and checks the result on other conversations. Each message writes its own opening, because Ollama drops messages
- * from the front of a long chat. Pure.
+ * Translates a Jinja chat template into Ollama's Go template language. It renders probe conversations, extracts the
+ * prefix and suffix of each message type, and validates the result on further conversations. Each message emits its own
+ * prefix, because Ollama drops the oldest messages of a long chat. Pure.
  */
 final class OllamaTemplate {
 
     private static final ChatSample PLAIN = new ChatSample("uau", false, 0);
-    /** Two tools show the text between tools. */
+    /** A probe with two tools, which reveals the separator between tool definitions. */
     private static final ChatSample WITH_TOOLS = new ChatSample("uau", false, 2);
 
     private static final List<String> CHECKED_CHATS = List.of("u", "uau", "uauauau");
@@ -68,7 +68,8 @@ final class OllamaTemplate {
         String rest = withoutPrefix(
                 toUser,
                 commonPrefix(toUser, render(PLAIN.with("ua"), false).answer(1).after()));
-        // a separator that the first message lacks belongs to the answer before it
+        // Text that does not precede the first user message is treated as part of the preceding assistant turn's
+        // suffix.
         userOpening = chat.user(0).before().contains(rest)
                 ? rest
                 : commonSuffix(rest, chat.user(0).before());
@@ -76,12 +77,12 @@ final class OllamaTemplate {
     }
 
     /**
-     * The Go template; empty if the text between messages is not fixed.
+     * Returns the Go template, or empty if the delimiters between messages are not constant.
      *
      * @param jinja the source of {@code template}
-     * @param bos text of the BOS token that Ollama adds by itself, or the empty string
-     * @param now for templates that include the date
-     * @param notes receives a sentence for each part that the result leaves out
+     * @param bos the text of the BOS token that Ollama prepends, or an empty string
+     * @param now the current time, for templates that include the date
+     * @param notes receives a warning for each feature that the translation omits
      */
     static Optional<String> of(
             ModelTemplate template, String jinja, String bos, LocalDateTime now, Consumer<String> notes) {
@@ -93,7 +94,7 @@ final class OllamaTemplate {
                 translation.omissions(jinja).forEach(notes);
                 return Optional.of(source);
             } catch (RefusedConversation | UnknownConstruct | SampleText.Mismatch e) {
-                // the template may still fit without its tools
+                // Translation may still succeed without tool support.
             }
         }
         return Optional.empty();
@@ -119,7 +120,7 @@ final class OllamaTemplate {
                 byRequest(GoTemplate.TOOLS, GoTemplate.SYSTEM, this::openUser),
                 text(Slot.USER.marker(0)),
                 LAST.choose(text(prompt(PLAIN).user(2).after()), text(userClosing)));
-        // Ollama continues an answer that is the last message
+        // Omit the suffix of a final assistant message, because Ollama continues generating it.
         GoTemplate answer = join(
                 GoTemplate.FIRST.choose(
                         GoTemplate.SYSTEM.choose(openGreeting(system), openGreeting(false)), text(answerOpening)),
@@ -154,20 +155,23 @@ final class OllamaTemplate {
         }
     }
 
-    /** A part that may depend on whether the request has tools and a system message. */
+    /** Builds a fragment that branches on whether the request has tools and a system message. */
     private GoTemplate byRequest(Condition hasTools, Condition hasSystem, Function<ChatSample, GoTemplate> part) {
         Function<ChatSample, GoTemplate> bySystem = sample -> hasSystem.choose(
                 part.apply(new ChatSample(sample.turns(), system, sample.tools())), part.apply(sample));
         return hasTools.choose(bySystem.apply(tools ? WITH_TOOLS : PLAIN), bySystem.apply(PLAIN));
     }
 
-    /** The text before the opening of the first message. */
+    /** Returns the text before the first user message's prefix. */
     private String head(ChatSample request) {
         String start = prompt(request).user(0).before();
         return start.contains(userOpening) ? start.substring(0, start.lastIndexOf(userOpening)) : start;
     }
 
-    /** Llama puts the system text or the tools into the first user message, and Mistral into the last. */
+    /**
+     * Builds the prefix of a user message. Llama inserts the system prompt or the tools into the first user message,
+     * and Mistral into the last.
+     */
     private GoTemplate openUser(ChatSample request) {
         String first = withoutPrefix(prompt(request).user(0).before(), head(request));
         GoTemplate earlier = GoTemplate.FIRST_USER.choose(withToolLoop(first), text(userOpening));
@@ -178,7 +182,10 @@ final class OllamaTemplate {
                 : GoTemplate.LAST_USER.choose(LAST.choose(withToolLoop(last), withToolLoop(beforeCall)), earlier);
     }
 
-    /** The opening of an answer that starts the conversation; the usual one if the template does not provide for that. */
+    /**
+     * Builds the prefix of an assistant message that starts the conversation. Falls back to the normal assistant prefix
+     * if the template does not support that case.
+     */
     private GoTemplate openGreeting(boolean afterSystem) {
         ChatSample sample = new ChatSample("au", afterSystem, 0);
         String head = head(sample.with(PLAIN.turns()));
@@ -214,7 +221,7 @@ final class OllamaTemplate {
         require(bare.text().contains(Slot.CALL_NAME.marker(0)) && bare.text().contains(Slot.ARGUMENTS.marker(0)));
         String opening = withoutPrefix(bare.user(0).until(bare.call(0)), userClosing);
         String openingWithText = withoutPrefix(withText.user(0).until(withText.call(0)), userClosing);
-        // only the part that the model generates tells Ollama how to recognize a call
+        // Ollama detects a tool call by its opening tag, so the tag must contain only text that the model generates.
         String generated = withoutPrefix(
                 bare.user(0).after(),
                 commonPrefix(bare.user(0).after(), prompt(PLAIN).user(2).after()));
@@ -251,7 +258,7 @@ final class OllamaTemplate {
                         GoTemplate.BEFORE_RESULT.choose(EMPTY, text(closing))));
     }
 
-    /** The prompt, unless the template refuses the conversation. */
+    /** Renders the prompt, or returns empty if the template rejects the conversation. */
     private Optional<SampleText> accepted(ChatSample sample) {
         try {
             return Optional.of(prompt(sample));

@@ -14,7 +14,7 @@ final class PreTokenizerRule {
 
     private static final String DIGIT = "\\p{N}";
 
-    /** In llama.cpp, the name also decides whether a word that is in the vocabulary skips the merges. */
+    /** The behaviour that a llama.cpp pre-tokenizer name selects: its split patterns and {@code ignore_merges}. */
     private record Behaviour(List<String> patterns, boolean ignoreMerges) {}
 
     /** llama.cpp's tekken is not listed: it only approximates its pattern, and gives other ids. */
@@ -90,7 +90,7 @@ final class PreTokenizerRule {
         return name;
     }
 
-    /** The regular expression whose matches a step isolates, if it splits at all. */
+    /** Returns the split regex of a pre-tokenizer step, or nothing if the step does not split. */
     private Stream<String> pattern(JsonNode step) {
         if (type(step).equals("ByteLevel")) {
             require(!step.path("add_prefix_space").asBoolean(), "llama.cpp does not apply its add_prefix_space");
@@ -108,7 +108,7 @@ final class PreTokenizerRule {
         return Stream.of(step.path("pattern").path("Regex").asText());
     }
 
-    /** The steps of a part, with sequences flattened. */
+    /** Flattens a {@code tokenizer.json} component, expanding nested Sequence nodes into a list of steps. */
     static List<JsonNode> steps(JsonNode part, String listKey) {
         List<JsonNode> steps = new ArrayList<>();
         if (type(part).equals("Sequence")) {
@@ -119,7 +119,7 @@ final class PreTokenizerRule {
         return steps;
     }
 
-    /** Old files name no type for a BPE model. */
+    /** Returns a component's type. Older files omit the type of a BPE model. */
     private static String type(JsonNode part) {
         return part.path("type").asText(part.has("merges") ? "BPE" : "of an unnamed type");
     }

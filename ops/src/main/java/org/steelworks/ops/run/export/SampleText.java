@@ -6,21 +6,24 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.steelworks.ops.run.export.ChatSample.Slot;
 
-/** A template's output for a {@link ChatSample}, which is cut at its markers. */
+/**
+ * A chat template's rendering of a {@link ChatSample}, a probe conversation made of placeholder markers. Splitting the
+ * output at the markers reveals the text that the template puts around each message.
+ */
 record SampleText(String text) {
 
-    /** A cut never divides a marker, or text that looks like a special token. */
+    /** The indivisible units for prefix and suffix matching: a special token, a marker, or a single character. */
     private static final Pattern UNIT = Pattern.compile("(?s)<[^<>\\s]+>|\\[/?[A-Z_]+]|" + ChatSample.MARKER + "|.");
 
     private static final Set<Slot> TOOL_SLOTS =
             Set.of(Slot.TOOL, Slot.FUNCTION, Slot.TOOL_NAME, Slot.DESCRIPTION, Slot.PARAMETERS);
 
-    /** The output does not have the structure that the translation needs. */
+    /** Thrown if the rendered output lacks the structure needed to convert the template. */
     static final class Mismatch extends RuntimeException {
         private static final long serialVersionUID = 1;
     }
 
-    /** One message, call or tool in the output, from its first marker to its last. */
+    /** The span of one message, tool call or tool definition in the output, from its first marker to its last. */
     record Item(String output, int start, int end) {
         String text() {
             return output.substring(start, end);

@@ -19,8 +19,8 @@ import org.steelworks.checkpoint.gguf.GgufVocabulary.Token;
 /**
  * Converts the {@code tokenizer.json} form of a SentencePiece BPE tokenizer into the form that llama.cpp reads.
  *
- * @param folder for messages
- * @param notes receives a sentence for each case in which llama.cpp gives other ids
+ * @param folder the tokenizer's folder, for error messages
+ * @param notes receives a warning for each case in which llama.cpp would produce different token ids
  */
 record SentencePieceRule(JsonNode definition, Path folder, Consumer<String> notes) {
 
@@ -28,14 +28,16 @@ record SentencePieceRule(JsonNode definition, Path folder, Consumer<String> note
     private static final Set<String> BYTES =
             IntStream.range(0, 256).mapToObj("<0x%02X>"::formatted).collect(Collectors.toUnmodifiableSet());
 
-    /** Whether a tokenizer writes spaces as SentencePiece does. */
+    /** Whether a tokenizer replaces spaces with "▁", as SentencePiece does. */
     static boolean applies(JsonNode definition) {
         return steps(definition.path("normalizer"), "normalizers").stream().anyMatch(SentencePieceRule::replacesSpaces)
                 || steps(definition.path("pre_tokenizer"), "pretokenizers").stream()
                         .anyMatch(SentencePieceRule::isMetaspace);
     }
 
-    /** The tokens with the kinds that only SentencePiece has. */
+    /**
+     * Returns the tokens with the byte fallback tokens marked as {@code BYTE} and the unknown token as {@code UNKNOWN}.
+     */
     List<Token> classify(List<Token> tokens) {
         String unknown = definition.at("/model/unk_token").textValue();
         return tokens.stream()
@@ -45,7 +47,7 @@ record SentencePieceRule(JsonNode definition, Path folder, Consumer<String> note
     }
 
     /**
-     * The scores and the treatment of spaces.
+     * Derives the token scores and whether a space is prepended to the text.
      *
      * @param tokens the result of {@link #classify}
      * @throws FormatException if llama.cpp cannot reproduce the tokenizer
@@ -70,7 +72,10 @@ record SentencePieceRule(JsonNode definition, Path folder, Consumer<String> note
         return new GgufSegmentation.SentencePiece(scores(tokens, merges), prepends || metaspacePrepends);
     }
 
-    /** transformers sorts the merges by the scores of their results, so the ranks give back the order of the scores. */
+    /**
+     * Uses the negated merge rank as each token's score. transformers sorts merges by the merged token's score, so this
+     * restores the original order.
+     */
     private static List<Float> scores(List<Token> tokens, List<String> merges) {
         Map<String, Integer> ranks = new HashMap<>();
         merges.forEach(pair -> ranks.putIfAbsent(pair.replace(" ", ""), ranks.size()));

@@ -110,7 +110,7 @@ final class CheckpointSaves {
         keeper.tell(new CheckpointKeeper.Begin(saveGeneration(), facts, writers(), timed, answers));
     }
 
-    /** Members that are primary of some bucket: the others have nothing to write. */
+    /** Returns the members that write checkpoint parts, which are the primaries of at least one bucket. */
     private Set<String> writers() {
         return plan.generation().writers().stream().map(Member::toString).collect(Collectors.toSet());
     }

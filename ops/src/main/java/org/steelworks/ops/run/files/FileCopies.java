@@ -13,12 +13,15 @@ public final class FileCopies {
 
     private FileCopies() {}
 
-    /** Copies files that are never written again. A hard link does that at no cost, where the file system allows one. */
+    /** Recursively copies a folder of immutable files, using hard links if the file system supports them. */
     public static void link(Path from, Path to) throws IOException {
         linkTree(from, to, file -> true);
     }
 
-    /** Links the files of a folder that describe a model or its prompt. */
+    /**
+     * Hard-links or copies a model folder's safetensors weights, configuration, tokenizer, chat template, model card
+     * and licence.
+     */
     public static void linkModel(Path from, Path to) throws IOException {
         linkTree(from, to, FileCopies::isModelFile);
     }
@@ -50,7 +53,7 @@ public final class FileCopies {
             Files.createLink(link, file);
             return true;
         } catch (IOException | UnsupportedOperationException otherFileSystem) {
-            // the copy that follows reports any other cause
+            // The caller falls back to copying, which reports any other error.
             return false;
         }
     }

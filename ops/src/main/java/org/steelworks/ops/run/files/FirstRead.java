@@ -8,15 +8,18 @@ import org.steelworks.data.order.SampleOrder;
 
 /** Finds the step in which a run next reads a shard. Pure. */
 final class FirstRead {
-    /** The search takes about a second at most. Ending it early only makes a rollback longer. */
+    /** Limits the search to about a second. Stopping early is safe: the run only rolls back further than necessary. */
     private static final long SEARCHED_SAMPLES = 1 << 22;
 
     private FirstRead() {}
 
-    /** Returns a step s such that no step in ({@code after}, s] reads the shard. */
+    /**
+     * Returns the last step before the run first reads the shard after step {@code after}. The result may be too low,
+     * but is never too high.
+     */
     static long stepBefore(String sha256, long after, DataLedger ledger, DataSpec.Order kind, long seed, int batch) {
         if (kind == DataSpec.Order.ORIGINAL) {
-            // that order holds an epoch in memory, which a control node cannot spare
+            // Steel-LLM's sample order keeps a whole epoch in memory, which is too much for a control node.
             return after;
         }
         BlockTable table = new BlockTable(ledger);

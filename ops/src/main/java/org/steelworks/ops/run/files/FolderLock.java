@@ -16,8 +16,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * An exclusive write lock on a run folder. The lock file also stores the newest fencing number, so that a coordinator
- * that was replaced during a partition can no longer write.
+ * An exclusive write lock on a run folder. The lock file also stores the newest fencing token, so that a coordinator
+ * that was replaced during a network partition can no longer write.
  *
  * <p>A process that holds the lock must not open the file elsewhere: POSIX releases all of a process's locks on a file
  * when the process closes any descriptor of it.
@@ -44,9 +44,9 @@ public final class FolderLock implements Closeable {
     }
 
     /**
-     * Acquires the lock and stores the fencing number. Waits up to {@code waitNs} for a previous owner to close.
+     * Acquires the lock and stores the fencing token. Waits up to {@code waitNs} for a previous owner to close.
      *
-     * @throws IOException if the folder stays locked, or has a newer fencing number
+     * @throws IOException if the folder stays locked, or has a newer fencing token
      */
     static FolderLock acquire(Path dir, long fence, long waitNs) throws IOException {
         String lockedMessage =
@@ -66,7 +66,7 @@ public final class FolderLock implements Closeable {
     }
 
     /**
-     * Locks a stopped run's folder for a change outside the scheduler. Leaves the fencing number unchanged.
+     * Locks a stopped run's folder for a change outside the scheduler. Leaves the fencing token unchanged.
      *
      * @throws IOException if a coordinator is using the folder
      */

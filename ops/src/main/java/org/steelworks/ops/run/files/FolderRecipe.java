@@ -103,7 +103,7 @@ public final class FolderRecipe {
             FixedRecipeKeys run = recipes.fixedKeys(recorded, RunFolder.RECIPE, dir);
             return WeightDefault.ofRun(TemplateDefault.ofRun(recipe, run), run);
         } catch (RecipeException e) {
-            // the comparison with the recorded recipe reports this
+            // The later comparison with the recorded recipe reports this error.
             return recipe;
         }
     }

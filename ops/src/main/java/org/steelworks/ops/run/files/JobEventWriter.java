@@ -33,7 +33,7 @@ public final class JobEventWriter implements Consumer<RunNews>, Closeable {
      * Locks the folder, waiting briefly for a previous owner to close it.
      *
      * @param dir the job folder; created if missing
-     * @param fence the scheduler's fencing number; a replaced scheduler can no longer write
+     * @param fence the scheduler's fencing token, which keeps a replaced scheduler from writing
      * @throws IOException if the folder stays locked, a newer scheduler has used it, or the file cannot be opened
      */
     public static JobEventWriter open(Path dir, long fence) throws IOException {

@@ -9,18 +9,22 @@ import java.util.Arrays;
 import org.steelworks.ops.run.curves.StepMetricsJson;
 
 /**
- * The last line of {@code metrics.jsonl} when a run was stopped during a validation. That line ends with a null result followed by
- * spaces. The resumed run writes the result over them. The line keeps its length, because readers remember offsets in the file.
+ * Manages the placeholder in {@code metrics.jsonl} for a validation that was interrupted by a stop. The last line then
+ * ends with a null validation result followed by padding. The resumed run overwrites these in place. The line keeps its
+ * length, because readers store offsets into the file.
  */
 final class MissingValidation {
-    /** Enough for any {@code double}. */
+    /** The number of padding spaces, enough for any formatted {@code double}. */
     private static final int PADDING = 24;
 
     private static final String END = "null}" + " ".repeat(PADDING) + "\n";
 
     private MissingValidation() {}
 
-    /** Moves a null validation result to the end of a line and returns the spaces that have to follow the line. */
+    /**
+     * Moves a null validation result to the end of a line. Returns the number of padding spaces to append, which is 0
+     * if there is no null result.
+     */
     static int prepare(ObjectNode line) {
         for (String key : new String[] {StepMetricsJson.VALIDATION_LOSS, StepMetricsJson.VALIDATION_REWARD}) {
             if (line.path(key).isNull()) {
@@ -32,7 +36,7 @@ final class MissingValidation {
         return 0;
     }
 
-    /** Whether the last line still lacks its result. */
+    /** Whether the last metrics line ends with the placeholder. */
     static boolean isIn(Path metrics) throws IOException {
         try (RandomAccessFile file = new RandomAccessFile(metrics.toFile(), "r")) {
             if (file.length() < END.length()) {
@@ -45,7 +49,7 @@ final class MissingValidation {
         }
     }
 
-    /** Writes the result durably, if the last line lacks one. */
+    /** Durably replaces the placeholder with the validation result. Does nothing if there is no placeholder. */
     static void fill(Path metrics, double result) throws IOException {
         if (!isIn(metrics)) {
             return;

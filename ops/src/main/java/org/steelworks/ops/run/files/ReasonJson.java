@@ -16,7 +16,7 @@ import org.steelworks.core.reason.ReasonCode;
 public final class ReasonJson {
     private static final String PREFIX = "reason_";
 
-    // Sentences of event files that were written before reasons had codes.
+    // Legacy reason texts in event files that have no reason codes.
     private static final String OLD_SUSPENDED = "its node ends; it goes on from here when it is started again";
     private static final String OLD_KILLED = "killed on request";
     private static final String OLD_LEAF_RANGES = "; largest range ";
@@ -48,7 +48,7 @@ public final class ReasonJson {
         }
     }
 
-    /** The reason of a stored event. If this version does not know its code, the stored text is the reason. */
+    /** Parses the reason of a stored event. Falls back to the stored text if the reason code is unknown. */
     public static Reason read(JsonNode event) {
         return ReasonCode.find(event.path(PREFIX + "code").asText()).isPresent()
                 ? parts(event, PREFIX)

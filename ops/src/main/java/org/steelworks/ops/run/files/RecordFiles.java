@@ -134,8 +134,9 @@ final class RecordFiles implements Closeable {
     }
 
     /**
-     * Last step that ledger and metrics both have. A crash between the two leaves the ledger one group ahead: its steps
-     * are then recorded again, compared with the ledger and added to the metrics.
+     * Returns the last step present in both the ledger and the metrics. A crash between the two writes leaves the
+     * ledger one group commit ahead. Those steps are then recorded again, compared with the ledger and added to the
+     * metrics.
      */
     long recorded() {
         return Math.min(ledger.lastStep(), metrics.lastStep());
@@ -146,7 +147,7 @@ final class RecordFiles implements Closeable {
         return metrics.lastStep() == recorded() && supersededTo == 0 && MissingValidation.isIn(metricsPath);
     }
 
-    /** Completes the line of the last step if it lacks its validation. */
+    /** Fills in the validation result of the last metrics line, if that line is for this step and lacks one. */
     void addValidation(long step, double result) throws IOException {
         if (step == metrics.lastStep() && supersededTo == 0) {
             lock.check();

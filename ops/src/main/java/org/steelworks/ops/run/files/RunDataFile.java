@@ -64,12 +64,12 @@ public final class RunDataFile {
         }
     }
 
-    /** All data of the run. */
+    /** Returns the run's initial shards and all data changes, including pending ones. */
     public DataRecord record() {
         return record;
     }
 
-    /** The data ledger, without changes that have no position yet. */
+    /** Returns the data ledger, excluding changes that have not been scheduled for a step yet. */
     public DataLedger ledger() {
         return ledger;
     }
@@ -99,7 +99,7 @@ public final class RunDataFile {
         }
     }
 
-    /** Stores an addition, which is pending until it is assigned a position. */
+    /** Stores added shards as a pending change, which {@link #place} later schedules for a step. */
     void add(Addition addition) throws IOException {
         String refusal = refusal(addition);
         if (refusal != null) {
@@ -109,9 +109,9 @@ public final class RunDataFile {
     }
 
     /**
-     * Stores new mixture weights, which are pending until they are assigned a position.
+     * Stores new mixture weights as a pending change, which {@link #place} later schedules for a step.
      *
-     * @param newWeights the weights by set index; omitted sets keep their latest weights
+     * @param newWeights the weights by dataset index; omitted datasets keep their latest weights
      * @throws InvalidMixture if the weights are invalid for the run
      */
     MixtureChange mix(Map<Integer, Double> newWeights) throws IOException {
@@ -135,9 +135,9 @@ public final class RunDataFile {
     }
 
     /**
-     * Assigns a position to the pending changes.
+     * Schedules the pending changes by choosing the step after which they take effect.
      *
-     * @param earliest the earliest position, which may follow steps that are not in the ledger yet
+     * @param earliest the earliest allowed point, which may follow steps that are not in the ledger yet
      * @param recorded the last step in the step ledger
      * @return a description of the changes to the data ledger
      */

@@ -89,7 +89,7 @@ public final class RunFiles implements RunPorts {
     private volatile Host host;
     private boolean closing;
     private volatile Supplier<CompletionStage<Void>> beforeClosing = () -> CompletableFuture.completedFuture(null);
-    /** The chapter whose steps are only replayed, or null. */
+    /** The chapter being replayed in replay-only mode, or null. */
     private Chapter replayed;
 
     // confined to the I/O thread
@@ -304,7 +304,8 @@ public final class RunFiles implements RunPorts {
     }
 
     private void add(List<StableStep> steps) throws IOException {
-        // after a failover, training may continue without a search for a base
+        // Drop the cached checkpoint checks here too, because after a failover training may continue without a call to
+        // findBase.
         verdicts.clear();
         for (StableStep step : steps) {
             files.add(new RecordFiles.PendingStep(step, workers, generation, peakFlops));
@@ -312,9 +313,10 @@ public final class RunFiles implements RunPorts {
     }
 
     /**
-     * Stores added shards as a pending change. The caller must notify the coordinator, which assigns their position.
+     * Stores added shards as a pending change. The caller must notify the coordinator, which schedules the step at
+     * which they take effect.
      *
-     * @return a stage that fails if the shards are rejected or the write fails; the run then continues without them
+     * @return a future that fails if the shards are rejected or the write fails; the run then continues without them
      */
     public CompletionStage<Done> addData(Addition addition) {
         return opened.thenCompose(done -> submitReplicated(() -> {
@@ -327,8 +329,8 @@ public final class RunFiles implements RunPorts {
     /**
      * Stores new mixture weights as a pending change, like {@link #addData}.
      *
-     * @param weights the weights by set index; omitted sets keep their latest weights
-     * @return a stage that fails if the weights are rejected or the write fails; the run then keeps its weights
+     * @param weights the weights by dataset index; omitted datasets keep their latest weights
+     * @return a future that fails if the weights are rejected or the write fails; the run then keeps its weights
      */
     public CompletionStage<MixtureChange> mixData(Map<Integer, Double> weights) {
         return opened.thenCompose(done -> submitReplicated(() -> {
@@ -503,7 +505,10 @@ public final class RunFiles implements RunPorts {
         gates.clear();
     }
 
-    /** Keeps resumes, forks and exports away from checkpoints that may come from a damaged shard. */
+    /**
+     * Quarantines checkpoints that may have been trained on a corrupt shard, so that resumes, forks and exports cannot
+     * use them.
+     */
     private void setAsideSuspectCheckpoints() throws IOException {
         Doubt doubt = shards.doubt();
         if (doubt != null) {
@@ -541,7 +546,10 @@ public final class RunFiles implements RunPorts {
 
     // ---- closing
 
-    /** Starts other work once the folder is locked. Closing waits for its end, so that it may add events until then. */
+    /**
+     * Ties a background task to the open files. {@code start} runs once they are open. {@link #close} calls
+     * {@code finish} and waits for its result, so the task can record events until then.
+     */
     public void whileOpen(Runnable start, Supplier<CompletionStage<Void>> finish) {
         beforeClosing = finish;
         var unused = opened.thenRun(start);

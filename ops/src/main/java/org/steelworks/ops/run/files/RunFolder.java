@@ -88,7 +88,7 @@ public record RunFolder(
                 .orElse(absolute);
     }
 
-    /** Tokens of one step. */
+    /** Returns the number of tokens per training step. */
     public long stepTokens() {
         return (long) feed.globalBatch() * sequenceLength;
     }

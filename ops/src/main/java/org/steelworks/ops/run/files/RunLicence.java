@@ -20,11 +20,11 @@ import org.steelworks.core.hub.StepName;
 import org.steelworks.core.spec.ModelSpec;
 
 /**
- * The licence that a run inherits from its starting model. It is copied into the run's folder when the run begins. For a run without
- * a copy, the recipe leads to the starting model. Blocks on the disk.
+ * The licence that a run inherits from its initial model. It is copied into the run folder when the run starts. If a
+ * run has no copy, the licence is read from the model named in its recipe. Blocks on disk I/O.
  */
 public final class RunLicence {
-    /** The copy's folder in that of the run. */
+    /** The subfolder of a run that holds the licence copy. */
     public static final String FOLDER = "start.licence";
 
     private final ModelSpec spec;
@@ -50,7 +50,7 @@ public final class RunLicence {
         return new RunLicence(spec, true).ofRun(run);
     }
 
-    /** The copy in a run's folder. */
+    /** Reads the licence copy in a run folder, if there is one. */
     public static Optional<ModelLicence> kept(Path run) throws IOException {
         Path copy = run.resolve(FOLDER);
         return Files.isDirectory(copy) ? Optional.of(ModelLicence.read(copy)) : Optional.empty();
@@ -87,7 +87,7 @@ public final class RunLicence {
         if (!Files.isRegularFile(folder.resolve("config.json"))) {
             return ofRun(RunFolder.of(folder));
         }
-        // transformers fills the hub's cache without the card and the licence
+        // Transformers does not download the model card or licence into the hub cache.
         boolean partial = HubName.ofSnapshot(folder).isPresent() && !Files.exists(folder.resolve(ModelLicence.CARD));
         return Optional.of(ModelLicence.read(folder)).filter(licence -> !partial || !licence.isEmpty());
     }
@@ -121,7 +121,7 @@ public final class RunLicence {
         if (confined) {
             return Optional.empty();
         }
-        // a fork's model.init is a copy of the weights alone
+        // A fork's model.init has only the weights, so use the parent run's licence.
         String parent = recipe.at("/fork/run").asText("");
         String start = parent.isEmpty() ? init : parent;
         return ofModel(HubName.unlessLocal(start, run)

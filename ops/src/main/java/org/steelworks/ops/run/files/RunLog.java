@@ -27,7 +27,7 @@ import org.steelworks.core.run.machine.RunNotice;
  * many were dropped. Confined to the thread that writes the run's files.
  */
 public final class RunLog implements Consumer<RunNews> {
-    /** Its name in the run's folder. */
+    /** The log's file name in the run folder. */
     public static final String FILE = "run.log";
 
     private static final Logger LOG = LoggerFactory.getLogger(RunLog.class);

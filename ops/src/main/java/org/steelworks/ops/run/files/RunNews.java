@@ -13,7 +13,7 @@ public sealed interface RunNews {
     /** A line of {@code events.jsonl}. */
     record Noticed(RunId run, Instant time, RunNotice notice) implements RunNews {}
 
-    /** A durable step. */
+    /** A step was durably recorded. */
     record Stepped(RunId run, RunProgress progress) implements RunNews {}
 
     /**

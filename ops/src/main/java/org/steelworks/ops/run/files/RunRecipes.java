@@ -59,7 +59,7 @@ public final class RunRecipes {
     private static ModelSpec modelConfig(Path file) {
         try {
             if (Files.isDirectory(file) && S3Cache.ofProcess().holds(file)) {
-                // its weights may not be there yet
+                // The weights may not be downloaded yet.
                 return ModelConfigReader.read(file.resolve("config.json"));
             }
             if (Files.isDirectory(file)) {

@@ -36,13 +36,16 @@ public final class RunTokenizer {
             return;
         }
         String tokenizerPath = RunRecipes.reader().tokenizer(run.resolvedRecipe(), RunFolder.RECIPE, dir);
-        // fine-tuning makes its copy together with its rows
+        // A fine-tuning run copies the tokenizer when it tokenizes its examples.
         if (tokenizerPath != null && (run.objective() == null || !Files.exists(dir.resolve(FOLDER)))) {
             ensureCopied(Path.of(tokenizerPath), dir);
         }
     }
 
-    /** Copies a tokenizer into a run that has none. A different one that was left before the first step is replaced. */
+    /**
+     * Copies a tokenizer into a run folder that has none. If the run has no steps yet, an existing copy that differs is
+     * replaced.
+     */
     public static void ensureCopied(Path source, Path dir) throws IOException {
         Path copy = dir.resolve(FOLDER);
         if (Files.exists(copy) && !KeptInputs.hasBegun(dir) && !source.startsWith(copy) && differs(source, copy)) {

@@ -12,7 +12,10 @@ public final class SettingsRule {
 
     private static final Rates DPO = new Rates("5e-7 to 5e-6", 2e-5, 2e-4);
 
-    /** An adapter starts at zero and has few weights, so published LoRA recipes use about ten times as much. */
+    /**
+     * An adapter starts at zero and has few parameters, so published LoRA recipes use learning rates about ten times
+     * higher.
+     */
     private static final Rates LORA_SFT = new Rates("1e-4 to 1e-3", 5e-3, 5e-2);
 
     private static final Rates LORA_DPO = new Rates("5e-6 to 5e-5", 5e-4, 5e-3);

@@ -22,19 +22,19 @@ final class ShardChecks {
 
     private static final int VERSION = 1;
 
-    /** For each shard, the last step that was recorded before its last good check began. */
+    /** For each shard, the last step recorded before its latest successful checksum verification began. */
     final List<Long> checkedAfter = new ArrayList<>();
 
-    /** The last step at which each node was known to feed the run. */
+    /** For each node, the last step for which it is known to have served training data. */
     final Map<String, Long> feeds = new TreeMap<>();
 
-    /** The {@code ShardDamage} ids that the run has dealt with. */
+    /** The ids of the {@code ShardDamage} incidents that have been handled. */
     final Set<String> incidents = new TreeSet<>();
 
     /** Index of the shard to check next. */
     int next;
 
-    /** A checkpoint from before every unchecked read; 0 for the start of the run. */
+    /** The step of a checkpoint that precedes all unverified shard reads, or 0 for the start of the run. */
     long fallback;
 
     /** The checkpoint that becomes the fallback once every shard has been checked after it. */
@@ -42,7 +42,7 @@ final class ShardChecks {
 
     long fallbackChosenMs;
 
-    /** After damage and until the run has rolled back: the last step that is not in doubt. */
+    /** The last step known to be unaffected by a corrupt shard. It is {@link #NONE} unless a rollback is pending. */
     long trusted = NONE;
 
     String damagedFile = "";

@@ -35,7 +35,10 @@ public final class ShardTrust {
     private static final Logger LOG = LoggerFactory.getLogger(ShardTrust.class);
     private static final long SAVE_INTERVAL_MS = 10_000;
 
-    /** Less training than this is not worth an extra checkpoint on disk. */
+    /**
+     * The minimum interval between fallback checkpoints. Protecting less training time is not worth the extra disk
+     * space.
+     */
     private static final long FALLBACK_INTERVAL_MS = 600_000;
 
     /**
@@ -84,7 +87,10 @@ public final class ShardTrust {
         this.clock = clock;
     }
 
-    /** A run without the file is new, a fork, or from a release that hashed all shards at each start. Its newest checkpoint is trusted. */
+    /**
+     * Loads the state file. If there is none, the newest checkpoint is trusted: the run is new, is a fork, or comes
+     * from a release that hashed all shards at every start.
+     */
     void open(FolderLock folderLock, long recorded, long newestCheckpoint) throws IOException {
         lock = folderLock;
         Path file = folder.dir().resolve(FILE);
@@ -95,7 +101,7 @@ public final class ShardTrust {
             checks.fallback = Math.max(newestCheckpoint, folder.retention().forkStep());
             checks.fallbackChosenMs = clock.millis();
         }
-        // a copy of the folder may have fewer steps than this file knows of
+        // A copied run folder may have fewer steps than this file records.
         forgetAfter(recorded);
         node = setup.node();
         noteRepairs(setup.repaired());
@@ -147,7 +153,10 @@ public final class ShardTrust {
 
     // ---- checkpoints
 
-    /** The steps that the run in a folder may have to roll back to. It needs the newest checkpoint up to each. */
+    /**
+     * Returns the steps that the run may have to roll back to. The newest checkpoint at or before each step must be
+     * retained.
+     */
     public static List<Long> rollbackSteps(Path dir) throws IOException {
         ShardChecks checks = storedChecks(dir);
         return Stream.of(checks.fallback, checks.nextFallback, checks.trusted)
@@ -203,7 +212,10 @@ public final class ShardTrust {
         return Reason.NONE;
     }
 
-    /** Another run may have found the damage, or the report may have been lost in a crash. */
+    /**
+     * Records past corruption on the current feed node, and returns the new incidents that affect this run. An incident
+     * can be new because another run detected it, or because its report was lost in a crash.
+     */
     private List<ShardDamage> noteRepairs(List<ShardDamage> repaired) {
         List<ShardDamage> newDamage = new ArrayList<>();
         for (ShardDamage damage : repaired) {
@@ -223,7 +235,10 @@ public final class ShardTrust {
         return inDoubt ? reason.and(ReasonCode.RESUMES_BEFORE.of(checks.trusted + 1)) : reason;
     }
 
-    /** Returns false for a validation shard, which never changes the weights. */
+    /**
+     * Marks the steps that may have read the corrupt shard as untrusted. Returns false for a validation shard, which
+     * never affects the weights.
+     */
     private boolean distrust(ShardDamage damage) {
         int index = shards().stream().map(ShardEntry::sha256).toList().lastIndexOf(damage.sha256());
         if (index < setup.validation().size()) {
@@ -256,7 +271,10 @@ public final class ShardTrust {
                 : null;
     }
 
-    /** A chapter has begun after this step, so later steps are read again. */
+    /**
+     * Called when a chapter starts after this step. Later steps read their data again, so their verification state is
+     * reset.
+     */
     void chapter(long step) throws IOException {
         chapters++;
         rolledBack = inDoubt;
@@ -285,7 +303,7 @@ public final class ShardTrust {
 
     // ---- the file
 
-    /** A full disk does not stop the run: with an older file, it only checks some shards again. */
+    /** Saves pending changes, and only logs a failure. A stale file merely causes some shards to be verified again. */
     void saveProgress() {
         try {
             if (unsaved) {

@@ -20,8 +20,9 @@ import org.steelworks.core.recipe.ModelConfigReader;
 import org.steelworks.core.spec.ModelSpec;
 
 /**
- * Writes the folder {@code start} of a run. A user may overwrite a model in place, which would change a hard link too, so a user's
- * files are copied. Copies are never written again, so neighbouring runs share them as hard links. Blocks on the disk.
+ * Copies a run's initial model into its {@code start} folder. A user's files are copied rather than hard-linked,
+ * because the user may overwrite them in place. The copies are immutable, so sibling runs share them through hard
+ * links. Blocks on disk I/O.
  */
 public final class StartCopy {
     private StartCopy() {}
@@ -81,7 +82,10 @@ public final class StartCopy {
         new AtomicPublish(new DirectoryStore(run)).file("", KeptInputs.CONFIG, json);
     }
 
-    /** Renames a folder that is in the way of a copy. It may be the user's, so it is not deleted. */
+    /**
+     * Moves an existing folder away from a copy's destination. It is renamed rather than deleted, because it may belong
+     * to the user.
+     */
     public static void setAside(Path folder) throws IOException {
         Path aside = Files.createTempDirectory(folder.getParent(), folder.getFileName() + ".replaced-");
         Files.move(folder, aside, StandardCopyOption.REPLACE_EXISTING);
@@ -119,7 +123,10 @@ public final class StartCopy {
         }
     }
 
-    /** The link is compared rather than its source, which may be deleted or replaced meanwhile. */
+    /**
+     * Tries to create {@code link} as a hard link to an identical weight file of a sibling run. The contents are
+     * compared after linking, because the sibling's file may be deleted or replaced concurrently.
+     */
     private static boolean linkedToEqual(Path file, List<Path> neighbours, Path link) throws IOException {
         if (!file.toString().endsWith(".safetensors")) {
             return false;

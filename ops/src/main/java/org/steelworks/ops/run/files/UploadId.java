@@ -6,10 +6,10 @@ import java.util.stream.Collectors;
 import org.steelworks.core.digest.Sha256;
 
 /**
- * Names an upload in the store. Both parts are hexadecimal digits, so they are safe in a path.
+ * Identifies an upload in the store. Both parts are hexadecimal, so they are safe in a path.
  *
- * @param space derived from the id of the token that owns the upload
- * @param id derived from the names and contents of its files
+ * @param space the owner's namespace, derived from the id of the API token
+ * @param id a hash of the names and contents of the upload's files
  */
 public record UploadId(String space, String id) {
     /** The name of the folder that holds all uploads. */
@@ -30,7 +30,7 @@ public record UploadId(String space, String id) {
         return text.matches(ID);
     }
 
-    /** The space of the token with this id. */
+    /** Returns the namespace of the API token with this id. */
     public static String spaceOf(String token) {
         return Sha256.of(token).substring(0, 16);
     }

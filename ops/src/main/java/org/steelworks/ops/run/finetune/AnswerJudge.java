@@ -132,14 +132,17 @@ public final class AnswerJudge implements RewardFunction {
         return ends;
     }
 
-    /** The end token ids that workers derive from a tokenizer folder. */
+    /** Returns the EOS token ids that workers derive from a tokenizer folder. */
     public static Set<Integer> ends(Path folder) throws IOException {
         try (Tokenizer tokenizer = Tokenizer.open(folder)) {
             return ends(folder, tokenizer);
         }
     }
 
-    /** The end tokens of a new run's generation settings that workers do not find in the folder of its starting weights. */
+    /**
+     * Returns the EOS token ids in a new run's generation config that workers cannot derive from the initial model's
+     * folder.
+     */
     static List<Integer> listedEnds(TrainedPrompt prompt, Path start) throws IOException {
         Set<Integer> found = ends(start);
         return ModelUsage.endIds(prompt.generation()).stream()

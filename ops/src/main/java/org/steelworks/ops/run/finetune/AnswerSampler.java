@@ -41,10 +41,13 @@ public final class AnswerSampler {
         void answered(long prompts, ObjectNode line);
     }
 
-    /** Limits the prompts whose answers wait in memory for a long answer to an earlier prompt. */
+    /**
+     * The maximum number of prompts buffered while an earlier prompt is still generating. Output is written in prompt
+     * order.
+     */
     private static final int MAX_PENDING = 64;
 
-    /** A prompt that is not in the file yet, with its finished answers by number. */
+    /** A prompt that has not been written yet, with its finished completions by index. */
     private record Pending(
             int number, String row, String asked, int[] prompt, SortedMap<Integer, RewardFunction.Answer> answers) {}
 

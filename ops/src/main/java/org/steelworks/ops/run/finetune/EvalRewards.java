@@ -8,7 +8,7 @@ import org.steelworks.eval.task.reward.ExactMatch;
 import org.steelworks.eval.task.reward.ExampleReward;
 import org.steelworks.eval.task.reward.RewardRule;
 
-/** The rewards of GRPO, for evaluations of the user's own examples. */
+/** Provides GRPO's reward functions as metrics for evaluating the user's own examples. */
 public final class EvalRewards {
     private EvalRewards() {}
 
@@ -21,7 +21,7 @@ public final class EvalRewards {
         return name.equals(EvaluationSpec.EXACT) ? new ExactMatch() : new BuiltIn(name, RewardRule.named(name));
     }
 
-    /** A reward program, which starts with the first answer and runs until the reward is closed. */
+    /** Wraps a reward program. Its process starts on first use and runs until the returned object is closed. */
     public static ExampleReward program(List<String> command) {
         return new Program(String.join(" ", command), new RewardProgram(command, RewardProgram.DEFAULT_TIMEOUT, false));
     }

@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.steelworks.core.example.RowScorer;
 
-/** Scores the pairs of a run one at a time, and numbers them. */
+/** Scores a DPO run's preference pairs one at a time, assigning each a sequential index. */
 abstract class PairScorer implements RowScorer {
     private long pairs;
 

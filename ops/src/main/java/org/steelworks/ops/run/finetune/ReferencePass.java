@@ -45,10 +45,10 @@ public final class ReferencePass {
         }
     }
 
-    /** Pairs whose scores are all saved with this key. */
+    /** Pairs whose scores have all been saved in their {@link ScoreFile} under {@code key}. */
     public record Scored(Pairs pairs, Digest128 key) {}
 
-    /** The rows cannot be made before these pairs are scored. */
+    /** Thrown if GPU nodes must score these pairs before the training rows can be written. */
     public static final class ScoresMissing extends IOException {
         private static final long serialVersionUID = 1L;
 
@@ -113,7 +113,10 @@ public final class ReferencePass {
         }
     }
 
-    /** A checkpoint or an adapter is exported without rounding, so that other nodes need only one folder. */
+    /**
+     * Returns the model as a self-contained folder for other nodes. A checkpoint or adapter is exported in fp32,
+     * without rounding.
+     */
     private Path portable(Path model) throws IOException {
         if (TuningStart.isWholeModel(model)) {
             return model;

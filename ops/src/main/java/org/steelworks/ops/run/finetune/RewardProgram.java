@@ -50,7 +50,7 @@ final class RewardProgram implements AutoCloseable {
 
     private long slowestNs;
 
-    /** @param confined whether the program must not inherit the node's tokens */
+    /** @param confined whether to remove the node's access tokens and S3 credentials from the program's environment */
     RewardProgram(List<String> command, Duration timeout, boolean confined) {
         this.confined = confined;
         this.command = command;

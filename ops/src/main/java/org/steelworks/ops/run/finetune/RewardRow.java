@@ -22,8 +22,8 @@ record RewardRow(ObjectNode fields) {
     private static final List<String> OPTIONS = List.of("choice_list", "options", "choices");
 
     /**
-     * The field with the canonical spelling of the answer. It is added when a run's rows are made, so runs that were stored without
-     * it keep their rewards.
+     * The field with the canonical form of the reference answer. It is added when a run's examples are tokenized, so
+     * existing runs without it keep their rewards.
      */
     static final String CANONICAL = "steelworks_canonical_answer";
 
@@ -56,7 +56,7 @@ record RewardRow(ObjectNode fields) {
         return answer.isNull() ? Optional.empty() : Optional.of(new AnswerKey(answer.asText(), options()));
     }
 
-    /** The key in its canonical spelling, if that differs. */
+    /** Returns the canonical form of the reference answer, or empty if the row stores none. */
     Optional<AnswerKey> canonicalKey() {
         return Optional.ofNullable(fields.path(CANONICAL).textValue()).map(answer -> new AnswerKey(answer, options()));
     }

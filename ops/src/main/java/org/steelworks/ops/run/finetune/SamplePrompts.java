@@ -17,7 +17,7 @@ import org.steelworks.data.finetune.row.FieldMap;
 import org.steelworks.data.finetune.row.RowValue;
 import org.steelworks.text.chat.InvalidConversation;
 
-/** Reads the prompts of rejection sampling with the field names and the checks of GRPO. */
+/** Reads prompts for rejection sampling, using the same field names and validation as GRPO. */
 public final class SamplePrompts {
     /** The sampler sends a single user message. */
     private static final ExampleReader READER = new ExampleReader(

@@ -8,7 +8,9 @@ import java.util.Optional;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.example.RowScorer;
 
-/** Saves the scores of a reference pass as they come, so that a pass that was killed does not compute them again. */
+/**
+ * Caches reference log-probabilities on disk as they are computed, so that an interrupted reference pass can resume.
+ */
 final class SavedScores extends PairScorer implements Closeable {
     private final ScoreFile file;
     private final RowScorer scorer;

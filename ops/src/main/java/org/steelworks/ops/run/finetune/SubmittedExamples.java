@@ -16,9 +16,12 @@ import org.steelworks.ops.platform.child.ChildTask;
 import org.steelworks.ops.platform.child.TaskProgress;
 import org.steelworks.ops.remote.s3.S3Input;
 
-/** The files and fields of a submitted recipe, as the API reports them. Blocks on the disk. */
+/** A task that scans the dataset files and fields of a submitted recipe for the API response. Blocks on disk I/O. */
 public record SubmittedExamples(Recipe recipe) implements ChildTask<List<JsonNode>> {
-    /** A submit must answer promptly. The job's log has the counts of all rows. */
+    /**
+     * Limits the scan, because a submit request must return promptly. The job's log later reports the counts for all
+     * rows.
+     */
     private static final Duration TIME_BUDGET = Duration.ofSeconds(2);
 
     @Override
@@ -31,7 +34,7 @@ public record SubmittedExamples(Recipe recipe) implements ChildTask<List<JsonNod
         return "reading the examples";
     }
 
-    /** One object for a fine-tuning recipe or for each such stage of a pipeline. */
+    /** Returns one report for a fine-tuning recipe, or one per fine-tuning stage of a pipeline. */
     @Override
     public List<JsonNode> run(TaskProgress progress) {
         List<Recipe> stages = recipe.stages().isEmpty() ? List.of(recipe) : recipe.stages();

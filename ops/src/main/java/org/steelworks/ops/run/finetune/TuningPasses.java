@@ -10,7 +10,7 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.finetune.example.ExampleRows;
 import org.steelworks.ops.run.data.SourcePasses;
 
-/** How often a fine-tuning run reads each of its files. */
+/** Computes the number of epochs that a fine-tuning run makes over each of its data files. */
 public final class TuningPasses {
     /** Above this number of rows, counting them would delay a command. */
     private static final long MANY_ROWS = 100_000;
@@ -39,7 +39,7 @@ public final class TuningPasses {
                             .map(rows -> Math.round(rows * (1 - examples.validationShare())))
                             .toList());
         } catch (IOException e) {
-            // the run reads the same files, and reports its passes or what is wrong with them
+            // The run reads the same files later, and reports the epochs or the error itself.
             return new SourcePasses(List.of());
         }
     }

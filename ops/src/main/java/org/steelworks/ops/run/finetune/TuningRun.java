@@ -148,14 +148,14 @@ public final class TuningRun {
         return Files.isRegularFile(dir.resolve(FOLDER).resolve(FILE));
     }
 
-    /** The samples of each training set of a prepared run. */
+    /** Returns the sample count of each training set of a prepared run. */
     public static List<Long> samples(Path dir) throws IOException {
         return preparation(dir).rows().train().stream()
                 .map(RowsReport.RowSet::samples)
                 .toList();
     }
 
-    /** How often a prepared run reads each of its files. */
+    /** Returns the number of epochs that a prepared run trains on each source file. */
     public static SourcePasses passes(RunSpec.Training spec, Path dir) throws IOException {
         return TuningPasses.of(spec, samples(dir));
     }
@@ -222,7 +222,7 @@ public final class TuningRun {
                                     ExampleRows.write(request, spec.data().order(), out, scorer, progress))
                     .write(spec, reference.isEmpty() ? start : referencePath, scored, folder);
         } else {
-            // no stored scores: a run that needs a reference model evaluates it in each step
+            // Store zeros as reference scores. A run that needs a reference model evaluates it in each step.
             rows = ExampleRows.write(
                     request, spec.data().order(), folder, (tokens, count) -> new double[count], progress);
         }

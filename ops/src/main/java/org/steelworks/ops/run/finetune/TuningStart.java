@@ -82,7 +82,7 @@ public final class TuningStart {
     /** Points a pretraining spec to the run's copy of the initial weights, if there is one. */
     static RunSpec.Training asPrepared(RunSpec.Training spec, Path run) {
         String init = spec.model().init();
-        // a run that is resumed with another model folder reads that folder, so that the recipe digest can refuse it
+        // On resume, use the model folder in the recipe, so that the recipe digest check detects a different model.
         boolean useRecipeInit =
                 init == null || (spec.fork() == null && KeptInputs.hasBegun(run) && isWholeModel(Path.of(init)));
         return !useRecipeInit && isCopied(init, run)
@@ -90,7 +90,10 @@ public final class TuningStart {
                 : spec;
     }
 
-    /** Whether a run has its own copy of the starting weights {@code init}. An attempt that trained no step may have left another. */
+    /**
+     * Whether the run already has a copy of the initial weights {@code init}. A copy of other weights, left by an
+     * attempt that trained no step, does not count.
+     */
     public static boolean isCopied(String init, Path run) {
         return KeptInputs.start(run)
                 .filter(copy -> KeptInputs.hasBegun(run)
@@ -146,7 +149,7 @@ public final class TuningStart {
         return copy;
     }
 
-    /** Removes what an earlier attempt left. */
+    /** Removes the copy left by an earlier attempt. A folder with no recorded origin is moved aside instead. */
     private static void discard(Path init, Path copy) throws IOException {
         if (StepName.folderOf(init).startsWith(copy)) {
             throw new IOException("model.init " + init + " is in " + copy

@@ -16,12 +16,12 @@ import org.steelworks.ops.run.files.SettingsRule;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
- * An end-of-answer token on which the starting model was never trained. LoRA leaves the output layer frozen, so it
- * cannot learn that token. The checks block on disk I/O.
+ * Detects an EOS token that the initial model was never trained on. LoRA freezes the LM head, so it cannot learn that
+ * token. The checks block on disk I/O.
  *
  * @param token the token's text, safe to print
- * @param evidence what is wrong with its row of the output layer
- * @param plainWorks whether the end token of the plain format was trained
+ * @param evidence why its LM head row appears untrained
+ * @param plainWorks whether the plain prompt format's EOS token was trained
  */
 public record UntrainedEnd(String token, String evidence, boolean plainWorks) {
     /** Checks the starting model of a fine-tuning recipe, with or without LoRA. */
@@ -30,7 +30,10 @@ public record UntrainedEnd(String token, String evidence, boolean plainWorks) {
         return of(run, new TrainedPrompt(request.template(), null), request.tokenizer());
     }
 
-    /** The warning for a recipe that has not started; empty also if its weights are not on this machine. */
+    /**
+     * Returns the warning for a run that has not started. Empty if there is no problem or the weights are not on this
+     * machine.
+     */
     public static Optional<SettingsRule.Warning> warning(RunSpec.Training run) {
         try {
             return usesLora(run) && run.model().init() != null ? of(run).map(UntrainedEnd::warning) : Optional.empty();

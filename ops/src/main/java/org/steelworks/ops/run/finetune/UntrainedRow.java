@@ -11,14 +11,15 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
 
 /**
- * Finds out whether a token's row of the output layer was never trained. Tokens that never occur in pretraining all get the same
- * updates, so their rows end up nearly equal, or near zero. No hidden state can then single out one of them.
+ * Detects whether a token's LM head row was never trained. Tokens that never occur in pretraining all get the same
+ * updates, so their rows end up nearly equal or near zero. The model then cannot give one of them a distinctly higher
+ * logit.
  */
 final class UntrainedRow {
     /**
-     * Distances count as small below this share of the rows' root mean square distance from their mean. The row nearest to that
-     * of {@code <|im_end|>} is at 0.02 and 0.07 in the base models SmolLM2-135M and 360M, and at 0.15 to 0.19 in the three
-     * SmolLM2 Instruct models. Rounding to bf16 moves a row by less than 0.004 of its length.
+     * The distance threshold, as a fraction of the rows' RMS distance from their mean. For {@code <|im_end|>}, the
+     * nearest other row is at 0.02 and 0.07 in the base models SmolLM2-135M and 360M, and at 0.15 to 0.19 in the three
+     * SmolLM2 Instruct models. Rounding to bf16 moves a row by less than 0.004 of its norm.
      */
     private static final double NEAR = 0.1;
 
@@ -26,7 +27,10 @@ final class UntrainedRow {
 
     private UntrainedRow() {}
 
-    /** Reads the output layer once, in pieces. Returns what is wrong with the row, such as "is near zero"; empty if it was trained. */
+    /**
+     * Scans the LM head once, in chunks. Returns why the row appears untrained, such as "is near zero", or empty if it
+     * was trained.
+     */
     static Optional<String> find(ModelSpec spec, WeightSource weights, int token) throws IOException {
         Parameter head = ParameterTable.of(spec).find(spec.tied() ? "model.embed_tokens.weight" : "lm_head.weight");
         int width = spec.hiddenSize();
@@ -67,7 +71,7 @@ final class UntrainedRow {
         return nearest <= limit ? Optional.of("is almost the same as that of another token") : Optional.empty();
     }
 
-    /** Adds the difference of two rows to {@code sums}, and returns its squared length. */
+    /** Adds the difference of two rows to {@code sums}, and returns its squared norm. */
     private static double addDifference(float[] row, float[] tokenRow, double[] sums) {
         double squares = 0;
         for (int i = 0; i < row.length; i++) {

@@ -27,10 +27,14 @@ import org.steelworks.ops.run.replay.StepReplay;
  */
 public record Blame(long step, List<Blamed> samples, List<Long> skip) {
 
-    /** The share of a sample's tokens that is marked. */
+    /** The fraction of a sample's tokens, those with the highest loss, that is highlighted. */
     private static final double WORST_TOKENS = 0.1;
 
-    /** @param marked its text, with the tokens of the highest loss between ⟦ and ⟧ */
+    /**
+     * A sample with its loss and gradient norm.
+     *
+     * @param marked its text, with the highest-loss tokens between ⟦ and ⟧
+     */
     public record Blamed(Sample sample, double loss, double gradientNorm, String marked) {}
 
     /** Replays up to the step, scores each sample, and checks the step itself against the ledger. */

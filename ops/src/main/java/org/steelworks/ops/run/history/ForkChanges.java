@@ -21,7 +21,7 @@ import org.steelworks.ops.run.files.RunDataFile;
 import org.steelworks.ops.run.replay.ForkKeyRule;
 import org.steelworks.ops.run.replay.RecordedRun;
 
-/** Compares the recipe of a fork with its parent, and refuses what a fork cannot do. */
+/** Compares a fork's recipe with its parent's, and rejects unsupported changes. */
 final class ForkChanges {
 
     private static final List<String> LENGTH_KEYS =
@@ -87,7 +87,8 @@ final class ForkChanges {
         Map<String, String> newest = Setting.texts(parent.recipe().settings());
         List<String> warnings = new ArrayList<>();
         Setting.texts(recipe.settings()).forEach((key, text) -> {
-            // a skipped sample belongs to one step, wherever the fork begins
+            // train.skip_samples needs no warning, because each entry affects one fixed step regardless of the fork
+            // step.
             if (text.equals(newest.get(key))
                     && !text.equals(atForkStep.get(key))
                     && !key.equals("train.skip_samples")) {

@@ -45,7 +45,10 @@ import org.steelworks.ops.run.replay.StepReplay;
  */
 final class ForkFolder {
 
-    /** Exists while the folder is being made. It has an empty file with the name of the checkpoint that a replay starts from. */
+    /**
+     * A temporary subfolder that marks the fork as incomplete. It holds an empty marker file named after the replay's
+     * starting checkpoint.
+     */
     private static final String UNFINISHED = "fork.tmp";
 
     private static final String METRICS = "metrics.jsonl";

@@ -100,7 +100,10 @@ public record ForkRequest(long step, List<String> sets, List<Long> skip, long co
         return recipe;
     }
 
-    /** Steps and epochs replace each other, and a decay that ended with the parent ends with the fork. */
+    /**
+     * Returns the overrides implied by a new run length. In fine-tuning, setting steps or epochs clears the other. In
+     * pretraining, an LR decay that ended at the parent's last step is moved to end at the fork's last step.
+     */
     private List<String> length(RecordedRun parent) {
         List<String> options = new ArrayList<>();
         TrainSpec train = parent.spec().train();

@@ -6,7 +6,7 @@ import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.platform.child.TaskProgress;
 import org.steelworks.ops.run.replay.Replay;
 
-/** Reports the replay that a job starts with as the progress of a task. Thread-safe. */
+/** Forwards the progress of a job's initial replay to a {@link TaskProgress}. Thread-safe. */
 public final class JobReplay implements Replay.Listener {
     private final JobId job;
     private final TaskProgress progress;

@@ -25,7 +25,7 @@ import org.steelworks.ops.run.replay.StepReplay;
 public record PlanForkReplay(
         JobId job, RunSpec.Training spec, Path dir, String digest, boolean confined, boolean newChapter)
         implements ChildTask<List<ReplayStage>> {
-    /** Whether the run is a fork that lacks the state which it starts from. Blocks on the disk. */
+    /** Whether the run is a fork that has no checkpoint at its fork step yet. Blocks on disk I/O. */
     public boolean isNeeded() throws IOException {
         return spec.fork() != null
                 && FolderRecipe.steps(dir) == spec.fork().step()

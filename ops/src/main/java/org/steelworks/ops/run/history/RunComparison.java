@@ -24,8 +24,10 @@ import org.steelworks.ops.run.files.RunFolder;
 public record RunComparison(Map<String, List<String>> keys, List<Ledgers> ledgers) {
 
     /**
-     * @param shared the last step up to which both ledgers are equal
-     * @param parted whether both have the next step, which then differs
+     * The result of comparing two ledgers.
+     *
+     * @param shared the last step through which they are identical
+     * @param parted whether they diverge at the next step, rather than one of them ending
      */
     public record Ledgers(long shared, boolean parted) {}
 

@@ -37,10 +37,10 @@ public final class RunOrigin {
     private RunOrigin() {}
 
     /**
-     * Does nothing for a run that has begun.
+     * Initializes the run folder. Does nothing if the run has already started.
      *
-     * @param dir the run's folder, absolute
-     * @param confined whether a reward program runs without the node's tokens
+     * @param dir the absolute run folder
+     * @param confined whether reward programs run without the node's access tokens
      */
     public static void prepare(Recipe recipe, Path dir, boolean confined, Replay.Listener listener) throws IOException {
         prepare(recipe, dir, confined, false, listener);

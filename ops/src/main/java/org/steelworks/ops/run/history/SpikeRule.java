@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
 
-/** Finds values that stand out from their neighbours by far more than the usual noise. */
+/** Detects spikes in a per-step metric, and outliers among a step's sample losses. */
 public final class SpikeRule {
 
     /**
@@ -74,7 +74,7 @@ public final class SpikeRule {
      */
     static double outlierLoss(double[] losses) {
         double median = median(Arrays.stream(losses));
-        // from the lower half, which bad samples do not widen
+        // Estimate the noise from the lower half, which outliers do not affect.
         double noise =
                 median(Arrays.stream(losses).filter(loss -> loss <= median).map(loss -> median - loss))
                         / MEDIAN_DEVIATION;

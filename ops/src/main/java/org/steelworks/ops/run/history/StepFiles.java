@@ -26,7 +26,7 @@ import org.steelworks.ops.run.replay.StepReplay;
 /** Writes the state of a run after a given step to files. Blocks on disk I/O and during any replay. */
 public final class StepFiles {
 
-    /** Gives a new folder, which the caller deletes later. */
+    /** Creates a temporary folder, which the caller must delete. */
     @FunctionalInterface
     public interface Scratch {
         Path folder() throws IOException;
@@ -44,7 +44,7 @@ public final class StepFiles {
         try (RecordedRun run = RecordedRun.open(name.run(), null, confined)) {
             StepReplay replay = StepReplay.after(run, name.step());
             Optional<Path> kept = replay.kept().map(checkpoint -> Path.of(checkpoint.name()));
-            // a checkpoint that is stored elsewhere does not lead to the run's tokenizer and chat template
+            // The run's tokenizer and chat template cannot be located from a checkpoint stored outside the run folder.
             if (kept.isPresent() && RunFolder.of(kept.get()).equals(run.dir())) {
                 return kept.get();
             }

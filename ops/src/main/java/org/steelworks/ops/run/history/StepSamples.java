@@ -94,7 +94,7 @@ public final class StepSamples implements AutoCloseable {
                 .toList();
     }
 
-    /** The numbers of a step's samples. */
+    /** Returns the indices of a step's samples. */
     public List<Long> numbers(long step) throws IOException {
         run.requireStep(step, 1);
         StepRecord record = run.ledger().read(step);
@@ -103,7 +103,7 @@ public final class StepSamples implements AutoCloseable {
                 .toList();
     }
 
-    /** In fine-tuning rows, the tokens that count in the loss are between « and ». */
+    /** Decodes a sample. For SFT and DPO, the tokens included in the loss are enclosed in « and ». */
     public Sample sample(long number) throws IOException {
         SampleFinder.Found found = finder.find(number);
         boolean rows = spec.objective() != null && spec.objective().kind() != RunKind.GRPO;
@@ -137,7 +137,7 @@ public final class StepSamples implements AutoCloseable {
                 + row(sample, width, 2 * width, marked, open, close);
     }
 
-    /** A mark never splits a character that has several tokens. */
+    /** Decodes a row and highlights the selected tokens. A highlight never splits a multi-token character. */
     private String row(int[] sample, int from, int limit, IntPredicate marked, String open, String close) {
         int end = limit;
         while (end > from && MarkedToken.isPadding(sample[end - 1])) {
@@ -182,7 +182,10 @@ public final class StepSamples implements AutoCloseable {
         return finder;
     }
 
-    /** The samples from a step on that are one of these blocks. A block recurs in each epoch. */
+    /**
+     * Returns the indices of all samples, from {@code step} onward, that map to these blocks. A block recurs in each
+     * epoch.
+     */
     List<Long> samplesOf(Set<Long> blocks, long step) {
         long first = (step - 1) * spec.train().globalBatch();
         return finder.samplesOf(

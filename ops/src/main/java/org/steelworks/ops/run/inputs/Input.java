@@ -16,7 +16,7 @@ public sealed interface Input {
     /** A model on the hub, or its copy in the cache. */
     record HubModel(String key, HubName name) implements Input {}
 
-    /** An object in S3, or a folder of them. No object there can name further inputs. */
+    /** An S3 object or prefix. Its contents cannot refer to further inputs. */
     record Stored(String key, S3Url url, boolean writes) implements Input {}
 
     /** A reward command. */

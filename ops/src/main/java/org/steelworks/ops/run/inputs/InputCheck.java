@@ -7,7 +7,7 @@ public interface InputCheck {
     /** Throws unless the job may use the input. */
     void require(Input input);
 
-    /** Whether the result may depend on the existence of this path. */
+    /** Whether the caller may learn if this path exists. */
     boolean mayProbe(Path path);
 
     /** Called for an allowed path that could name other files, but does not exist. The search continues if this returns. */

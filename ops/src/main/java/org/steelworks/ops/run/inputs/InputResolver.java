@@ -48,26 +48,27 @@ import org.steelworks.ops.run.files.RunLicence;
 import org.steelworks.ops.run.files.RunTokenizer;
 
 /**
- * Follows a recipe of any kind to every file, model and program that its job will use, including those that other files name. It
- * opens a file only after the file has passed the check. A node runs it in a child process. For one recipe and one thread.
+ * Finds every file, model and program that a recipe's job will use, including transitive references. It opens a file
+ * only after the file has passed the access check. A node runs it in a child process. Use one instance per recipe. Not
+ * thread-safe.
  */
 public final class InputResolver {
-    /** The folder of a recipe whose relative paths must not exist. */
+    /** A nonexistent base folder, used when a recipe's relative paths must not resolve to files. */
     public static final Path NO_FOLDER = Path.of("/nonexistent");
 
     private static final String ROWS = "examples/rows.json";
     private static final String PROMPT = "examples/prompt.json";
-    /** A checkpoint, the folder of checkpoints, and the run. */
+    /** The number of directory levels to search upward: the checkpoint, the checkpoints folder and the run folder. */
     private static final int RUN_LEVELS = 3;
 
     private final InputCheck check;
     private final HubSettings hub;
     private final TaskProgress progress;
     private final List<Input> inputs = new ArrayList<>();
-    /** Runs that were followed already. The starting model of one may be a step of itself. */
+    /** The runs already visited. This prevents a cycle if a run's initial model is one of its own steps. */
     private final Set<Path> replayed = new HashSet<>();
 
-    /** The models that those runs name. They may be deleted, because a run keeps its own copies. */
+    /** The model paths that visited runs refer to. These may no longer exist, because each run keeps its own copy. */
     private final Set<Path> copied = new HashSet<>();
 
     public InputResolver(InputCheck check, HubSettings hub, TaskProgress progress) {
@@ -104,7 +105,7 @@ public final class InputResolver {
     }
 
     private JobInputs resolve(List<RecipeUse> uses) {
-        // a fork names the same models as its parent, which therefore comes first
+        // Visit a fork's parent first, because the fork refers to the same models.
         uses.stream()
                 .sorted(Comparator.comparing(
                         use -> !(use instanceof RecipeUse.File file && file.purpose() == Purpose.FORKED_RUN)))
@@ -142,7 +143,7 @@ public final class InputResolver {
         add(new Input.Read(key, path));
     }
 
-    /** A model folder that a run recorded. It may be a snapshot in the hub cache. */
+    /** Checks a model folder that a run recorded, which may be a snapshot in the hub cache. */
     private void recordedModel(String key, Path folder) {
         HubName.ofSnapshot(folder)
                 .filter(name -> Hub.cacheOnly(hub).folder(name).equals(folder))
@@ -186,7 +187,10 @@ public final class InputResolver {
         follow.run();
     }
 
-    /** The path itself, or the run of {@code RUN@STEP}. A step is replayed, so everything that the run names is checked. */
+    /**
+     * Strips the step from {@code RUN@STEP}, and returns other paths unchanged. Since the step is replayed, all of that
+     * run's inputs are checked too.
+     */
     private Path withoutStep(String key, Path path) {
         // reveal whether a folder exists only if the token may read it
         Optional<StepName> step = StepName.of(path).filter(name -> check.mayProbe(name.run()));
@@ -194,7 +198,9 @@ public final class InputResolver {
         return step.map(StepName::run).orElse(path);
     }
 
-    /** The tokenizer, the licence and the chat template of a checkpoint come from the run around it. */
+    /**
+     * Checks a model's files. For a checkpoint, these include the enclosing run's tokenizer, licence and chat template.
+     */
     private void model(String key, Path path) {
         existing(key, path);
         if (PeftConfig.isIn(path)) {
@@ -223,7 +229,7 @@ public final class InputResolver {
         }
     }
 
-    /** An adapter names its base model, which is read with it. */
+    /** Checks the base model that a PEFT adapter refers to. */
     private void peftBase(String key, Path folder) {
         PeftConfig config;
         try {
@@ -313,9 +319,9 @@ public final class InputResolver {
     }
 
     /**
-     * A replay runs the recipe in the run's folder, with its reward command and the data that was added later.
+     * Checks everything that replaying a run uses: its recipe's inputs, its reward command and any data added later.
      *
-     * @param writes whether the job adds files to that folder
+     * @param writes whether the job adds files to the run folder
      */
     public void recordedRun(String key, Path run, boolean writes) {
         if (!existing(key, run)) {
@@ -430,7 +436,10 @@ public final class InputResolver {
         }
     }
 
-    /** Parses a file that the caller did not send, so the parser's message, which quotes the file, is dropped. */
+    /**
+     * Parses a server-side file. The parser's error message is discarded, because it could leak the file's content to
+     * the caller.
+     */
     private <T> T parse(String key, Path file, Function<String, T> parser) {
         existing(key, file);
         try {

@@ -13,7 +13,10 @@ import org.steelworks.gpu.plan.TrafficPlan;
  * @param lab whether the machines share this machine's CPUs, as those of {@code steel lab} do
  */
 public record Layout(int workers, int machines, boolean lab) {
-    /** A machine's node, its media driver and the workers' polling threads use this part of a core. Measured in the lab. */
+    /**
+     * The background CPU load, in cores, of a machine's node, media driver and worker polling threads. Measured with
+     * {@code steel lab}.
+     */
     private static final double BACKGROUND_CORES = 0.2;
 
     /**
@@ -22,7 +25,10 @@ public record Layout(int workers, int machines, boolean lab) {
      */
     private static final double NETWORK_BACKGROUND_CORES = 0.28;
 
-    /** On a machine with less than a core, these threads wait for the CPU too. Measured with three lab machines on two cores. */
+    /**
+     * The maximum fraction of a machine's CPU that background threads take. With less than one core, they compete with
+     * the workers. Measured with three lab machines on two cores.
+     */
     private static final double MAX_BACKGROUND_SHARE = 0.35;
 
     public static Layout local(int workers) {
@@ -39,24 +45,24 @@ public record Layout(int workers, int machines, boolean lab) {
         return new Layout(perMachine() * count, count, lab);
     }
 
-    /** Workers that compute on this host. */
+    /** Returns the number of workers that share this physical host's CPUs. */
     public int onHost() {
         return lab ? workers : perMachine();
     }
 
-    /** Cores that one machine has for computing and for transfers. */
+    /** Returns the cores per machine that remain for computation and transfers after the background load. */
     public double cores() {
         double all = Runtime.getRuntime().availableProcessors() / (lab ? (double) machines : 1);
         return Math.max(
                 all * (1 - MAX_BACKGROUND_SHARE), all - (machines > 1 ? NETWORK_BACKGROUND_CORES : BACKGROUND_CORES));
     }
 
-    /** Holders of each bucket. */
+    /** Returns the number of workers that hold a replica of each bucket. */
     public int replicas(RunSpec.Training run) {
         return Math.min(run.cluster().replicas(), activeWorkers(run));
     }
 
-    /** A worker without a leaf stays idle. */
+    /** Returns the number of workers that get at least one leaf. The others stay idle. */
     int activeWorkers(RunSpec.Training run) {
         return (int) Math.min(workers, run.train().leaves());
     }

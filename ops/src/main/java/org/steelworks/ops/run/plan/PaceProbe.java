@@ -38,12 +38,15 @@ import org.steelworks.ops.run.finetune.Workload;
 public final class PaceProbe {
     /** The steps per measurement. The first is a warm-up, and the result is the median of the rest. */
     private static final int STEPS = 4;
-    /** One layer's time is a small difference of two measurements, so the deeper model has as many layers as are cheap. */
+    /**
+     * The maximum depth of the deeper probe model. The per-layer time is a small difference between two measurements,
+     * so more layers reduce its noise.
+     */
     private static final int MAX_LAYERS = 6;
 
     private static final long MAX_LAYER_PARAMETERS = 20_000_000;
 
-    /** Each copy of the probe takes the memory of a few layers. */
+    /** The maximum number of concurrent probes. Each needs the memory of a few layers. */
     private static final int MAX_COPIES = 4;
 
     private static final long SEED = 1;
@@ -78,7 +81,7 @@ public final class PaceProbe {
                 objective == null || objective.kind() != RunKind.GRPO ? 0 : GenerationProbe.measure(run, shape);
     }
 
-    /** The mean of copies that run at the same time. */
+    /** Runs {@code copies} probes concurrently to simulate contention between workers, and returns their mean times. */
     private static Times measure(RunSpec.Training run, Shape shape, int copies) {
         List<DeviceThread> devices = new ArrayList<>();
         try {

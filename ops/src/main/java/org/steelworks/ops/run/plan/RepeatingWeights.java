@@ -10,12 +10,15 @@ import org.steelworks.core.model.ParameterPiece;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.gpu.state.StateSource;
 
-/** Weights for measuring speed. Each parameter repeats its first initial values, because drawing billions takes minutes. */
+/**
+ * Dummy weights for benchmarks. Each parameter is tiled with a short run of its initial values, because sampling
+ * billions of random values takes minutes.
+ */
 record RepeatingWeights(ParameterTable table, long seed) implements StateSource {
     /** A prime, so that the rows of a matrix differ. */
     private static final int PERIOD = 16_381;
 
-    /** The moments are left as a new run allocates them: zero. */
+    /** Fills only the weights. The Adam moments keep their initial value of zero. */
     @Override
     public void read(Base base, Bucket bucket, ByteBuffer weights, ByteBuffer moment, ByteBuffer square) {
         FloatBuffer all = weights.duplicate().order(ByteOrder.LITTLE_ENDIAN).asFloatBuffer();

@@ -13,14 +13,16 @@ import org.steelworks.core.tcp.TcpLink;
 import org.steelworks.core.tcp.TcpSink;
 import org.steelworks.core.tcp.TcpTransport;
 
-/** Sends encrypted items to this process over loopback TCP, to see what the data plane costs on this machine. */
+/**
+ * Measures the data plane's CPU cost on this machine by sending encrypted buffers to this process over loopback TCP.
+ */
 public final class TransportProbe {
     private static final int ITEM_BYTES = 4 << 20;
-    /** Together they are larger than a CPU's caches, like a model's gradient. */
+    /** The number of distinct buffers. Their total size exceeds the CPU caches, as a model's gradient does. */
     private static final int ITEMS = 16;
 
     private static final int ITEMS_IN_FLIGHT = 2;
-    /** The first rounds wait for the JIT compiler, so the fastest one counts. */
+    /** The number of timed rounds. The fastest is used, because early rounds include JIT warm-up. */
     private static final int ROUNDS = 10;
 
     private static final long ROUND_NS = TimeUnit.MILLISECONDS.toNanos(250);

@@ -9,7 +9,7 @@ import java.util.Set;
  */
 public final class ForkKeyRule {
 
-    /** For messages. */
+    /** Describes the changeable settings, for error messages. */
     public static final String ALLOWED =
             "the learning rate and its schedule, the number of steps, the optimizer, the weights"
                     + " of data.train, the loss, validation, checkpoints and workers";
@@ -40,7 +40,10 @@ public final class ForkKeyRule {
 
     private ForkKeyRule() {}
 
-    /** Whether a key may change and is recorded, because a replay of earlier steps needs its old value. */
+    /**
+     * Returns whether a fork may change this key and must record the change, because replaying earlier steps needs the
+     * old value.
+     */
     public static boolean isRecorded(String key) {
         return KEYS.contains(key) || isIn(SECTIONS, key);
     }
@@ -50,7 +53,7 @@ public final class ForkKeyRule {
         return isRecorded(key) || isIn(OPERATIONAL, key);
     }
 
-    /** Why a key cannot change, and what to do. */
+    /** Returns the error message for a key that a fork may not change, with a suggested alternative. */
     public static String refusal(String key) {
         return key + " cannot change in a fork, which may change " + ALLOWED + ". "
                 + (key.equals("cluster.threads_per_worker")

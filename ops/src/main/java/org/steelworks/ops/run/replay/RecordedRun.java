@@ -98,7 +98,7 @@ public final class RecordedRun implements Closeable {
         return TuningRun.read(confined ? source.training().asConfined() : source.training(), dir);
     }
 
-    /** Downloads the starting weights if they are a hub model that the cache has lost. */
+    /** Downloads the initial weights if they come from a hub model that is no longer cached. */
     public void fetchStart(Consumer<String> notes) throws IOException {
         new RecordedModels(confined)
                 .fetch(Optional.ofNullable(spec.model().init()).map(Path::of).flatMap(RecordedModels::missing), notes);
@@ -123,7 +123,7 @@ public final class RecordedRun implements Closeable {
         return ledger;
     }
 
-    /** The recipe of its newest steps. */
+    /** Returns the current recipe, which includes the changes of all forks. */
     public Recipe recipe() {
         return recipe;
     }
@@ -133,13 +133,13 @@ public final class RecordedRun implements Closeable {
         return spec;
     }
 
-    /** The options that undo the changes of all forks after a step. */
+    /** Returns the overrides that restore the settings of {@code step} by undoing all later forks. */
     List<String> overridesAt(long step) {
         List<String> options = new ArrayList<>();
         for (Fork fork : ledger.forks()) {
             if (fork.step() >= step) {
-                // the ledger may come from anyone, so it must not name files or programs; the oldest fork comes last
-                // and wins
+                // The ledger is untrusted, so accept only allow-listed keys, none of which names a file or program. The
+                // oldest fork's value comes last and takes precedence.
                 fork.changes().stream()
                         .filter(change -> ForkKeyRule.isRecorded(change.key()))
                         .forEach(change -> options.add(0, change.key() + "=" + change.from()));

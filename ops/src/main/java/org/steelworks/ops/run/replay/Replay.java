@@ -29,8 +29,7 @@ import org.steelworks.ops.run.files.StepRecords;
 import org.steelworks.ops.run.finetune.AnswerJudge;
 
 /**
- * The state of a run on one device, moved forward step by step. After a fork, it continues with the fork's settings. Device thread
- * only.
+ * Replays a run step by step on one device. At a fork point, it switches to the fork's settings. Device thread only.
  */
 public final class Replay implements AutoCloseable {
 
@@ -85,7 +84,7 @@ public final class Replay implements AutoCloseable {
         overrides = run.overridesAt(step + 1);
     }
 
-    /** The device with the settings of the next step. */
+    /** Returns the device, after reopening it if a fork changed the settings for the next step. */
     public RunDevice device() throws IOException {
         if (!overrides.equals(run.overridesAt(step + 1))) {
             RunMemory memory = device.memory();
@@ -96,7 +95,10 @@ public final class Replay implements AutoCloseable {
         return device;
     }
 
-    /** The state of the device before a fork. The initial weights still come from the files. */
+    /**
+     * Supplies the previous device's weights and optimizer state when the device is reopened at a fork. The initial
+     * weights are still read from files.
+     */
     private record InMemoryState(RunMemory memory, StateSource files) implements StateSource {
 
         @Override
@@ -122,7 +124,7 @@ public final class Replay implements AutoCloseable {
         }
     }
 
-    /** The step that the current state follows. */
+    /** Returns the last completed step. */
     public long step() {
         return step;
     }

@@ -95,7 +95,7 @@ public final class RunStateSource implements StateSource {
 
     private void readInitial(Bucket bucket, ByteBuffer weights, ByteBuffer moment, ByteBuffer square)
             throws IOException {
-        // an adapter always starts from the seed
+        // A LoRA adapter is always initialized randomly from the seed.
         if (!setup.init().isEmpty() && init == null && !setup.model().hasLora()) {
             init = ModelImport.open(Path.of(setup.init()), setup.model());
         }

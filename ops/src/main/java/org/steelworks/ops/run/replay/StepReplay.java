@@ -68,19 +68,22 @@ public final class StepReplay {
         }
     }
 
-    /** The state after a step. Step 0 is the run's start. */
+    /** Plans a replay to the state after {@code step}. Step 0 is the initial state. */
     public static StepReplay after(RecordedRun run, long step) throws IOException {
         run.requireStep(step, 0);
         return new StepReplay(run, step, Math.max(1, step), digest(run));
     }
 
-    /** The state that a fork starts from. Its folder may not name its recipe's digest yet. */
+    /**
+     * Plans a replay to a fork's starting state. The recipe digest is passed in, because the fork's folder may not
+     * record it yet.
+     */
     public static StepReplay ofFork(RecordedRun fork, String digest) throws IOException {
         long step = fork.spec().fork().step();
         return new StepReplay(fork, step, step, digest);
     }
 
-    /** The state before a step, with the arithmetic of that step. */
+    /** Plans a replay to the state just before {@code step}, using the arithmetic version of that step's chapter. */
     public static StepReplay before(RecordedRun run, long step) throws IOException {
         run.requireStep(step, 1);
         return new StepReplay(run, step - 1, step, digest(run));
@@ -94,12 +97,12 @@ public final class StepReplay {
         return digest;
     }
 
-    /** The verified checkpoint of the step itself, if the run keeps it. */
+    /** Returns the verified checkpoint of the target step, if it is still retained. */
     public Optional<CheckpointFolder> kept() {
         return base().filter(checkpoint -> checkpoint.manifest().facts().step() == step);
     }
 
-    /** The verified checkpoint that the replay starts from; empty for the run's start. */
+    /** Returns the verified checkpoint that the replay starts from, or empty if it starts from the initial weights. */
     public Optional<CheckpointFolder> base() {
         return Optional.ofNullable(recovery.checkpoint());
     }
@@ -214,7 +217,7 @@ public final class StepReplay {
         }
     }
 
-    /** A sentence with the kept checkpoints on both sides of the step. */
+    /** Names the nearest retained checkpoints before and after the step, for error messages. */
     private String nearest() throws IOException {
         NavigableSet<Long> steps = new TreeSet<>();
         run.kept().forEach(kept -> steps.add(kept.step()));

@@ -18,7 +18,7 @@ import org.steelworks.core.reason.ReasonCode;
  */
 public record VerifiedPart(long from, long to, Long base, String difference, List<String> notes, Reason cause) {
 
-    /** The sentence in files that were written before a difference had a code. */
+    /** Matches the mismatch message in files of older versions, which have no reason code. */
     private static final Pattern OLD_DIFFERENCE = Pattern.compile("step (\\d+) does not repeat the ledger: (.*)");
 
     public VerifiedPart {

@@ -168,7 +168,7 @@ public final class VerifyTracker {
         return needed(waiting.values()).isEmpty() && needed(assigned.values()).isEmpty();
     }
 
-    /** The part with the first step that differs, as far as is known. */
+    /** Returns the earliest part with a mismatch found so far. */
     public Optional<VerifiedPart> firstDifference() {
         return verified.values().stream()
                 .filter(part -> part.difference() != null)

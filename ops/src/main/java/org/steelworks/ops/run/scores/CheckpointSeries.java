@@ -75,7 +75,7 @@ public final class CheckpointSeries {
                         && score.asked().equals(EvalRequest.of(spec, task))));
     }
 
-    /** The evaluation of one checkpoint. */
+    /** Returns the evaluation spec for the checkpoint of {@code step}. */
     public EvalSpec of(long step) {
         return spec.withModel(run.resolve(CheckpointLocation.FOLDER).resolve(CheckpointFacts.folder(step)));
     }

@@ -14,8 +14,9 @@ import org.steelworks.checkpoint.format.ManifestText;
 import org.steelworks.core.io.Disk;
 
 /**
- * A node's copy of some buckets of a checkpoint: the manifest, and sparse files of full length. Workers open it like
- * any checkpoint. They verify each bucket that they read, so a hole cannot be mistaken for state.
+ * A node's local copy of some buckets of a checkpoint, stored as the manifest plus full-length sparse files. Workers
+ * open it like any checkpoint. They verify the checksum of each bucket that they read, so a missing range cannot be
+ * mistaken for weights.
  *
  * <p>Thread-safe, but only one fetch may run at a time.
  */
@@ -62,7 +63,7 @@ final class PartialCheckpoint {
         generation = number;
     }
 
-    /** Whether the buckets that this node holds in a generation are present. */
+    /** Returns whether all buckets assigned to this node in the given generation have been downloaded. */
     boolean isCompleteFor(long number) {
         return generation == number;
     }

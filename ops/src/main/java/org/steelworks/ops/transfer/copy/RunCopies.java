@@ -59,7 +59,10 @@ public final class RunCopies {
     private static final Duration ASK_TIMEOUT = Duration.ofSeconds(10);
     /** Idle timeout of a transfer. A disk that flushes its cache may block writers for minutes. */
     private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(10);
-    /** Pekko needs a limit for an ask. This one only frees the reply address of an upload that {@link UploadWatchdog} ended. */
+    /**
+     * Effectively infinite, since Pekko requires an ask timeout. It only frees the reply actor of an upload that
+     * {@link UploadWatchdog} aborted.
+     */
     private static final Duration UPLOAD_ASK_TIMEOUT = Duration.ofDays(30);
 
     private static final int LOOKUP_RETRIES = 10;

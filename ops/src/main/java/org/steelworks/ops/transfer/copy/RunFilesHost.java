@@ -107,7 +107,7 @@ public final class RunFilesHost extends AbstractBehavior<RunFilesHost.Command> {
             Path file = resolve(Place.CHECKPOINTS, request.file());
             Files.createDirectories(file.getParent());
             Path part = file.resolveSibling(file.getFileName() + PART_SUFFIX);
-            // not on this actor: it must answer other nodes while a large file is forced to disk
+            // Publish outside the actor, so that it can answer other nodes while a large file is fsynced.
             request.content()
                     .getSource()
                     .runWith(FileIO.toPath(part), getContext().getSystem())

@@ -11,9 +11,9 @@ import org.steelworks.ops.platform.child.TaskProgress;
 import org.steelworks.ops.platform.child.TaskSession;
 import org.steelworks.ops.transfer.download.DownloadProtocol.Opened;
 
-/** An archive whose files a child process holds open and converts. The node only passes its blocks on. */
+/** An archive that a child process opens and exports. The node only relays its blocks. */
 final class ChildArchive implements Archive {
-    /** The open archives of the process in which the tasks run. */
+    /** The open archives by handle key. Populated in the child process. */
     private static final Map<String, TarArchive> OPEN = new ConcurrentHashMap<>();
 
     private final Handle handle;

@@ -17,7 +17,11 @@ final class Contents implements Closeable {
     private final List<Closeable> sources = new ArrayList<>();
     private final DigestStream version = new DigestStream();
 
-    /** @param identity differs whenever the file's bytes do */
+    /**
+     * Adds a file.
+     *
+     * @param identity a version string that changes whenever the file's content does
+     */
     void add(String folder, ExportFile file, String identity) {
         String name = folder + "/" + file.name();
         files.add(new ExportFile(name, file.size(), file.content()));

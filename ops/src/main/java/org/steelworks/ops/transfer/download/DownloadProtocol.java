@@ -19,8 +19,8 @@ public final class DownloadProtocol {
     /**
      * Opens the archive of a job.
      *
-     * @param name title of the model card
-     * @param version of the archive whose transfer is resumed; null for the newest
+     * @param name the model card's title
+     * @param version the archive version of a download to resume, or null for the newest
      */
     public record Open(JobView job, String name, DType dtype, String version, ActorRef<Answer> replyTo)
             implements Command {}
@@ -34,8 +34,8 @@ public final class DownloadProtocol {
     /**
      * An open archive.
      *
-     * @param version equal versions have equal bytes, on every node
-     * @param notes sentences for the user
+     * @param version identifies the content: archives with the same version are byte-identical on every node
+     * @param notes messages for the user
      */
     public record Opened(String version, long bytes, List<String> notes) implements Answer {}
 

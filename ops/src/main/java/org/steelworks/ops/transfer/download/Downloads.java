@@ -56,7 +56,10 @@ final class Downloads {
         return Executors.newFixedThreadPool(count, Daemons.named(name));
     }
 
-    /** Answers within seconds. Work that takes longer continues, and a repeated request gets its result. */
+    /**
+     * Opens an archive, replying with {@link Pending} if that takes more than a few seconds. The work continues, and a
+     * retried request gets the result.
+     */
     CompletableFuture<Answer> open(Open request) {
         Archive resumed = archives.use(request.job().id(), request.version());
         if (resumed != null) {
@@ -132,7 +135,7 @@ final class Downloads {
         } catch (DownloadRefusal e) {
             return e.answer();
         } catch (Exception e) {
-            // a parser's message quotes the file
+            // Hide the parser's message, because it would quote the file's content.
             String message = e instanceof JsonProcessingException ? "a file is malformed" : e.getMessage();
             LOG.warn("a download failed: {}: {}", e.getClass().getSimpleName(), message);
             return new Refused(

@@ -30,7 +30,7 @@ final class JobFiles {
         this.models = models;
     }
 
-    /** The files, in a folder that is named after the job. The caller closes them. */
+    /** Collects a job's files under an archive folder named after the job. The caller must close the result. */
     static Contents of(JobView job, ModelFiles models) throws IOException {
         if (!job.trains() && !job.state().ended()) {
             throw noResults(job);
@@ -78,7 +78,10 @@ final class JobFiles {
         }
     }
 
-    /** The report is written last, and lists the other files. */
+    /**
+     * Adds a preprocessing job's report and the outputs that it lists. The report is written last, so the outputs are
+     * complete.
+     */
     private void addDocuments(String archiveDir, JobFolder folder) throws IOException {
         JobFolder out = new JobFolder(folder.configured("/prepare/out", ""));
         Path file = out.resolve(REPORT);

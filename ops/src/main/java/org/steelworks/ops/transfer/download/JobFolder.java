@@ -21,7 +21,7 @@ record JobFolder(Path root) {
         refuseLink(root);
     }
 
-    /** A path in the folder, which need not exist. */
+    /** Resolves a name within the folder. The path need not exist. */
     Path resolve(String name) {
         Path path = root.resolve(name).normalize();
         if (!path.startsWith(root)) {

@@ -55,7 +55,7 @@ record ModelFiles(String title, DType dtype, Map<String, String> damaged, boolea
                     // the run replaced its checkpoint during the search
                     continue;
                 }
-                // with a checkpoint, the missing file is another one, such as the base of an adapter
+                // If a checkpoint was found, some other file is missing, such as an adapter's base model.
                 if (e instanceof FormatException || found != null) {
                     throw e;
                 }

@@ -81,7 +81,7 @@ final class OpenArchives {
         }
     }
 
-    /** Closes the archives that nobody has resumed in time. */
+    /** Closes the archives that have been unused for {@link #RETENTION}. */
     void expire() {
         closeUnused(RETENTION, MAX_OPEN);
     }

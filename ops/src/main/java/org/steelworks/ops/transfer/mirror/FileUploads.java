@@ -23,7 +23,10 @@ import org.steelworks.ops.transfer.mirror.MirrorIndex.Block;
 import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredCheckpoint;
 import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredFile;
 
-/** Uploads the files that differ from an index into the folder of its next revision. Symbolic links are rejected. */
+/**
+ * Uploads the files that changed since a mirror index was written, into the folder of the next revision. Symbolic links
+ * are rejected.
+ */
 final class FileUploads {
     static final int BLOCK_BYTES = 1 << 20;
 
@@ -65,8 +68,8 @@ final class FileUploads {
     }
 
     /**
-     * A log is compared from its end until a block is unchanged. The last stored block does not end the search, because a late validation
-     * result is written into what was the last line.
+     * Uploads a file's changed blocks. Logs are compared backwards, stopping at the first unchanged block. The last
+     * stored block does not stop the scan, because a late validation result rewrites the line that was last.
      */
     private StoredFile inBlocks(String name, FileChannel file, long length) throws IOException {
         List<Block> before = stored.containsKey(name) ? stored.get(name).blocks() : List.of();
@@ -123,7 +126,10 @@ final class FileUploads {
         return new StoredFile(name, modifiedMs, List.of(new Block(revision, Files.size(file), sha256)));
     }
 
-    /** The manifest comes last, so that the folder is a valid checkpoint for other tools too. */
+    /**
+     * Uploads a checkpoint. The manifest is uploaded last, so that other tools never see it in an incomplete
+     * checkpoint.
+     */
     StoredCheckpoint checkpoint(long step, Path checkpointDir, CheckpointFolder checkpoint) throws IOException {
         Path manifest = checkpointDir.resolve(Manifest.FILE);
         StoredCheckpoint entry = new StoredCheckpoint(

@@ -60,7 +60,7 @@ final class Heartbeat implements AutoCloseable {
         }
     }
 
-    /** Watches the heartbeat of another writer. */
+    /** Returns whether another writer updates its heartbeat within {@link #MISSED_BEATS} intervals. */
     private boolean isAlive() throws IOException {
         Optional<String> first = etag();
         for (int beat = 0; first.isPresent() && beat < MISSED_BEATS; beat++) {

@@ -39,7 +39,7 @@ final class LocalCheckpoints {
     private final Map<Stamp, String> digests = new HashMap<>();
     private final Map<Stamp, String> faults = new HashMap<>();
 
-    /** Deletes the links that an earlier writer has left. */
+    /** Deletes the temporary hard-link folders left by an earlier mirror writer. */
     LocalCheckpoints(Path folder) throws IOException {
         this.folder = folder;
         this.held = folder.resolve("mirror-" + UUID.randomUUID() + ".tmp");
@@ -49,7 +49,10 @@ final class LocalCheckpoints {
         }
     }
 
-    /** The digests of the manifests by step, without checkpoints that are known to be damaged. Each manifest is read only once. */
+    /**
+     * Returns the SHA-256 of each checkpoint's manifest by step, excluding checkpoints known to be corrupt. Each
+     * manifest is read only once.
+     */
     NavigableMap<Long, String> list() throws IOException {
         NavigableMap<Long, String> found = new TreeMap<>();
         Set<Stamp> present = new HashSet<>();
@@ -83,7 +86,10 @@ final class LocalCheckpoints {
         return Files.exists(folder.resolve(CheckpointFacts.folder(step) + CheckpointCatalog.DOUBTFUL));
     }
 
-    /** Keeps retention from deleting one checkpoint until {@link #release}, with hard links. Returns where to read it. */
+    /**
+     * Hard-links a checkpoint into a temporary folder, so that its files survive retention until {@link #release}.
+     * Returns the folder to read from.
+     */
     Path hold(long step) throws IOException {
         Path checkpoint = folder.resolve(CheckpointFacts.folder(step));
         release();
@@ -94,7 +100,7 @@ final class LocalCheckpoints {
             }
             return held;
         } catch (IOException | UnsupportedOperationException e) {
-            // the upload fails if the checkpoint is deleted before it ends
+            // Fall back to reading in place. The upload then fails if the checkpoint is deleted before it finishes.
             LOG.debug("{} cannot be linked", checkpoint, e);
             return checkpoint;
         }
@@ -104,7 +110,10 @@ final class LocalCheckpoints {
         Disk.delete(held);
     }
 
-    /** Reads a checkpoint in full, because a damaged one must not replace an intact one in the mirror. Empty if it is damaged. */
+    /**
+     * Verifies a checkpoint's checksums, because a corrupt checkpoint must not replace an intact one in the mirror.
+     * Returns empty if it is corrupt.
+     */
     Optional<CheckpointFolder> verified(long step, Path checkpointDir) throws IOException {
         try {
             CheckpointFolder checkpoint = CheckpointFolder.open(new DirectoryStore(checkpointDir), "");
@@ -119,7 +128,7 @@ final class LocalCheckpoints {
         }
     }
 
-    /** The fault of any checkpoint after the step that {@link #verified} has rejected. */
+    /** Returns the error message of any checkpoint newer than {@code step} that failed {@link #verified}. */
     Optional<String> faultAfter(long step) {
         return faults.keySet().stream()
                 .filter(stamp -> stamp.step() > step)

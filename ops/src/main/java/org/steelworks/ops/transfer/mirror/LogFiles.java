@@ -16,7 +16,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.steelworks.core.io.Disk;
 
-/** Reads the ends of the files to which a run is appending lines. */
+/** Reads a run's append-only JSONL logs while they may still be growing. */
 final class LogFiles {
     private static final Pattern CHAPTER = Pattern.compile("\\{\"chapter\":[0-9]+,\"after_step\":([0-9]{1,18})");
     private static final int PIECE_BYTES = 4096;
@@ -50,10 +50,13 @@ final class LogFiles {
         }
     }
 
-    /** The steps that chapters began after, in a range of whole lines of the ledger. */
+    /**
+     * Returns the {@code after_step} of each chapter record in the ledger's byte range {@code [from, to)}. The range
+     * must consist of complete lines.
+     */
     static List<Long> chapters(Path dir, long from, long to) throws IOException {
         List<Long> steps = new ArrayList<>();
-        // this charset has one character for each byte
+        // ISO 8859-1 maps each byte to one character, so line lengths are byte counts.
         try (FileChannel file = FileChannel.open(dir.resolve(MirrorNames.LEDGER));
                 BufferedReader lines =
                         new BufferedReader(Channels.newReader(file.position(from), StandardCharsets.ISO_8859_1))) {

@@ -8,10 +8,10 @@ import org.steelworks.core.spec.CheckpointSpec;
 import org.steelworks.ops.run.files.RunFolder;
 
 /**
- * A run folder and its mirror.
+ * A run folder and its mirror, a backup in S3.
  *
  * @param checkpoints the folder of the run's checkpoints
- * @param heartbeat the interval of {@link Heartbeat}, and the first pause after a failure
+ * @param heartbeat the {@link Heartbeat} interval, which is also the initial retry backoff
  */
 public record Mirror(S3Url url, Path dir, Path checkpoints, Duration heartbeat) {
     private static final Duration HEARTBEAT = Duration.ofSeconds(5);
@@ -20,7 +20,7 @@ public record Mirror(S3Url url, Path dir, Path checkpoints, Duration heartbeat) 
         this(url, dir, checkpoints, HEARTBEAT);
     }
 
-    /** Empty if the recipe names none. */
+    /** Returns the run's mirror, or empty if the recipe does not set {@code checkpoint.mirror}. */
     public static Optional<Mirror> of(Path dir, CheckpointSpec spec) {
         return Optional.ofNullable(spec.mirror())
                 .map(url -> new Mirror(S3Url.parse(url), dir, RunFolder.checkpoints(dir, spec)));

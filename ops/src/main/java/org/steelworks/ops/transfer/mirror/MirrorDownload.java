@@ -27,8 +27,8 @@ import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredCheckpoint;
 import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredFile;
 
 /**
- * Downloads and verifies files and checkpoints of a mirror. It keeps what an interrupted attempt has fetched. Missing or damaged objects
- * cause a {@link FormatException}.
+ * Downloads and verifies the files and checkpoints of a mirror. Files downloaded by an interrupted attempt are reused.
+ * Missing or corrupt objects cause a {@link FormatException}.
  */
 final class MirrorDownload {
     private static final long REPORT_NS = 1_000_000_000L;
@@ -69,7 +69,7 @@ final class MirrorDownload {
             }
         }
         if (MirrorNames.isInFolder(file.name())) {
-            // spares the next upload from hashing the file
+            // Restore the modification time, so that the next upload need not hash the file.
             Files.setLastModifiedTime(whole, FileTime.fromMillis(file.modifiedMs()));
         }
         Files.createDirectories(target.getParent());
@@ -88,7 +88,7 @@ final class MirrorDownload {
             fetch(Map.of(manifest, object(key)), folder);
             requireDigest(manifest, checkpoint.manifest(), key);
             Map<Path, S3Object> parts = new HashMap<>();
-            // the parser accepts only plain file names
+            // The manifest parser accepts only plain file names, which prevents path traversal.
             for (String name : ManifestText.parse(Files.readAllBytes(manifest), key)
                     .files()
                     .keySet()) {

@@ -34,11 +34,11 @@ record MirrorIndex(
     private static final Pattern REVISION = Pattern.compile("r([0-9]{8,18})/");
 
     /**
-     * The mirror's writer: one start of a run.
+     * Identifies the launch of a run that writes to the mirror.
      *
-     * @param owner the id in the folder's {@link MirrorMark}
-     * @param id unique to each start
-     * @param fence the fencing number of its scheduler
+     * @param owner the run folder's id from its {@link MirrorMark}
+     * @param id unique to each launch
+     * @param fence the fencing token of its scheduler
      */
     record Writer(UUID owner, UUID id, long fence, String node, String dir) {
         Writer {
@@ -50,7 +50,7 @@ record MirrorIndex(
         }
     }
 
-    /** One object with a range of a file. */
+    /** An S3 object that stores one byte range of a file. */
     record Block(long revision, long bytes, String sha256) {}
 
     /** A mirrored file. Files in subfolders consist of a single block. */
@@ -127,7 +127,7 @@ record MirrorIndex(
         return file(MirrorNames.LEDGER).map(StoredFile::bytes).orElse(0L);
     }
 
-    /** 0 without a checkpoint. */
+    /** Returns the newest checkpoint's step, or 0 if there is none. */
     long newestStep() {
         return checkpoints.isEmpty()
                 ? 0

@@ -12,15 +12,15 @@ import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
 
 /**
- * A file that identifies a run folder as its mirror's owner, even after the folder has moved or a standby has taken
- * over.
+ * A marker file that identifies a run folder as its mirror's owner, even after the folder has moved or a standby has
+ * taken over.
  *
- * @param source null unless the folder was restored
+ * @param source the mirror revision that the folder was restored from, or null if it was not restored
  */
 record MirrorMark(UUID owner, Source source) {
     static final String FILE = "mirror.owner.json";
 
-    /** The state of the mirror that was restored, and its newest intact checkpoint. */
+    /** The mirror revision that was restored, and the step of its newest intact checkpoint. */
     record Source(UUID writer, long revision, long step) {}
 
     MirrorMark {
@@ -31,7 +31,7 @@ record MirrorMark(UUID owner, Source source) {
         return new MirrorMark(UUID.randomUUID(), new Source(index.writer().id(), index.revision(), step));
     }
 
-    /** A folder without the file gets a new id, which the caller may store. */
+    /** Reads a folder's marker. If there is none, returns one with a new id, without writing it. */
     static MirrorMark of(Path dir) throws IOException {
         Path file = dir.resolve(FILE);
         try {

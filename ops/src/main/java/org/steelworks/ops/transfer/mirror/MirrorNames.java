@@ -13,15 +13,18 @@ import org.steelworks.ops.run.files.ShardTrust;
 import org.steelworks.ops.run.finetune.TuningRun;
 
 /**
- * The files of a run folder that are mirrored besides checkpoints. No other name is uploaded or restored, because the folder may also
- * hold a node's tokens and keys.
+ * The allowlist of run folder files that are mirrored besides checkpoints. Nothing else is uploaded or restored,
+ * because the folder may also contain a node's access tokens and keys.
  */
 final class MirrorNames {
     static final String LEDGER = StepLedgerFile.FILE;
     private static final String EVENTS = "events.jsonl";
     private static final String SCORES = "scores.jsonl";
 
-    /** Files that grow by lines. The ledger is measured last, because a resume allows it to be ahead of the metrics. */
+    /**
+     * The append-only logs. The ledger's length is read last, because resuming tolerates a ledger that is ahead of the
+     * metrics.
+     */
     static final List<String> LOGS = List.of(EVENTS, "metrics.jsonl", LEDGER);
 
     /** Files that may be replaced at any time. Forks of earlier releases have {@code model.json}. */
@@ -40,7 +43,7 @@ final class MirrorNames {
 
     private MirrorNames() {}
 
-    /** The ledger comes last. */
+    /** Returns all mirrored top-level names, with the ledger last. */
     static List<String> topLevel() {
         return Stream.of(FOLDERS, RECORDS, LOGS).flatMap(List::stream).toList();
     }

@@ -34,7 +34,7 @@ import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredFile;
  */
 public final class MirrorRestore implements AutoCloseable {
     private static final String STAGING = "restore.tmp";
-    /** The connection attempts before a run starts without its unreachable mirror. */
+    /** The number of connection attempts after which a mirror counts as unreachable and the run starts without it. */
     private static final int PROBE_ATTEMPTS = 3;
 
     /** Observes a restore, and may abort it by throwing. */
@@ -106,10 +106,11 @@ public final class MirrorRestore implements AutoCloseable {
     }
 
     /**
-     * Restores the newest intact checkpoint, those that chapters began with, and those that a damaged shard would roll back to.
+     * Restores the newest intact checkpoint, each chapter's starting checkpoint, and the checkpoints needed for a
+     * rollback if a shard proves corrupt.
      *
-     * @param all whether to restore the other checkpoints too
-     * @return what was restored and skipped; empty if the mirror has no checkpoint
+     * @param all whether to restore all other checkpoints too
+     * @return a summary of what was restored and skipped; empty if the mirror has no checkpoint
      */
     public Optional<Reason> restore(boolean all, Listener listener) throws IOException {
         MirrorIndex index = index().orElse(null);
@@ -171,7 +172,7 @@ public final class MirrorRestore implements AutoCloseable {
         }
         Files.createDirectories(stagedCheckpoints);
         MirrorMark.restored(index, 0).write(Files.createDirectories(staged));
-        // the listener of an earlier attempt may have replaced it
+        // Download the recipe again, because an earlier attempt's listener may have replaced it.
         Files.deleteIfExists(staged.resolve(RunFolder.RECIPE));
     }
 
@@ -188,7 +189,7 @@ public final class MirrorRestore implements AutoCloseable {
         }
     }
 
-    /** Returns the newest intact step. */
+    /** Downloads the required checkpoints and returns the step of the newest intact one. */
     private long fetchCheckpoints(MirrorIndex index, boolean all, MirrorDownload download, List<Reason> skipped)
             throws IOException {
         long newest = 0;
@@ -206,7 +207,7 @@ public final class MirrorRestore implements AutoCloseable {
                     skipped.add(ReasonCode.CHECKPOINT_SKIPPED.of(checkpoint.step(), e.getMessage()));
                 }
             } else {
-                // an earlier attempt may have fetched a part of it
+                // An earlier attempt may have left a partial download of this checkpoint.
                 Disk.delete(stagedCheckpoints.resolve(CheckpointFacts.folder(checkpoint.step())));
             }
         }

@@ -17,7 +17,10 @@ import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredFile;
 final class MirrorRetentionRule {
     private MirrorRetentionRule() {}
 
-    /** Returns the last step on which two ledgers agree, given the steps that their chapters began after. */
+    /**
+     * Returns the last step on which two ledgers agree, given the starting steps of their chapters. Returns
+     * {@code Long.MAX_VALUE} if the chapters are identical.
+     */
     static long lastSharedStep(List<Long> mirrored, List<Long> local) {
         int shared = 0;
         while (shared < Math.min(mirrored.size(), local.size())
@@ -30,11 +33,11 @@ final class MirrorRetentionRule {
     }
 
     /**
-     * The checkpoints that stay.
+     * Returns the checkpoints to keep in the mirror.
      *
-     * @param local the manifest digests of the folder's checkpoints, by step
-     * @param withdrawn the steps that the run has set aside, or that a new chapter supersedes
-     * @param pinned the steps that chapters began after, and those that a rollback may need
+     * @param local the manifest digests of the local checkpoints, by step
+     * @param withdrawn matches steps whose checkpoints are quarantined or superseded by a new chapter
+     * @param pinned the starting steps of chapters, and the steps that a rollback may need
      */
     static List<StoredCheckpoint> kept(
             List<StoredCheckpoint> stored,
@@ -63,9 +66,9 @@ final class MirrorRetentionRule {
     }
 
     /**
-     * The folder's files, and the stored files of {@link MirrorNames#FOLDERS} that it lacks.
+     * Returns the local files, plus the mirrored files under {@link MirrorNames#FOLDERS} that do not exist locally.
      *
-     * @param lost the names of stored files whose objects are missing
+     * @param lost the names of mirrored files whose S3 objects are missing
      */
     static List<StoredFile> keptFiles(List<StoredFile> stored, List<StoredFile> local, Set<String> lost) {
         Set<String> present = local.stream().map(StoredFile::name).collect(Collectors.toSet());

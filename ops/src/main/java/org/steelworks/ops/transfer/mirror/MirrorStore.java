@@ -15,16 +15,19 @@ import org.steelworks.ops.remote.s3.S3Failure;
 import org.steelworks.ops.remote.s3.S3Object;
 import org.steelworks.ops.remote.s3.S3Storage;
 
-/** Reads and replaces the index of one mirror, and deletes what it no longer lists. Blocks on the network. */
+/**
+ * Reads and replaces a mirror's index, and garbage-collects objects that the index no longer references. Blocks on the
+ * network.
+ */
 record MirrorStore(S3Storage storage, S3Url url) {
     static final String INDEX = "mirror.json";
-    /** A million steps take about 50 KB. */
+    /** The size limit of the index. The index of a million-step run is about 50 KB. */
     private static final int MAX_INDEX_BYTES = 16 << 20;
 
     /** @param etag null if the index is not stored yet */
     record Version(MirrorIndex index, String etag) {}
 
-    /** Empty if no run has used the mirror. */
+    /** Reads the index. Returns empty if no run has used the mirror. */
     Optional<Version> read() throws IOException {
         Optional<S3Storage.Content> content = storage.get(url.resolve(INDEX), MAX_INDEX_BYTES);
         if (content.isPresent()) {
@@ -54,10 +57,10 @@ record MirrorStore(S3Storage storage, S3Url url) {
         }
     }
 
-    /** Replaces the index. Returns false if it is no longer {@code before}. */
+    /** Replaces the index with a compare-and-swap. Returns false if the stored version is no longer {@code before}. */
     boolean commit(Version before, MirrorIndex next) throws IOException {
         S3Url key = url.resolve(INDEX);
-        // some servers ignore conditions
+        // Check the ETag first, because some servers ignore conditional write headers.
         if (!Objects.equals(before.etag(), storage.head(key).map(S3Object::etag).orElse(null))) {
             return false;
         }
@@ -94,12 +97,14 @@ record MirrorStore(S3Storage storage, S3Url url) {
         return objects;
     }
 
-    /** Deletes everything that a stored index does not list. */
+    /** Deletes all objects that the committed index does not reference. */
     void sweepAll(MirrorIndex index) throws IOException {
         sweep(url, index);
     }
 
-    /** Deletes what one update has dropped, without listing the whole mirror. */
+    /**
+     * Deletes the objects that {@code before} references and {@code index} does not, without listing the whole mirror.
+     */
     void sweepDropped(MirrorIndex before, MirrorIndex index) throws IOException {
         Set<String> dropped = before.keys();
         dropped.removeAll(index.keys());
@@ -111,7 +116,9 @@ record MirrorStore(S3Storage storage, S3Url url) {
         }
     }
 
-    /** Later revisions are left alone, because they may be those of a successor. */
+    /**
+     * Deletes unreferenced objects under a prefix. Newer revisions are kept, because they may belong to a newer writer.
+     */
     private void sweep(S3Url folder, MirrorIndex index) throws IOException {
         Set<String> listed = index.keys();
         Map<String, S3Object> unused = objects(folder);

@@ -39,14 +39,17 @@ public final class MirrorWriter implements AutoCloseable {
     private final MirrorStore store;
     private final LocalCheckpoints checkpoints;
     private final Heartbeat heartbeat;
-    /** Listed files whose objects are missing. They stay listed until they are uploaded again, so that a restore notices. */
+    /**
+     * Files in the index whose S3 objects are missing. They stay in the index until they are uploaded again, so that a
+     * restore detects the loss.
+     */
     private final Set<String> lost = new HashSet<>();
 
     private boolean hasClaimed;
 
     /** True once the mirrored ledger is known to be a prefix of the local one. */
     private boolean ledgerMirrored;
-    /** False while a failed update or an earlier writer may have left objects. */
+    /** False while a failed update or an earlier writer may have left unreferenced objects. */
     private boolean swept;
 
     /** @param node the name of this node for messages, or empty */
@@ -132,7 +135,10 @@ public final class MirrorWriter implements AutoCloseable {
         return index.next(self, index.files(), index.chapters(), intact);
     }
 
-    /** Writes one revision with at most one new checkpoint. Returns the newest step if no more remains to be done. */
+    /**
+     * Writes one revision with at most one new checkpoint. Returns the newest step if the mirror is now up to date, or
+     * empty if another update is needed.
+     */
     private OptionalLong update(Version version, LongConsumer mirrored) throws IOException {
         MirrorIndex index = version.index();
         NavigableMap<Long, String> local = checkpoints.list();
@@ -158,7 +164,7 @@ public final class MirrorWriter implements AutoCloseable {
                         ledgerBytes,
                         LogFiles.wholeLines(mirror.dir().resolve(MirrorNames.LEDGER)))
                 .isEmpty()) {
-            // the other files may already be those of the next chapter
+            // A chapter began during the upload, so the other files may already belong to it. Retry.
             return OptionalLong.empty();
         }
         List<StoredCheckpoint> stored = new ArrayList<>(index.checkpoints());
@@ -215,7 +221,7 @@ public final class MirrorWriter implements AutoCloseable {
         }
     }
 
-    /** Lets the next writer begin without waiting for a heartbeat. */
+    /** Deletes the heartbeat, so that the next writer need not wait for it to expire. */
     public void release() {
         try {
             heartbeat.remove();

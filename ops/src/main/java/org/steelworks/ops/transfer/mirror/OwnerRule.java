@@ -5,7 +5,7 @@ import org.steelworks.ops.transfer.mirror.MirrorIndex.Writer;
 /** Decides whether a run may write to a mirror that has an index. */
 final class OwnerRule {
     enum Decision {
-        /** The index names this start of the run. */
+        /** This launch of the run already owns the mirror. */
         WRITE,
         /** The run was restarted, or another control node has taken it over. */
         CLAIM,
@@ -17,8 +17,8 @@ final class OwnerRule {
     private OwnerRule() {}
 
     /**
-     * @param hasClaimed whether the index has named {@code self} before
-     * @param ledgerBytes the length of the folder's ledger
+     * @param hasClaimed whether {@code self} has owned the mirror before
+     * @param ledgerBytes the length of the local ledger
      */
     static Decision decide(MirrorIndex index, Writer self, MirrorMark mark, boolean hasClaimed, long ledgerBytes) {
         Writer other = index.writer();
@@ -27,7 +27,8 @@ final class OwnerRule {
         }
         boolean sameRun = other.owner().equals(self.owner());
         if (sameRun && other.dir().equals(self.dir())) {
-            // a coordinator that was cut off may claim the mirror after its successor has
+            // A partitioned coordinator may claim the mirror after its successor did. The higher fencing token then
+            // reclaims it.
             return !hasClaimed || other.fence() < self.fence() ? Decision.CLAIM : Decision.REFUSE;
         }
         boolean losesNothing = index.files().isEmpty();

@@ -26,7 +26,7 @@ import org.steelworks.ops.run.inputs.InputResolver;
  * @param access authorizes the paths that the restored files refer to; null if the job may use any file
  */
 public record RestoreRun(Mirror mirror, String recipe, InputCheck access) implements ChildTask<Reason> {
-    /** The start of an upload's path, which differs between clusters. The rest is derived from the content. */
+    /** Matches the cluster-specific prefix of an upload's path. The rest of the path is derived from the content. */
     private static final Pattern UPLOAD_SPACE = Pattern.compile("\"[^\"\n]*/" + UploadId.FOLDER + "/[0-9a-f]{16}/");
 
     @Override
@@ -55,7 +55,8 @@ public record RestoreRun(Mirror mirror, String recipe, InputCheck access) implem
             @Override
             public void checkRecipe(Path staged) throws IOException {
                 requireSameRecipe(staged);
-                // the job's own paths and programs have been checked, unlike those in the mirror
+                // Use the job's recipe, because its paths and programs passed the access check and the mirrored
+                // recipe's did not.
                 FolderRecipe.replace(staged, recipe);
             }
 

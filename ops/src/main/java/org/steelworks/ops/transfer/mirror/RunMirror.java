@@ -26,7 +26,7 @@ public final class RunMirror implements Consumer<RunNews>, AutoCloseable {
     private static final Set<RunNotice.Type> CHANGES = Set.of(
             RunNotice.Type.CHECKPOINT, RunNotice.Type.CHAPTER, RunNotice.Type.DATA_ADDED, RunNotice.Type.DATA_MIXED);
     private static final long MAX_PAUSE_MS = 60_000;
-    /** A lasting failure is reported again, for dashboards that have started since. */
+    /** The interval at which a persistent failure is reported again, so that newly started dashboards show it. */
     private static final long REPORT_AGAIN_NS = TimeUnit.MINUTES.toNanos(10);
 
     private final Mirror mirror;
@@ -39,9 +39,9 @@ public final class RunMirror implements Consumer<RunNews>, AutoCloseable {
     private volatile boolean closed;
     private volatile String conflict;
 
-    // owned by the thread
+    // Confined to the mirror thread.
     private MirrorWriter writer;
-    /** 0 unless the last attempt failed. */
+    /** The retry backoff, or 0 if the last attempt succeeded. */
     private long pauseMs;
 
     private long reportedNs;
@@ -52,9 +52,9 @@ public final class RunMirror implements Consumer<RunNews>, AutoCloseable {
     }
 
     /**
-     * Call it once the run's folder is locked.
+     * Starts the mirror thread. Call it once the run's folder is locked.
      *
-     * @param stopRun is called if the mirror belongs to another run
+     * @param stopRun called if the mirror belongs to another run
      */
     public synchronized void start(Consumer<RunNotice> runEvents, Runnable stopRun) {
         if (!closed && !finishing) {
@@ -72,7 +72,7 @@ public final class RunMirror implements Consumer<RunNews>, AutoCloseable {
         }
     }
 
-    /** Makes a last attempt. The stage completes after its result was reported. */
+    /** Triggers a final sync. The returned future completes after the result has been reported. */
     public synchronized CompletionStage<Void> finish() {
         finishing = true;
         changes.release();
@@ -83,7 +83,7 @@ public final class RunMirror implements Consumer<RunNews>, AutoCloseable {
         return ended;
     }
 
-    /** Without these events, a run that waits for its last upload would count as stuck. */
+    /** Emits periodic progress events during the final upload, so that the run is not considered stuck. */
     private void reportWaitAfter(long seconds) {
         CompletableFuture.delayedExecutor(seconds, TimeUnit.SECONDS).execute(() -> {
             if (!ended.isDone()) {
@@ -93,7 +93,7 @@ public final class RunMirror implements Consumer<RunNews>, AutoCloseable {
         });
     }
 
-    /** Turns the end of a run whose mirror belongs to another run into a failure. */
+    /** Converts the run's final result to a failure if its mirror belongs to another run. */
     public RunUpdate outcome(RunUpdate update) {
         if (conflict != null && update instanceof RunUpdate.Stopped stopped) {
             return new RunUpdate.Failed(stopped.step(), conflict);

@@ -18,7 +18,7 @@ public final class FileRanges {
 
     private FileRanges() {}
 
-    /** Resolves a name that another node sent, and refuses one that leaves the folder. */
+    /** Resolves a file name sent by another node, and rejects path traversal outside the folder. */
     public static Path resolve(Path folder, String name) throws IOException {
         Path path = folder.resolve(name).normalize();
         if (!path.startsWith(folder.normalize())) {
@@ -27,7 +27,7 @@ public final class FileRanges {
         return path;
     }
 
-    /** Returns the length of a range after it is cut at the end of the file. */
+    /** Returns the length of a range, clamped to the end of the file. */
     public static long length(long fileBytes, long offset, long maxBytes) {
         return Math.max(0, Math.min(maxBytes, fileBytes - offset));
     }
@@ -41,7 +41,7 @@ public final class FileRanges {
         return bytes.array();
     }
 
-    /** Streams a range at the pace of its receiver. */
+    /** Streams a range with backpressure. */
     public static Source<ByteString, ?> stream(Path file, long offset, long bytes) {
         return FileIO.fromPath(file, CHUNK_BYTES, offset)
                 .statefulMap(

@@ -40,7 +40,7 @@ record FolderCopy(Path dir, Source source) {
 
     private static final FileFacts NO_LEDGER = new FileFacts(StepLedgerFile.FILE, 0, 0);
     private static final Pattern DOUBTED = Pattern.compile("(" + CheckpointLocation.FOLDER + "/step-\\d+)\\.doubtful");
-    /** Files that grow with a run, and change only at their end. */
+    /** Matches the append-only logs. */
     private static final Pattern LOGS = Pattern.compile("(ledger|metrics|events)\\.jsonl|tensorboard/.*");
 
     private static final int REPAIRED_BYTES = JobsFolder.PIECE_BYTES / 2;
@@ -82,7 +82,8 @@ record FolderCopy(Path dir, Source source) {
         for (String checkpoint : all(run, true).stream().map(FileFacts::name).toList()) {
             Matcher doubted = DOUBTED.matcher(checkpoint);
             if (doubted.lookingAt()) {
-                // if the step was saved again under the same name, it is copied below
+                // The source quarantined this checkpoint. If the step was saved again under the same name, it is copied
+                // below.
                 Disk.delete(dir.resolve(run).resolve(doubted.group(1)));
             }
         }

@@ -26,7 +26,7 @@ final class RemoteUpload extends InputStream {
         this.next = from;
     }
 
-    /** False at the end of the file. */
+    /** Fetches the next chunk if the buffer is empty. Returns false at the end of the file. */
     boolean hasMore() throws IOException {
         if (!piece.hasRemaining()) {
             Piece answer = RemoteFolder.<UploadProtocol.ToHost, Piece>ask(

@@ -20,7 +20,7 @@ import org.steelworks.ops.transfer.upload.UploadRefused;
 import org.steelworks.ops.transfer.upload.UploadStore;
 
 /**
- * Copies uploads between the reachable control nodes, in any direction: a user may send one to a node that does not lead.
+ * Replicates uploads between all reachable control nodes, because a user may upload to a node that is not the leader.
  *
  * @param localHost this node's {@link UploadHost}
  */

@@ -7,19 +7,27 @@ import org.steelworks.ops.run.files.UploadId;
 public final class UploadProtocol {
     private UploadProtocol() {}
 
-    /** To an {@link UploadHost}. */
+    /** A message to an {@link UploadHost}. */
     public sealed interface ToHost extends StandbyProtocol.Message {}
 
-    /** Copy this upload from another node, unless that is done or under way. Answered at once. */
+    /**
+     * Asks the host to copy an upload from another node, unless it already has the upload or is copying it. The reply
+     * is immediate and reports the current status.
+     */
     public record Fetch(UploadId upload, ActorRef<ToHost> from, ActorRef<Fetched> replyTo) implements ToHost {}
 
-    /** @param failure why the last attempt failed; empty if it did not */
+    /**
+     * The status of a copy.
+     *
+     * @param failure the error message of the last attempt, or empty if it did not fail
+     */
     public record Fetched(boolean done, String failure) implements StandbyProtocol.Message {}
 
     /**
-     * The next bytes of a file of a complete upload; none at its end.
+     * Reads a chunk of a file in a complete upload, starting at {@code from}. The reply is empty at the end of the
+     * file.
      *
-     * @param path empty for the manifest
+     * @param path the file's path, or empty for the manifest
      */
     public record Read(UploadId upload, String path, long from, ActorRef<StandbyProtocol.Piece> replyTo)
             implements ToHost {}

@@ -21,7 +21,7 @@ record FreeSpace(UploadSettings settings) {
         }
     }
 
-    /** The refusal for a disk that failed while an upload was written. */
+    /** Converts an I/O error during an upload to a {@code DISK_FULL} rejection, unless it already is a rejection. */
     static UploadRefused failed(IOException e) {
         return e instanceof UploadRefused refused
                 ? refused

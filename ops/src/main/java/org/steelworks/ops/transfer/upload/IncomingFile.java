@@ -20,7 +20,8 @@ record IncomingFile(FileChannel channel, String sha256, long bytes, FreeSpace sp
     /** Appends the rest of the content, checks the hash of the whole file and forces it to the disk. */
     void complete(InputStream rest) throws IOException {
         try {
-            // hashing the earlier part first would leave the connection idle, so a resumed file is read again
+            // A resumed file is hashed after the transfer, because hashing its existing part first would leave the
+            // connection idle.
             MessageDigest digest = channel.size() == 0 ? Sha256.digest() : null;
             append(rest, digest);
             String actualHash = digest == null ? Sha256.of(channel, read -> {}) : Sha256.hex(digest);

@@ -82,7 +82,10 @@ public record LocalFiles(Path root, SortedMap<String, BasicFileAttributes> files
         return new UploadRefused(Reason.INVALID, detail, "Name a folder that holds only the files that the job needs");
     }
 
-    /** Equal for two processes only if both see the same file on the same running machine; empty if that is unknown. */
+    /**
+     * Returns a hash of the kernel's boot ID and the file's inode, or an empty string if they are unavailable. Two
+     * processes get the same hash only for the same file on the same machine.
+     */
     public static String identity(Path path) {
         try {
             Object inode = Files.readAttributes(path, BasicFileAttributes.class).fileKey();
@@ -92,7 +95,10 @@ public record LocalFiles(Path root, SortedMap<String, BasicFileAttributes> files
         }
     }
 
-    /** A digest of names, sizes and modification times: equal on machines that mount the same storage. Reads no content. */
+    /**
+     * Returns a digest of the file names, sizes and modification times, without reading any content. Machines that
+     * mount the same storage get the same digest.
+     */
     public String listing() {
         return Sha256.of(files.entrySet().stream()
                 .map(file -> file.getValue().size() + " "
@@ -104,15 +110,15 @@ public record LocalFiles(Path root, SortedMap<String, BasicFileAttributes> files
         return files.values().stream().mapToLong(BasicFileAttributes::size).sum();
     }
 
-    /** Where a file of the upload is on this machine. */
+    /** Converts a path within the upload to a local path. */
     public Path file(String path) {
         return root.resolveSibling(path);
     }
 
     /**
-     * Reads all files to hash them.
+     * Builds the manifest by hashing all files.
      *
-     * @param progress is given the length of each piece that was read
+     * @param progress called with the number of bytes after each read
      */
     public UploadManifest manifest(LongConsumer progress) throws IOException {
         List<UploadManifest.Entry> entries = new ArrayList<>();

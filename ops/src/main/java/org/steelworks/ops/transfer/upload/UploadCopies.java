@@ -6,7 +6,7 @@ import org.steelworks.ops.run.files.UploadId;
  * Replicates uploads to the other control nodes, if each has its own jobs folder. Calls block until those nodes reply.
  */
 public interface UploadCopies {
-    /** For a single control node, and for several that share the folder. */
+    /** No replication, for a single control node or several with a shared jobs folder. */
     UploadCopies NONE = new UploadCopies() {
         @Override
         public boolean replicate(UploadId upload) {

@@ -34,7 +34,10 @@ public record UploadManifest(List<Entry> files) {
     /** The maximum file size, chosen so that the sum of all sizes cannot overflow. */
     private static final long MAX_BYTES = 1L << 44;
 
-    /** Marks the folder of a run. Readers follow the paths in it, which would lead out of the upload. */
+    /**
+     * The file that identifies a run folder. It may not be uploaded, because the paths in it could point outside the
+     * upload.
+     */
     static final String RUN_RECIPE = "recipe.resolved.yaml";
 
     private static final Pattern HASH = Pattern.compile("[0-9a-f]{64}");
@@ -143,7 +146,7 @@ public record UploadManifest(List<Entry> files) {
                 .substring(0, 32);
     }
 
-    /** The first file with each content. */
+    /** Returns the files deduplicated by content hash, keeping the first of each. */
     public List<Entry> distinct() {
         Set<String> seen = new HashSet<>();
         return files.stream().filter(file -> seen.add(file.sha256())).toList();
@@ -154,7 +157,7 @@ public record UploadManifest(List<Entry> files) {
         return index < 0 ? Optional.empty() : Optional.of(files.get(index));
     }
 
-    /** The size of all distinct contents. */
+    /** Returns the total size after deduplication. */
     public long bytes() {
         return distinct().stream().mapToLong(Entry::bytes).sum();
     }

@@ -85,7 +85,7 @@ record UploadSpace(Path dir) {
         Disk.publish(next, manifestFile(id));
     }
 
-    /** Builds the upload's folder from its checked contents. Files with equal content become hard links. */
+    /** Builds the upload's folder from its hash-verified files. Files with equal content become hard links. */
     void publish(String id, UploadManifest manifest) throws IOException {
         Path tree = staging(id).resolve(TREE);
         Disk.delete(tree);

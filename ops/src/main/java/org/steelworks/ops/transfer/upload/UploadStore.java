@@ -25,9 +25,9 @@ import org.steelworks.ops.transfer.upload.UploadManifest.Entry;
 import org.steelworks.ops.transfer.upload.UploadRefused.Reason;
 
 /**
- * All uploads. Each token has its own {@link UploadSpace}, and contents are deduplicated only within it, so a hash gives no
- * access to another token's data. The disk holds all state. Thread-safe, and safe for control nodes that share the folder.
- * Blocks on the disk.
+ * Stores all uploads. Each API token has its own {@link UploadSpace}, and files are deduplicated only within it, so
+ * knowing a hash gives no access to another token's data. All state is on disk. Thread-safe, and safe for control nodes
+ * that share the folder. Methods block on disk I/O.
  */
 public final class UploadStore {
     /** Each transfer holds a thread. */
@@ -36,8 +36,8 @@ public final class UploadStore {
     private static final int FILES_PER_TOKEN = 100_000;
 
     /**
-     * The monitors of spaces and the partial files that are being written. They belong to the process, as its file locks do: a
-     * node that restarts its actor system makes a new store.
+     * One lock object per upload space. This map and {@link #RECEIVING} are static because file locks are process-wide,
+     * and a node creates a new store when it restarts its actor system.
      */
     private static final Map<Path, Object> MONITORS = new ConcurrentHashMap<>();
 
@@ -89,9 +89,9 @@ public final class UploadStore {
     }
 
     /**
-     * Begins an upload or continues it, and publishes it once nothing is missing. Counts as a use.
+     * Starts or resumes an upload, and publishes it once no file is missing. Resets its expiry time.
      *
-     * @throws UploadRefused if the quota or the disk is too small; a new upload then leaves nothing behind
+     * @throws UploadRefused if the quota or disk space is insufficient, in which case a new upload is removed
      */
     public UploadState declare(String spaceName, UploadManifest manifest, long quota) throws UploadRefused {
         UploadId upload = new UploadId(spaceName, manifest.id());
@@ -139,7 +139,7 @@ public final class UploadStore {
         for (Entry file : manifest.distinct()) {
             Path same = stored.get(Content.of(file));
             if (same != null) {
-                // without a link the content is sent again
+                // If hard-linking fails, the client sends the file again.
                 UploadSpace.link(space.checked(id, file.sha256(), file.bytes()), same);
             }
         }
@@ -201,7 +201,10 @@ public final class UploadStore {
         return RECEIVING.stream().filter(part -> part.startsWith(folder)).count();
     }
 
-    /** Creates the file if it is absent. A file that this process writes is not opened: closing it would release the lock. */
+    /**
+     * Whether any process is writing a partial file. Creates the file if it is absent. A file that this process is
+     * writing is not reopened, because closing the second handle would release its lock.
+     */
     private static boolean isBeingWritten(Path part) throws IOException {
         if (RECEIVING.contains(part)) {
             return true;
@@ -301,7 +304,7 @@ public final class UploadStore {
         return all;
     }
 
-    /** Records a use of a complete upload. False if this node does not have all of it. */
+    /** Resets an upload's expiry time. Returns false if this node does not have the complete upload. */
     public boolean use(UploadId upload) throws IOException {
         UploadSpace space = space(upload.space());
         try {

@@ -29,14 +29,18 @@ import org.steelworks.ops.run.files.UploadId;
 import org.steelworks.ops.transfer.upload.UploadRefused.Reason;
 
 /**
- * Finds the jobs that still need uploads: those that have not succeeded, and that name an upload in their recipe or in the
- * data that was added to them. It reads the journal's state, so the answer holds across restarts. Blocks.
+ * Finds the jobs that still need uploads. A job needs an upload if it has not succeeded and references the upload in
+ * its recipe or added data. The result is based on the job journal, so it is valid across restarts. Methods block.
  */
 public record UploadUsers(ActorSystem<?> system, ActorRef<JobScheduler.Command> scheduler) {
     private static final Duration ASK_TIMEOUT = Duration.ofSeconds(10);
     private static final int PAGE_SIZE = 200;
 
-    /** @throws IOException if the answer would be incomplete */
+    /**
+     * Returns the jobs that need each upload.
+     *
+     * @throws IOException if the result would be incomplete
+     */
     public Map<UploadId, List<JobId>> find() throws IOException {
         Map<UploadId, List<JobId>> users = new HashMap<>();
         Optional<JobId> next = Optional.empty();

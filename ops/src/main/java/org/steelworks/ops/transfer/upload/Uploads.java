@@ -28,8 +28,8 @@ public record Uploads(UploadStore store, UploadUsers users, UploadCopies copies)
     }
 
     /**
-     * Keeps the uploads that jobs need, fetches those that this node missed while it was away, and lets the others expire. Removes
-     * nothing while the scheduler does not answer. Blocks.
+     * Renews the uploads that jobs need, fetches any that this node missed while offline, and deletes expired ones.
+     * Deletes nothing while the scheduler is unavailable. Blocks.
      */
     public void sweep() {
         try {
@@ -49,7 +49,7 @@ public record Uploads(UploadStore store, UploadUsers users, UploadCopies copies)
                 }
             }
         } catch (UploadRefused e) {
-            // the status reports a scheduler that does not answer
+            // The cluster status already reports an unavailable scheduler.
             LOG.debug("The check for expired uploads is postponed", e);
         } catch (IOException | RuntimeException e) {
             LOG.warn("The check for expired uploads failed and will be repeated: {}", e.toString());

@@ -13,16 +13,19 @@ import org.steelworks.text.chat.Reasoning;
 import org.steelworks.text.chat.template.value.MarkedText;
 
 /**
- * Derives the prompt and training target for one answer. The prompt is the same as inference builds from the earlier
- * messages. The target is the template's rendering of the answer as the last turn, up to and including the end token.
- * Reasoning that the template strips is restored, and any prefix that the prompt already contains is removed. Has no
- * side effects.
+ * Splits a chat template's rendering of one assistant turn into a prompt and a training target. The prompt is identical
+ * to the one that inference builds from the earlier messages. The target is the turn rendered as the last message, up
+ * to and including the end token. Reasoning that the template strips is restored, and any prefix already in the prompt
+ * is removed. Has no side effects.
  */
 final class AnswerRule {
     private static final String OPEN = Reasoning.OPEN;
     private static final String CLOSE = Reasoning.CLOSE;
 
-    /** A reasoning block that a prompt opens, closes, or both. It matches the empty end of any other prompt. */
+    /**
+     * Matches the opening think tag, the closing tag, or both at the end of a generation prompt. Otherwise it matches
+     * the empty string at the end.
+     */
     private static final Pattern PROMPT_BLOCK = Pattern.compile("(?:" + OPEN + "\\s*+)?(?:" + CLOSE + "\\s*+)?\\z");
 
     private static final Pattern EMPTY_BLOCK = Pattern.compile("\\s*+(?:" + OPEN + "\\s*+)?" + CLOSE + "\\s*+");
@@ -32,7 +35,10 @@ final class AnswerRule {
 
     /** @param trailer the template's text after the end token, such as a line feed */
     record Answer(MarkedText prompt, MarkedText target, MarkedText trailer) {
-        /** The text that the prompt of a later answer must start with to share a sample with this one. */
+        /**
+         * Returns the prompt followed by the target. A later turn can share this turn's sample only if its prompt
+         * starts with this text.
+         */
         String text() {
             return prompt.toString() + target;
         }
@@ -44,8 +50,8 @@ final class AnswerRule {
 
     /**
      * @param request the request, adapted to the template
-     * @param index the index of the answer in its messages
-     * @throws UnlearnableAnswer if the answer cannot be derived
+     * @param index the message index of the assistant turn
+     * @throws UnlearnableAnswer if the rendered turn cannot be split into prompt and target
      */
     Answer derive(ChatRequest request, int index) {
         return new Derivation(request, index).answer();
@@ -78,7 +84,10 @@ final class AnswerRule {
         private final int index;
         private final MarkedText prompt;
 
-        /** The prompt after the last text of a message. It consists of {@link #header} and {@link #block}. */
+        /**
+         * The template text that follows the last message content in the prompt. It consists of the assistant header
+         * ({@link #header}) and any prefilled think tags ({@link #block}).
+         */
         private final MarkedText tail;
 
         private final String header;
@@ -106,7 +115,7 @@ final class AnswerRule {
             return renderer.forTraining(new ChatRequest(messages, request.tools(), request.options()), isPrompt);
         }
 
-        /** The rendering of a message as the last turn, after the header. */
+        /** Renders a message as the last turn, and returns the text after the assistant header. */
         private MarkedText turn(ChatMessage message) {
             List<ChatMessage> messages = new ArrayList<>(request.messages().subList(0, index));
             messages.add(message);
@@ -133,7 +142,10 @@ final class AnswerRule {
             return end;
         }
 
-        /** Thinking is off, so the model can generate no reasoning. */
+        /**
+         * Renders the turn without reasoning. The prompt has already closed the think block, so the model cannot
+         * generate any.
+         */
         private MarkedText afterClosedBlock(ChatMessage message) {
             String content = message.content();
             MarkedText turn = turn(message.withReasoning("")
@@ -145,8 +157,8 @@ final class AnswerRule {
         }
 
         /**
-         * Renders the turn with its reasoning. It tries the row's own form first, then inline reasoning. If the
-         * template drops both, the block is reinserted.
+         * Renders the turn with its reasoning. Tries the message as given, then with the reasoning inlined in its
+         * content. If the template drops the reasoning in both cases, the think block is reinserted.
          */
         private MarkedText withReasoning(ChatMessage message) {
             MarkedText turn = turn(message);
@@ -191,7 +203,10 @@ final class AnswerRule {
             return turn.marks().indexOf(part.mark(index)) >= 0;
         }
 
-        /** If the prompt has opened the block, the model must close it, even if the row has no reasoning. */
+        /**
+         * Removes the opening think tag from the turn if the prompt already has it. The target must then close the
+         * block, even if the example has no reasoning.
+         */
         private MarkedText afterOpening(MarkedText turn) {
             if (block.isEmpty()) {
                 return turn;
@@ -208,7 +223,10 @@ final class AnswerRule {
                             .plus(rest);
         }
 
-        /** The position after the end token. Some templates end a call with another token than an ordinary answer. */
+        /**
+         * Returns the offset after the end token. Some templates end a tool call with a different token than a normal
+         * response.
+         */
         private int end(MarkedText rest) {
             int answerEnd = endOf(rest, index);
             if (!has(rest, MessagePart.CONTENT) && !has(rest, MessagePart.CALLS) && !isOnlyReasoning()) {

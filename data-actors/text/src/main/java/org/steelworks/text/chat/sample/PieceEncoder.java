@@ -9,8 +9,8 @@ import org.steelworks.text.chat.SpecialTokenMatcher;
 import org.steelworks.text.chat.template.value.MarkedText;
 
 /**
- * Encodes a part of a sample as the continuation of the text before it. A tokenizer starts afresh at each special token, so only the
- * text since the last one is encoded again. Safe for any thread.
+ * Tokenizes a segment of a sample in the context of the preceding text. Tokenization is independent on each side of a
+ * special token, so only the text since the last special token is re-encoded. Thread-safe.
  */
 public final class PieceEncoder {
     /** The initial number of characters to search backward for a special token. Most role headers are shorter. */
@@ -24,7 +24,12 @@ public final class PieceEncoder {
      */
     private final MarkedText dummyPrefix;
 
-    /** @param isJoined false if the whole text has a token that crosses the start of the piece, and thus other ids */
+    /**
+     * A tokenized segment.
+     *
+     * @param isJoined false if tokenizing the full text would merge a token across the segment's start, and so give
+     *     different ids
+     */
     public record Piece(int[] ids, boolean isJoined) {}
 
     public PieceEncoder(Function<MarkedText, int[]> encoder, SpecialTokenMatcher tokens) {

@@ -14,11 +14,15 @@ import org.steelworks.text.chat.template.value.MarkedText;
 import org.steelworks.text.chat.template.value.RefusedConversation;
 
 /**
- * Groups the answers of a conversation into samples. Answers share a sample while each prompt starts with the previous prompt and
- * target. A template that rewrites earlier turns therefore splits the conversation. Pure.
+ * Groups the assistant turns of a conversation into training samples. Turns share a sample as long as each turn's
+ * prompt starts with the previous turn's prompt and target. A template that rewrites earlier turns therefore splits the
+ * conversation into several samples. Has no side effects.
  */
 public final class SampleRule {
-    /** Rendering every prompt takes quadratic time, so conversations with more answers than this are checked in windows. */
+    /**
+     * The sliding-window size, in assistant turns. Longer conversations are rendered in windows, because rendering
+     * every full prompt takes quadratic time.
+     */
     private static final int WINDOW = 12;
 
     private final AnswerRule rule;
@@ -32,11 +36,11 @@ public final class SampleRule {
     }
 
     /**
-     * Builds a sample from the first answer and as many following answers as can share it.
+     * Builds a sample from the first assistant turn and as many following turns as can share it.
      *
      * @param request the request, adapted to the template
-     * @param answers the message indexes of the answers, ascending
-     * @throws UnlearnableAnswer if an answer cannot be derived
+     * @param answers the message indexes of the assistant turns, ascending
+     * @throws UnlearnableAnswer if a rendered turn cannot be split into prompt and target
      */
     public TextSample first(ChatRequest request, List<Integer> answers) {
         List<Span> targets = new ArrayList<>();
@@ -66,8 +70,9 @@ public final class SampleRule {
     }
 
     /**
-     * Derives the remaining answers from the start of the conversation and a window of recent turns. The result counts only if every
-     * prompt extends the previous answer, and the pieces add up to the last answer as derived from the whole conversation.
+     * The fast path for long conversations. Renders each remaining turn with only the opening messages and a window of
+     * recent turns as context. Returns empty unless every prompt extends the previous turn and the concatenated text
+     * equals the rendering of the full conversation.
      */
     private Optional<TextSample> inWindows(
             ChatRequest request, List<Integer> answers, List<Span> known, Answer lastKnown) {
@@ -82,7 +87,7 @@ public final class SampleRule {
                 }
             }
         } catch (RefusedConversation | UnlearnableAnswer e) {
-            // The omitted turns may be the cause. The caller tries again with all of them.
+            // Leaving out turns may have caused the failure. The caller retries with the full conversation.
             return Optional.empty();
         }
         Answer last = rule.derive(request, answers.get(answers.size() - 1));
@@ -91,7 +96,10 @@ public final class SampleRule {
         return agrees ? Optional.of(sample(last, targets)) : Optional.empty();
     }
 
-    /** Appends the answers of a window after its first one, which the text already ends with. */
+    /**
+     * Appends the window's turns to {@code text} and their spans to {@code targets}. Skips the first turn, which
+     * {@code text} already ends with. Returns false if a prompt does not extend the previous turn.
+     */
     private boolean extend(
             ChatRequest request, int head, List<Integer> window, StringBuilder text, List<Span> targets) {
         List<ChatMessage> messages = new ArrayList<>(request.messages().subList(0, head));
@@ -112,9 +120,10 @@ public final class SampleRule {
     }
 
     /**
-     * Locates the context-only answers in a range of a sample. Truncation by turns needs their boundaries.
+     * Locates the assistant turns excluded from the loss in a range of a sample. Turn-by-turn truncation needs their
+     * boundaries.
      *
-     * @param isAnswer tests the index of a message
+     * @param isAnswer tests whether a message index belongs to an assistant turn
      */
     public List<Span> context(MarkedText text, int from, int to, IntPredicate isAnswer) {
         List<Span> spans = new ArrayList<>();

@@ -19,10 +19,13 @@ import org.steelworks.text.chat.template.value.MarkedText;
 public final class TextCoverage {
     private final ChatRequest request;
 
-    /** For each mark, the maximum number of characters in any one sample. */
+    /**
+     * The most non-whitespace characters of each message part found in any one sample, indexed by
+     * {@link MessagePart#mark}.
+     */
     private final int[] rendered;
 
-    /** A part that the template has dropped, wholly or partly. For calls, the text is their names. */
+    /** A message part that the template dropped fully or partly. For a tool call, the text is the function name. */
     public record Omitted(String role, MessagePart part, String text) {}
 
     /**

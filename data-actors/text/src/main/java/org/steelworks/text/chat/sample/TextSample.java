@@ -9,7 +9,7 @@ import org.steelworks.text.chat.template.value.MarkedText;
  * @param targets the spans to train on, in order. The text before each is exactly its prompt
  */
 public record TextSample(MarkedText text, List<Span> targets) {
-    /** The characters from {@code start} up to {@code end}, which belong to the answer with the index {@code message}. */
+    /** The character range [{@code start}, {@code end}) of the assistant turn with message index {@code message}. */
     public record Span(int message, int start, int end) {}
 
     public TextSample {

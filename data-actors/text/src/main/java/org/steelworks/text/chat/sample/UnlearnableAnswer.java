@@ -3,13 +3,13 @@ package org.steelworks.text.chat.sample;
 import com.fasterxml.jackson.databind.node.TextNode;
 import org.steelworks.text.chat.template.value.MarkedText;
 
-/** A template's prompt and its rendering of the answer do not fit together, so it is unknown what the model must generate. */
+/** Thrown if a chat template's rendering of an assistant turn cannot be split into a prompt and a training target. */
 public final class UnlearnableAnswer extends RuntimeException {
     private static final int EXCERPT = 160;
 
     /**
-     * @param prompt the prompt, or its end
-     * @param answered the conversation with the answer, from the same position
+     * @param prompt the generation prompt, or a suffix of it
+     * @param answered the rendering that includes the assistant turn, starting at the same offset
      */
     UnlearnableAnswer(String reason, MarkedText prompt, MarkedText answered) {
         super(

@@ -7,7 +7,7 @@ import org.steelworks.text.chat.template.value.MarkedText;
 import org.steelworks.text.chat.template.value.RenderContext;
 import org.steelworks.text.chat.template.value.TextBuilder;
 
-/** Case conversions that preserve a text's marks. */
+/** Case conversions that preserve the per-character source marks of a {@link MarkedText}. */
 final class CaseConversion {
     private CaseConversion() {}
 

@@ -5,7 +5,10 @@ import org.steelworks.text.chat.template.value.TextBuilder;
 
 /** A compiled template statement. */
 interface Statement {
-    /** The control flow after a statement: proceed normally, {@code continue} or {@code break}. */
+    /**
+     * The control flow after a statement. {@code ON} proceeds normally, {@code NEXT_ROUND} is {@code continue}, and
+     * {@code BEHIND_LOOP} is {@code break}.
+     */
     enum Flow {
         ON,
         NEXT_ROUND,

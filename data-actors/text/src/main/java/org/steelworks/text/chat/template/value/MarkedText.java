@@ -7,7 +7,9 @@ import java.util.List;
  * marks.
  */
 public final class MarkedText {
-    /** The mark of the template's own text. All other marks are those of messages. */
+    /**
+     * The mark for characters that come from the template. Any other mark means that a character comes from a message.
+     */
     public static final char TEMPLATE = 0;
 
     /** The mark of a message's text whose exact origin is not tracked. */
