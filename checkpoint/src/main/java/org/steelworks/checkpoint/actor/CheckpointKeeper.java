@@ -67,7 +67,7 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
     /** Cancels a save, for example because a new generation has started. */
     public record Abandon(long step, String reason) implements Command {}
 
-    private record LedgerDurable(Save save, long through) implements Command {}
+    private record LedgerDurable(Save save, long durableStep) implements Command {}
 
     private record LedgerFailed(Save save, String reason) implements Command {}
 
@@ -108,10 +108,10 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
             return begin.facts().step();
         }
 
-        Set<String> missing() {
-            Set<String> missing = new TreeSet<>(begin.members());
-            missing.removeAll(groups.keySet());
-            return missing;
+        Set<String> missingMembers() {
+            Set<String> missingMembers = new TreeSet<>(begin.members());
+            missingMembers.removeAll(groups.keySet());
+            return missingMembers;
         }
     }
 
@@ -120,7 +120,7 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
     private final Map<String, PartWritten> earlyGroups = new LinkedHashMap<>();
     private long earlyStep = -1;
     private Save save;
-    private long dropped;
+    private long droppedMessageCount;
 
     /** How to treat temporary folders that exist at start-up. */
     public enum Leftovers {
@@ -133,9 +133,9 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
         KEEP
     }
 
-    public static Behavior<Command> create(CheckpointPublisher publisher, LedgerGate ledger, Leftovers leftovers) {
+    public static Behavior<Command> create(CheckpointPublisher publisher, LedgerGate ledger, Leftovers temporaryFolderPolicy) {
         return Behaviors.setup(context -> {
-            if (leftovers == Leftovers.CLEAR) {
+            if (temporaryFolderPolicy == Leftovers.CLEAR) {
                 List<String> cleared = publisher.catalog().clearTemporary(Long.MAX_VALUE);
                 if (!cleared.isEmpty()) {
                     context.getLog().info("removed unfinished checkpoints {}", cleared);
@@ -179,19 +179,19 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
             earlyGroups.values().forEach(this::accept);
         }
         dropEarlyGroups(step);
-        askLedgerWhenComplete();
+        syncLedgerIfComplete();
         return this;
     }
 
     private Behavior<Command> onPartWritten(PartWritten written) {
         BucketGroup group = written.group();
-        boolean ahead = save == null || group.step() > save.step();
-        if (ahead && group.step() >= earlyStep) {
+        boolean isFutureStep = save == null || group.step() > save.step();
+        if (isFutureStep && group.step() >= earlyStep) {
             bufferEarlyGroup(written);
         } else if (!isSaving(group.step())) {
             drop("a group of member " + group.member() + " for step " + group.step());
         } else if (accept(written)) {
-            askLedgerWhenComplete();
+            syncLedgerIfComplete();
         }
         return this;
     }
@@ -216,33 +216,33 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
             earlyGroups.clear();
             earlyStep = written.group().step();
         }
-        PartWritten kept = earlyGroups.get(member);
-        boolean hasCapacity = kept == null && earlyGroups.size() < MAX_EARLY_GROUPS;
-        if (hasCapacity || (kept != null && kept.generation() <= written.generation())) {
+        PartWritten buffered = earlyGroups.get(member);
+        boolean hasCapacity = buffered == null && earlyGroups.size() < MAX_EARLY_GROUPS;
+        if (hasCapacity || (buffered != null && buffered.generation() <= written.generation())) {
             earlyGroups.put(member, written);
         } else {
             drop("an early group of member " + member + " of generation " + written.generation());
         }
     }
 
-    private void askLedgerWhenComplete() {
-        if (!save.missing().isEmpty()) {
+    private void syncLedgerIfComplete() {
+        if (!save.missingMembers().isEmpty()) {
             return;
         }
         Save pendingSave = save;
         getContext()
                 .pipeToSelf(
                         ledger.durableThrough(pendingSave.step()),
-                        (through, failure) -> failure == null
-                                ? new LedgerDurable(pendingSave, through)
+                        (durableStep, failure) -> failure == null
+                                ? new LedgerDurable(pendingSave, durableStep)
                                 : new LedgerFailed(pendingSave, String.valueOf(failure.getMessage())));
     }
 
     private Behavior<Command> onLedgerDurable(LedgerDurable durable) {
         if (durable.save() != save) {
             drop("the ledger's answer for step " + durable.save().step());
-        } else if (durable.through() < save.step()) {
-            fail(ReasonCode.LEDGER_SHORT.of(durable.through()));
+        } else if (durable.durableStep() < save.step()) {
+            fail(ReasonCode.LEDGER_SHORT.of(durable.durableStep()));
         } else {
             publish();
         }
@@ -254,8 +254,8 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
         try {
             CheckpointPublisher.Publication publication =
                     publisher.publish(save.begin.facts(), new ArrayList<>(save.groups.values()), save.begin.timed());
-            clearLeftovers(step);
-            answer(new Published(
+            removeStaleTemporaryFolders(step);
+            finishSave(new Published(
                     step,
                     publication.checkpoint().name(),
                     publication.checkpoint().bytes(),
@@ -267,7 +267,7 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
     }
 
     /** Removes the temporary folders of earlier failed saves, which can no longer be in flight. */
-    private void clearLeftovers(long step) {
+    private void removeStaleTemporaryFolders(long step) {
         try {
             publisher.catalog().clearTemporary(step);
         } catch (IOException e) {
@@ -292,7 +292,7 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
             long step = save.step();
             getContext().getLog().info("the checkpoint of step {} is abandoned: {}", step, abandon.reason());
             discard(step);
-            answer(new Abandoned(step, abandon.reason()));
+            finishSave(new Abandoned(step, abandon.reason()));
         } else {
             dropEarlyGroups(abandon.step());
             discard(abandon.step());
@@ -308,8 +308,8 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
     }
 
     private String waitingFor() {
-        Set<String> missing = save.missing();
-        return missing.isEmpty() ? "the ledger" : "members " + missing;
+        Set<String> missingMembers = save.missingMembers();
+        return missingMembers.isEmpty() ? "the ledger" : "members " + missingMembers;
     }
 
     private boolean isSaving(long step) {
@@ -320,7 +320,7 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
         long step = save.step();
         getContext().getLog().warn("checkpoint of step {} failed: {}", step, reason);
         discard(step);
-        answer(new Failed(step, reason));
+        finishSave(new Failed(step, reason));
     }
 
     /**
@@ -337,8 +337,8 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
         }
     }
 
-    private void answer(Answer answer) {
-        save.begin.replyTo().tell(answer);
+    private void finishSave(Answer result) {
+        save.begin.replyTo().tell(result);
         save = null;
     }
 
@@ -351,7 +351,7 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
     }
 
     private void drop(String description) {
-        dropped++;
-        getContext().getLog().debug("dropped {}; {} messages dropped so far", description, dropped);
+        droppedMessageCount++;
+        getContext().getLog().debug("dropped {}; {} messages dropped so far", description, droppedMessageCount);
     }
 }

@@ -58,7 +58,7 @@ public final class BucketGroupReader implements Closeable {
      *
      * @throws FormatException if the checksum does not match
      */
-    public void check(BucketEntry entry, StatePart part, ByteBuffer scratch) throws IOException {
+    public void verifyChecksum(BucketEntry entry, StatePart part, ByteBuffer scratch) throws IOException {
         DigestStream digest = new DigestStream();
         for (long offset = 0; offset < entry.partBytes(); offset += scratch.capacity()) {
             scratch.clear().limit((int) Math.min(scratch.capacity(), entry.partBytes() - offset));
@@ -68,10 +68,10 @@ public final class BucketGroupReader implements Closeable {
         requireChecksum(entry, part, digest.digest());
     }
 
-    private void requireChecksum(BucketEntry entry, StatePart part, Digest128 found) {
-        if (!found.equals(entry.checksum(part))) {
-            throw new FormatException(name(entry.file()) + ": tensor "
-                    + part.tensorName(entry.bucket().ordinal()) + " has checksum " + found + ", the manifest says "
+    private void requireChecksum(BucketEntry entry, StatePart part, Digest128 actual) {
+        if (!actual.equals(entry.checksum(part))) {
+            throw new FormatException(displayPath(entry.file()) + ": tensor "
+                    + part.tensorName(entry.bucket().ordinal()) + " has checksum " + actual + ", the manifest says "
                     + entry.checksum(part) + ": damaged; use another checkpoint");
         }
     }
@@ -99,7 +99,7 @@ public final class BucketGroupReader implements Closeable {
         return open;
     }
 
-    private String name(String file) {
+    private String displayPath(String file) {
         return store.describe(AtomicPublish.join(folder, file));
     }
 

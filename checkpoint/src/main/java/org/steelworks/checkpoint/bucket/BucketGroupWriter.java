@@ -65,7 +65,7 @@ public record BucketGroupWriter(Store store) {
             throws IOException {
         List<Long> positions = new ArrayList<>();
         List<Digest128> checksums = new ArrayList<>();
-        source.lend(bucket, (weights, firstMoments, secondMoments) -> {
+        source.withState(bucket, (weights, firstMoments, secondMoments) -> {
             ByteBuffer[] parts = {weights, firstMoments, secondMoments};
             for (StatePart part : StatePart.values()) {
                 ByteBuffer bytes = parts[part.ordinal()].duplicate();

@@ -11,7 +11,7 @@ public interface BucketSource {
     @FunctionalInterface
     interface StateConsumer {
         /** Reads the three buffers from position to limit. Must not retain them. */
-        void with(ByteBuffer weights, ByteBuffer firstMoments, ByteBuffer secondMoments) throws IOException;
+        void accept(ByteBuffer weights, ByteBuffer firstMoments, ByteBuffer secondMoments) throws IOException;
     }
 
     /**
@@ -21,5 +21,5 @@ public interface BucketSource {
      *
      * @throws IOException if {@code consumer} throws it, or if the state is no longer available
      */
-    void lend(Bucket bucket, StateConsumer consumer) throws IOException;
+    void withState(Bucket bucket, StateConsumer consumer) throws IOException;
 }

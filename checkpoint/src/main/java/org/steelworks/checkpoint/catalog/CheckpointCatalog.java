@@ -23,11 +23,11 @@ import org.steelworks.core.reason.Reason;
  * @param store the store whose root holds the step folders
  */
 public record CheckpointCatalog(Store store) {
-    private static final Pattern PUBLISHED = Pattern.compile("step-(\\d{8})");
+    private static final Pattern PUBLISHED_NAME = Pattern.compile("step-(\\d{8})");
     /** The name suffix of a suspect checkpoint that is kept for diagnosis. */
-    public static final String DOUBTFUL = ".doubtful";
+    public static final String QUARANTINE_SUFFIX = ".doubtful";
 
-    private static final Pattern TEMPORARY = Pattern.compile("step-(\\d{8})(\\.old)?\\.tmp");
+    private static final Pattern TEMPORARY_NAME = Pattern.compile("step-(\\d{8})(\\.old)?\\.tmp");
 
     /**
      * A published folder.
@@ -59,7 +59,7 @@ public record CheckpointCatalog(Store store) {
     public NavigableSet<Long> publishedSteps() throws IOException {
         NavigableSet<Long> steps = new TreeSet<>();
         for (String name : store.list("")) {
-            Matcher matcher = PUBLISHED.matcher(name);
+            Matcher matcher = PUBLISHED_NAME.matcher(name);
             if (matcher.matches()) {
                 steps.add(Long.parseLong(matcher.group(1)));
             }
@@ -115,19 +115,19 @@ public record CheckpointCatalog(Store store) {
      */
     public Recovery recover(RecoveryRule.Requirements requirements, long maxStep, CheckpointVerdicts verdicts)
             throws IOException {
-        List<RecoveryRule.Candidate> seen = new ArrayList<>();
+        List<RecoveryRule.Candidate> candidates = new ArrayList<>();
         for (long step : publishedSteps().headSet(maxStep, true).descendingSet()) {
             Listing listing = inspect(step);
             RecoveryRule.Candidate candidate = candidate(listing);
             if (RecoveryRule.decide(List.of(candidate), requirements) instanceof RecoveryRule.Verify) {
-                candidate = candidate.checked(verdicts.fault(listing.checkpoint()));
+                candidate = candidate.withVerificationResult(verdicts.verificationError(listing.checkpoint()));
             }
-            seen.add(candidate);
-            if (RecoveryRule.decide(seen, requirements) instanceof RecoveryRule.Take take) {
+            candidates.add(candidate);
+            if (RecoveryRule.decide(candidates, requirements) instanceof RecoveryRule.Take take) {
                 return new Recovery(listing.checkpoint(), take.exact(), false, take.reason());
             }
         }
-        RecoveryRule.Decision decision = RecoveryRule.decide(seen, requirements);
+        RecoveryRule.Decision decision = RecoveryRule.decide(candidates, requirements);
         return new Recovery(null, true, decision instanceof RecoveryRule.Lost, decision.reason());
     }
 
@@ -138,7 +138,7 @@ public record CheckpointCatalog(Store store) {
     public List<String> clearTemporary(long step) throws IOException {
         List<String> cleared = new ArrayList<>();
         for (String name : store.list("")) {
-            Matcher matcher = TEMPORARY.matcher(name);
+            Matcher matcher = TEMPORARY_NAME.matcher(name);
             if (matcher.matches() && Long.parseLong(matcher.group(1)) < step) {
                 store.delete(name);
                 cleared.add(name);
@@ -156,7 +156,7 @@ public record CheckpointCatalog(Store store) {
         for (Listing listing : list()) {
             if (listing.step() > maxStep) {
                 String folder = CheckpointFacts.folder(listing.step());
-                String name = folder + DOUBTFUL;
+                String name = folder + QUARANTINE_SUFFIX;
                 if (store.exists(name)) {
                     store.delete(name);
                 }

@@ -35,13 +35,13 @@ public final class CheckpointFolder {
      * @throws FormatException naming what is missing or damaged
      */
     public static CheckpointFolder open(Store store, String folder) throws IOException {
-        String path = AtomicPublish.join(folder, Manifest.FILE);
-        String location = store.describe(path);
-        if (!store.exists(path)) {
+        String manifestPath = AtomicPublish.join(folder, Manifest.FILE);
+        String location = store.describe(manifestPath);
+        if (!store.exists(manifestPath)) {
             throw new FormatException(location + " is missing: the checkpoint was never completed");
         }
         byte[] bytes;
-        try (Store.Input in = store.open(path)) {
+        try (Store.Input in = store.open(manifestPath)) {
             if (in.size() > ManifestText.MAX_BYTES) {
                 throw new FormatException(location + ": " + in.size() + " bytes are more than a manifest may have");
             }
@@ -102,10 +102,10 @@ public final class CheckpointFolder {
 
     private void checkHeader(String file, List<BucketEntry> entries, BucketGroupReader reader) throws IOException {
         byte[] expected = layout(entries).toBytes();
-        byte[] found = new byte[expected.length];
-        reader.input(file).read(0, ByteBuffer.wrap(found));
-        if (!Arrays.equals(expected, found)) {
-            throw new FormatException(path(file) + ": header differs at byte " + Arrays.mismatch(expected, found)
+        byte[] actual = new byte[expected.length];
+        reader.input(file).read(0, ByteBuffer.wrap(actual));
+        if (!Arrays.equals(expected, actual)) {
+            throw new FormatException(displayPath(file) + ": header differs at byte " + Arrays.mismatch(expected, actual)
                     + " from what the manifest says: damaged");
         }
     }
@@ -114,13 +114,13 @@ public final class CheckpointFolder {
         for (Map.Entry<String, List<BucketEntry>> file : manifest.files().entrySet()) {
             SafetensorsHeader layout = layout(file.getValue());
             checkPositions(file.getValue(), layout);
-            String inStore = AtomicPublish.join(folder, file.getKey());
-            if (!store.exists(inStore)) {
-                throw new FormatException(path(file.getKey()) + " is missing, but the manifest lists it");
+            String storePath = AtomicPublish.join(folder, file.getKey());
+            if (!store.exists(storePath)) {
+                throw new FormatException(displayPath(file.getKey()) + " is missing, but the manifest lists it");
             }
-            try (Store.Input in = store.open(inStore)) {
+            try (Store.Input in = store.open(storePath)) {
                 if (in.size() != layout.fileBytes()) {
-                    throw new FormatException(path(file.getKey()) + ": has " + in.size() + " bytes, the manifest says "
+                    throw new FormatException(displayPath(file.getKey()) + ": has " + in.size() + " bytes, the manifest says "
                             + layout.fileBytes() + ": truncated or damaged");
                 }
             }
@@ -133,7 +133,7 @@ public final class CheckpointFolder {
                 String tensor = part.tensorName(entry.bucket().ordinal());
                 long expected = layout.dataStart() + layout.find(tensor).begin();
                 if (entry.position(part) != expected) {
-                    throw new FormatException(path(Manifest.FILE) + ": tensor " + tensor + " is listed at byte "
+                    throw new FormatException(displayPath(Manifest.FILE) + ": tensor " + tensor + " is listed at byte "
                             + entry.position(part) + " of " + entry.file() + ", the layout gives " + expected);
                 }
             }
@@ -145,7 +145,7 @@ public final class CheckpointFolder {
         return BucketEntry.layout(buckets);
     }
 
-    private String path(String file) {
+    private String displayPath(String file) {
         return store.describe(AtomicPublish.join(folder, file));
     }
 }

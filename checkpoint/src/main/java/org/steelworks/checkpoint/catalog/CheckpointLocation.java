@@ -46,8 +46,8 @@ public final class CheckpointLocation {
      * @throws NoSuchFileException if the folder does not exist
      */
     public static CheckpointCatalog catalog(Path path) throws NoSuchFileException {
-        Path inside = path.resolve(FOLDER);
-        Path folder = Files.isDirectory(inside) ? inside : path;
+        Path checkpointsFolder = path.resolve(FOLDER);
+        Path folder = Files.isDirectory(checkpointsFolder) ? checkpointsFolder : path;
         if (!Files.isDirectory(folder)) {
             throw new NoSuchFileException(path + ": is not a folder; specify a run's folder or one with checkpoints");
         }
@@ -79,7 +79,7 @@ public final class CheckpointLocation {
         List<CompleteCheckpoint> completeCheckpoints = new ArrayList<>();
         for (CheckpointCatalog.Listing listing : catalog(run).list()) {
             if (listing.complete()
-                    && !CheckpointPublisher.superseded(
+                    && !CheckpointPublisher.isSuperseded(
                             listing.checkpoint().manifest().facts(), chapters.get(chapters.size() - 1))) {
                 long chapter = chapters.stream()
                         .filter(candidate -> candidate.step() < listing.step())
@@ -134,7 +134,7 @@ public final class CheckpointLocation {
             CheckpointCatalog.Listing listing = listings.get(i);
             String fault = listing.complete() ? check.apply(listing.checkpoint()) : listing.fault();
             if (fault == null
-                    && CheckpointPublisher.superseded(
+                    && CheckpointPublisher.isSuperseded(
                             listing.checkpoint().manifest().facts(), currentChapter)) {
                 fault = "chapter " + currentChapter.number() + " began after step " + currentChapter.step()
                         + " and superseded it";

@@ -28,28 +28,28 @@ import org.steelworks.core.model.ParameterTable;
  */
 public final class CheckpointPublisher {
     /** The name of the empty file that marks a checkpoint as triggered by {@code checkpoint.every_minutes}. */
-    public static final String TIMED = "timed";
+    public static final String TIMED_MARKER_FILE = "timed";
 
     private final Store store;
     private final CheckpointCatalog catalog;
-    private final int keep;
-    private final LongPredicate permanent;
+    private final int keepCount;
+    private final LongPredicate isPermanentStep;
     private volatile Chapter chapter = Chapter.first(null);
 
     /**
      * @param store the store whose root holds the step folders
-     * @param keep the number of recent checkpoints to keep
+     * @param keepCount the number of recent checkpoints to keep
      */
-    public CheckpointPublisher(Store store, int keep) {
-        this(store, keep, step -> false);
+    public CheckpointPublisher(Store store, int keepCount) {
+        this(store, keepCount, step -> false);
     }
 
-    /** @param permanent the steps whose checkpoints are never deleted */
-    public CheckpointPublisher(Store store, int keep, LongPredicate permanent) {
-        this.permanent = permanent;
+    /** @param isPermanentStep the steps whose checkpoints are never deleted */
+    public CheckpointPublisher(Store store, int keepCount, LongPredicate isPermanentStep) {
+        this.isPermanentStep = isPermanentStep;
         this.store = store;
         this.catalog = new CheckpointCatalog(store);
-        this.keep = keep;
+        this.keepCount = keepCount;
     }
 
     /**
@@ -60,14 +60,14 @@ public final class CheckpointPublisher {
         chapter = current;
     }
 
-    private boolean superseded(CheckpointFacts facts) {
-        return superseded(facts, chapter);
+    private boolean isSuperseded(CheckpointFacts facts) {
+        return isSuperseded(facts, chapter);
     }
 
     /**
      * Returns whether a checkpoint belongs to an earlier chapter and lies after the current chapter's starting step.
      */
-    static boolean superseded(CheckpointFacts facts, Chapter current) {
+    static boolean isSuperseded(CheckpointFacts facts, Chapter current) {
         return current.number() > 1
                 && current.fingerprint() != null
                 && facts.step() > current.step()
@@ -110,7 +110,7 @@ public final class CheckpointPublisher {
             removeUnexpectedFiles(temporary, manifest.files().keySet());
             AtomicPublish publish = new AtomicPublish(store);
             if (timed) {
-                publish.file(temporary, TIMED, new byte[0]);
+                publish.file(temporary, TIMED_MARKER_FILE, new byte[0]);
             }
             publish.file(temporary, Manifest.FILE, ManifestText.write(manifest));
             CheckpointFolder.open(store, temporary);
@@ -182,7 +182,7 @@ public final class CheckpointPublisher {
             notes.add(folder + " was damaged and is replaced: " + e.getMessage());
             return false;
         }
-        if (superseded(old.manifest().facts())) {
+        if (isSuperseded(old.manifest().facts())) {
             delete(folder);
             notes.add(folder + " belonged to an earlier chapter and is replaced");
             return false;
@@ -220,23 +220,23 @@ public final class CheckpointPublisher {
     private List<Long> applyRetention(CheckpointFolder published, List<String> notes) throws IOException {
         long newest = published.manifest().facts().step();
         // Checkpoints after this step were skipped when the run resumed. They must not evict valid ones.
-        List<RetentionRule.Published> known = new ArrayList<>();
+        List<RetentionRule.Published> checkpoints = new ArrayList<>();
         for (CheckpointCatalog.Listing listing : catalog.list()) {
             boolean valid = listing.complete()
                     && listing.step() <= newest
-                    && !superseded(listing.checkpoint().manifest().facts());
-            boolean timed = store.exists(AtomicPublish.join(CheckpointFacts.folder(listing.step()), TIMED));
-            known.add(new RetentionRule.Published(listing.step(), valid, timed));
+                    && !isSuperseded(listing.checkpoint().manifest().facts());
+            boolean timed = store.exists(AtomicPublish.join(CheckpointFacts.folder(listing.step()), TIMED_MARKER_FILE));
+            checkpoints.add(new RetentionRule.Published(listing.step(), valid, timed));
         }
-        RetentionRule.Decision decision = RetentionRule.decide(known, keep, permanent);
+        RetentionRule.Decision decision = RetentionRule.decide(checkpoints, keepCount, isPermanentStep);
         if (decision.delete().isEmpty()) {
             return List.of();
         }
         // File sizes and a manifest do not prove that a checkpoint is intact. Verify the new one in full before
         // deleting any.
-        String fault = CheckpointCatalog.fault(published);
-        if (fault != null) {
-            notes.add("nothing was deleted because the new checkpoint does not verify: " + fault);
+        String verificationError = CheckpointCatalog.fault(published);
+        if (verificationError != null) {
+            notes.add("nothing was deleted because the new checkpoint does not verify: " + verificationError);
             return List.of();
         }
         for (long step : decision.delete()) {

@@ -10,18 +10,18 @@ import org.steelworks.checkpoint.format.BucketEntry;
 public final class CheckpointVerdicts {
     private record Identity(String name, List<BucketEntry> buckets) {}
 
-    private final Map<Identity, Optional<String>> faults = new HashMap<>();
+    private final Map<Identity, Optional<String>> errorByCheckpoint = new HashMap<>();
 
     /** Returns the cached result of {@link CheckpointCatalog#fault}, computing it on first use. */
-    public String fault(CheckpointFolder checkpoint) {
+    public String verificationError(CheckpointFolder checkpoint) {
         Identity identity =
                 new Identity(checkpoint.name(), checkpoint.manifest().buckets());
-        return faults.computeIfAbsent(identity, key -> Optional.ofNullable(CheckpointCatalog.fault(checkpoint)))
+        return errorByCheckpoint.computeIfAbsent(identity, key -> Optional.ofNullable(CheckpointCatalog.fault(checkpoint)))
                 .orElse(null);
     }
 
     /** Clears the cache after a resume, so that the next resume detects new damage. */
     public void clear() {
-        faults.clear();
+        errorByCheckpoint.clear();
     }
 }

@@ -40,11 +40,11 @@ public record Manifest(CheckpointFacts facts, List<BucketEntry> buckets, List<Pa
     public Manifest {
         buckets = List.copyOf(buckets);
         parameters = List.copyOf(parameters);
-        List<Long> byBuckets = vectorLengths(buckets);
-        List<Long> byParameters = coveredLengths(parameters, byBuckets);
-        if (!byBuckets.equals(byParameters)) {
+        List<Long> lengthsFromBuckets = vectorLengths(buckets);
+        List<Long> lengthsFromParameters = coveredLengths(parameters, lengthsFromBuckets);
+        if (!lengthsFromBuckets.equals(lengthsFromParameters)) {
             throw new IllegalArgumentException(
-                    "buckets cover vectors of lengths " + byBuckets + ", parameters of " + byParameters);
+                    "buckets cover vectors of lengths " + lengthsFromBuckets + ", parameters of " + lengthsFromParameters);
         }
     }
 
@@ -76,7 +76,7 @@ public record Manifest(CheckpointFacts facts, List<BucketEntry> buckets, List<Pa
     }
 
     /** Buckets of one vector, in order. */
-    public List<BucketEntry> ofVector(int vector) {
+    public List<BucketEntry> bucketsOfVector(int vector) {
         return buckets.stream()
                 .filter(entry -> entry.bucket().vector() == vector)
                 .toList();

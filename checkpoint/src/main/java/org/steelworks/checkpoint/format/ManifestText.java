@@ -70,24 +70,24 @@ public final class ManifestText {
         CheckpointFacts facts = manifest.facts();
         StringBuilder text = new StringBuilder(256 * manifest.buckets().size() + 4096);
         text.append("{\"format\":").append(Manifest.FORMAT);
-        field(text, "recipe_digest", JsonNodeFactory.instance.textNode(facts.recipeDigest()));
+        appendField(text, "recipe_digest", JsonNodeFactory.instance.textNode(facts.recipeDigest()));
         ObjectNode fingerprint = JsonNodeFactory.instance.objectNode();
         facts.fingerprint().items().forEach(fingerprint::put);
-        field(text, "fingerprint", fingerprint);
-        field(text, "step", JsonNodeFactory.instance.numberNode(facts.step()));
-        field(text, "applied_steps", JsonNodeFactory.instance.numberNode(facts.appliedSteps()));
+        appendField(text, "fingerprint", fingerprint);
+        appendField(text, "step", JsonNodeFactory.instance.numberNode(facts.step()));
+        appendField(text, "applied_steps", JsonNodeFactory.instance.numberNode(facts.appliedSteps()));
         ObjectNode data = JsonNodeFactory.instance.objectNode();
-        field(text, "data", data.put("ledger", facts.dataLedger()).put("next_sample", facts.nextSample()));
-        field(text, "tokenizer_digest", JsonNodeFactory.instance.textNode(facts.tokenizerDigest()));
-        field(text, "model", ModelConfigReader.write(facts.model()));
+        appendField(text, "data", data.put("ledger", facts.dataLedger()).put("next_sample", facts.nextSample()));
+        appendField(text, "tokenizer_digest", JsonNodeFactory.instance.textNode(facts.tokenizerDigest()));
+        appendField(text, "model", ModelConfigReader.write(facts.model()));
         if (facts.model().hasLora()) {
-            field(text, "lora", lora(facts));
+            appendField(text, "lora", lora(facts));
         }
-        rows(
+        appendArray(
                 text,
                 "parameters",
                 manifest.parameters().stream().map(ManifestText::row).toList());
-        rows(text, "buckets", manifest.buckets().stream().map(ManifestText::row).toList());
+        appendArray(text, "buckets", manifest.buckets().stream().map(ManifestText::row).toList());
         return text.toString();
     }
 
@@ -108,14 +108,14 @@ public final class ManifestText {
                 nonNegativeInt(lora, "rank"), required(lora, "alpha").asDouble(), targets);
     }
 
-    private static void field(StringBuilder text, String key, JsonNode value) {
+    private static void appendField(StringBuilder text, String key, JsonNode value) {
         text.append(",\n\"").append(key).append("\":").append(value);
     }
 
-    private static void rows(StringBuilder text, String key, List<ObjectNode> rows) {
+    private static void appendArray(StringBuilder text, String key, List<ObjectNode> appendArray) {
         text.append(",\n\"").append(key).append("\":[");
-        for (int i = 0; i < rows.size(); i++) {
-            text.append(i == 0 ? "\n" : ",\n").append(rows.get(i));
+        for (int i = 0; i < appendArray.size(); i++) {
+            text.append(i == 0 ? "\n" : ",\n").append(appendArray.get(i));
         }
         text.append("]");
     }

@@ -33,29 +33,29 @@ public final class GgufArchitecture {
         RopeSpec rope = spec.rope();
         AttentionSpec attention = spec.attention();
         boolean llama3 = rope.scaling() == RopeSpec.Scaling.LLAMA3;
-        refuseIf(
+        rejectIf(
                 feedForward.kind() != FeedForwardKind.RAW,
                 "FFN_type " + feedForward.kind().key() + ", a mixture of experts of Steel-LLM");
-        refuseIf(
+        rejectIf(
                 feedForward.mlp() != MlpKind.RAW,
                 "mlp_type " + feedForward.mlp().key());
         if (rope.scaling() == RopeSpec.Scaling.YARN) {
-            refuseIf(rope.fastTurns() != YARN_BETA_FAST, "YaRN with a beta_fast other than " + YARN_BETA_FAST);
-            refuseIf(rope.slowTurns() != YARN_BETA_SLOW, "YaRN with a beta_slow other than " + YARN_BETA_SLOW);
-            refuseIf(!rope.truncate(), "YaRN with truncate set to false");
+            rejectIf(rope.fastTurns() != YARN_BETA_FAST, "YaRN with a beta_fast other than " + YARN_BETA_FAST);
+            rejectIf(rope.slowTurns() != YARN_BETA_SLOW, "YaRN with a beta_slow other than " + YARN_BETA_SLOW);
+            rejectIf(!rope.truncate(), "YaRN with truncate set to false");
         }
         if (attention.qkNorm()) {
-            refuseIf(attention.bias() != AttentionSpec.Bias.NONE, "Qwen3 with attention_bias");
-            refuseIf(llama3, "Qwen3 with rope_type llama3");
+            rejectIf(attention.bias() != AttentionSpec.Bias.NONE, "Qwen3 with attention_bias");
+            rejectIf(llama3, "Qwen3 with rope_type llama3");
             return new GgufArchitecture(spec, "qwen3");
         }
         // llama.cpp's qwen2 architecture supports neither head_dim nor rope_freqs. Its llama architecture supports
         // both, as well as attention biases.
-        boolean qwen2 = spec.family().equals(ModelSpec.QWEN2) && !spec.hasOwnHeadSize() && !llama3;
+        boolean qwen2 = spec.family().equals(ModelSpec.QWEN2) && !spec.hasCustomHeadDim() && !llama3;
         return new GgufArchitecture(spec, qwen2 ? "qwen2" : LLAMA);
     }
 
-    private static void refuseIf(boolean unsupported, String feature) {
+    private static void rejectIf(boolean unsupported, String feature) {
         if (unsupported) {
             throw new FormatException("the model cannot be exported as GGUF because llama.cpp does not support "
                     + feature + ": export it without --format gguf, and run it with steel serve or transformers");
@@ -75,27 +75,27 @@ public final class GgufArchitecture {
         return name.equals(LLAMA);
     }
 
-    void describe(GgufHeader header) {
+    void writeMetadata(GgufHeader header) {
         AttentionSpec attention = spec.attention();
-        header.putCount(name + ".vocab_size", spec.vocabSize());
-        header.putCount(name + ".block_count", spec.layers());
-        header.putCount(name + ".context_length", spec.maxPositions());
-        header.putCount(name + ".embedding_length", spec.hiddenSize());
-        header.putCount(name + ".feed_forward_length", spec.feedForward().innerSize());
-        header.putCount(name + ".attention.head_count", attention.heads());
-        header.putCount(name + ".attention.head_count_kv", attention.kvHeads());
-        header.putCount(name + ".attention.key_length", attention.headSize());
-        header.putCount(name + ".attention.value_length", attention.headSize());
+        header.putUint32(name + ".vocab_size", spec.vocabSize());
+        header.putUint32(name + ".block_count", spec.layers());
+        header.putUint32(name + ".context_length", spec.maxPositions());
+        header.putUint32(name + ".embedding_length", spec.hiddenSize());
+        header.putUint32(name + ".feed_forward_length", spec.feedForward().innerSize());
+        header.putUint32(name + ".attention.head_count", attention.heads());
+        header.putUint32(name + ".attention.head_count_kv", attention.kvHeads());
+        header.putUint32(name + ".attention.key_length", attention.headSize());
+        header.putUint32(name + ".attention.value_length", attention.headSize());
         header.putFloat(name + ".attention.layer_norm_rms_epsilon", spec.rmsNormEps());
-        header.putCount(name + ".rope.dimension_count", attention.headSize());
+        header.putUint32(name + ".rope.dimension_count", attention.headSize());
         RopeSpec rope = spec.rope();
         header.putFloat(name + ".rope.freq_base", rope.theta());
         if (rope.scaling() == RopeSpec.Scaling.LINEAR || rope.scaling() == RopeSpec.Scaling.YARN) {
-            header.putText(name + ".rope.scaling.type", rope.scaling().key());
+            header.putString(name + ".rope.scaling.type", rope.scaling().key());
             header.putFloat(name + ".rope.scaling.factor", rope.factor());
         }
         if (rope.scaling() == RopeSpec.Scaling.YARN) {
-            header.putCount(name + ".rope.scaling.original_context_length", rope.originalPositions());
+            header.putUint32(name + ".rope.scaling.original_context_length", rope.originalPositions());
             // llama.cpp multiplies this value by YaRN's default attention factor
             double defaultFactor = 1 + 0.1 * StrictMath.log(Math.max(1, rope.factor()));
             header.putFloat(name + ".rope.scaling.attn_factor", rope.attentionFactor() / defaultFactor);
@@ -109,11 +109,11 @@ public final class GgufArchitecture {
         float[] divisors = new float[rope.scaling() == RopeSpec.Scaling.LLAMA3 ? headSize / 2 : 0];
         for (int pair = 0; pair < divisors.length; pair++) {
             double wavelength = 2 * Math.PI * StrictMath.pow(rope.theta(), 2.0 * pair / headSize);
-            double turns = rope.originalPositions() / wavelength;
-            double unscaled = turns <= rope.slowTurns()
+            double rotations = rope.originalPositions() / wavelength;
+            double smoothFactor = rotations <= rope.slowTurns()
                     ? 0
-                    : Math.min(1, (turns - rope.slowTurns()) / (rope.fastTurns() - rope.slowTurns()));
-            divisors[pair] = (float) (1 / ((1 - unscaled) / rope.factor() + unscaled));
+                    : Math.min(1, (rotations - rope.slowTurns()) / (rope.fastTurns() - rope.slowTurns()));
+            divisors[pair] = (float) (1 / ((1 - smoothFactor) / rope.factor() + smoothFactor));
         }
         return divisors;
     }

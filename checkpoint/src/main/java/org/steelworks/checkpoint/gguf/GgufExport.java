@@ -13,11 +13,11 @@ import org.steelworks.checkpoint.store.Store;
  * Writes a GGUF file under a temporary name and renames it when complete. Streams the weights in chunks of about 1 MiB,
  * or of one attention head.
  *
- * @param title the model's name in the file
+ * @param modelName the model's name in the file
  * @param type the tensor type for matrices
  */
 public record GgufExport(
-        String title, ModelLicence licence, GgufArchitecture architecture, GgufVocabulary vocabulary, GgufType type) {
+        String modelName, ModelLicence licence, GgufArchitecture architecture, GgufVocabulary vocabulary, GgufType type) {
 
     private static final int QUANTIZATION_VERSION = 2;
 
@@ -40,10 +40,10 @@ public record GgufExport(
             long bytes = write(tensors, store, temporary);
             store.rename(temporary, name);
             store.syncFolder("");
-            long widened = tensors.stream()
+            long f16FallbackCount = tensors.stream()
                     .filter(tensor -> tensor.shape().rank() > 1 && tensor.type() != type)
                     .count();
-            return new Report(bytes, (int) widened);
+            return new Report(bytes, (int) f16FallbackCount);
         } catch (IOException | RuntimeException e) {
             try {
                 store.delete(temporary);
@@ -63,9 +63,9 @@ public record GgufExport(
             out.write(header().finish(tensors));
             for (GgufTensor tensor : tensors) {
                 long elements = tensor.shape().elements();
-                for (long first = 0; first < elements; first += tensor.chunkElements()) {
-                    int bytes = (int) Math.min(tensor.chunkElements(), elements - first) * Float.BYTES;
-                    tensor.values().read(first, fp32Chunk.clear().limit(bytes));
+                for (long firstElement = 0; firstElement < elements; firstElement += tensor.chunkElements()) {
+                    int bytes = (int) Math.min(tensor.chunkElements(), elements - firstElement) * Float.BYTES;
+                    tensor.values().read(firstElement, fp32Chunk.clear().limit(bytes));
                     encode(tensor, fp32Chunk.rewind(), encoded.clear());
                     out.write(encoded.flip());
                 }
@@ -78,15 +78,15 @@ public record GgufExport(
 
     private GgufHeader header() {
         GgufHeader header = new GgufHeader();
-        header.putText("general.architecture", architecture.name());
-        header.putText("general.name", title);
+        header.putString("general.architecture", architecture.name());
+        header.putString("general.name", modelName);
         for (String key : List.of("license", "license_name", "license_link")) {
-            licence.value(key).ifPresent(value -> header.putText("general." + key.replace('_', '.'), value));
+            licence.value(key).ifPresent(value -> header.putString("general." + key.replace('_', '.'), value));
         }
-        header.putCount("general.file_type", type.fileCode());
-        header.putCount("general.quantization_version", QUANTIZATION_VERSION);
-        architecture.describe(header);
-        vocabulary.describe(header);
+        header.putUint32("general.file_type", type.fileCode());
+        header.putUint32("general.quantization_version", QUANTIZATION_VERSION);
+        architecture.writeMetadata(header);
+        vocabulary.writeMetadata(header);
         return header;
     }
 

@@ -20,59 +20,59 @@ final class GgufHeader {
     private static final int ARRAY = 9;
 
     private final ByteArrayOutputStream body = new ByteArrayOutputStream();
-    private long keys;
+    private long keyCount;
 
     /** The number of zero bytes that follow a header or tensor of this size. */
     static int padding(long bytes) {
         return Math.floorMod(-bytes, ALIGNMENT);
     }
 
-    void putCount(String key, int value) {
+    void putUint32(String key, int value) {
         key(key, UINT32);
-        int32(value);
+        writeInt32(value);
     }
 
     void putFloat(String key, double value) {
         key(key, FLOAT32);
-        int32(Float.floatToRawIntBits((float) value));
+        writeInt32(Float.floatToRawIntBits((float) value));
     }
 
-    void putFlag(String key, boolean value) {
+    void putBoolean(String key, boolean value) {
         key(key, BOOL);
         body.write(value ? 1 : 0);
     }
 
-    void putText(String key, String value) {
+    void putString(String key, String value) {
         key(key, STRING);
-        text(value);
+        writeString(value);
     }
 
-    void putTexts(String key, List<String> values) {
-        array(key, STRING, values.size());
-        values.forEach(this::text);
+    void putStrings(String key, List<String> values) {
+        writeArrayHeader(key, STRING, values.size());
+        values.forEach(this::writeString);
     }
 
     void putFloats(String key, List<Float> values) {
-        array(key, FLOAT32, values.size());
-        values.forEach(value -> int32(Float.floatToRawIntBits(value)));
+        writeArrayHeader(key, FLOAT32, values.size());
+        values.forEach(value -> writeInt32(Float.floatToRawIntBits(value)));
     }
 
     void putIntegers(String key, List<Integer> values) {
-        array(key, INT32, values.size());
-        values.forEach(this::int32);
+        writeArrayHeader(key, INT32, values.size());
+        values.forEach(this::writeInt32);
     }
 
     /** Appends the directory and returns the padded header. The builder must not be used afterwards. */
     ByteBuffer finish(List<GgufTensor> tensors) {
         long offset = 0;
         for (GgufTensor tensor : tensors) {
-            text(tensor.name());
-            int32(tensor.shape().rank());
+            writeString(tensor.name());
+            writeInt32(tensor.shape().rank());
             for (int axis = tensor.shape().rank() - 1; axis >= 0; axis--) {
-                int64(tensor.shape().extent(axis));
+                writeInt64(tensor.shape().extent(axis));
             }
-            int32(tensor.type().tensorCode());
-            int64(offset);
+            writeInt32(tensor.type().tensorCode());
+            writeInt64(offset);
             offset += tensor.bytes() + padding(tensor.bytes());
         }
         int size = 2 * Integer.BYTES + 2 * Long.BYTES + body.size();
@@ -81,35 +81,35 @@ final class GgufHeader {
                 .putInt(MAGIC)
                 .putInt(VERSION)
                 .putLong(tensors.size())
-                .putLong(keys)
+                .putLong(keyCount)
                 .put(body.toByteArray())
                 .clear();
     }
 
-    private void array(String key, int type, int length) {
+    private void writeArrayHeader(String key, int type, int length) {
         key(key, ARRAY);
-        int32(type);
-        int64(length);
+        writeInt32(type);
+        writeInt64(length);
     }
 
     private void key(String key, int type) {
-        keys++;
-        text(key);
-        int32(type);
+        keyCount++;
+        writeString(key);
+        writeInt32(type);
     }
 
-    private void text(String value) {
+    private void writeString(String value) {
         byte[] bytes = value.getBytes(StandardCharsets.UTF_8);
-        int64(bytes.length);
+        writeInt64(bytes.length);
         body.writeBytes(bytes);
     }
 
-    private void int64(long value) {
-        int32((int) value);
-        int32((int) (value >>> Integer.SIZE));
+    private void writeInt64(long value) {
+        writeInt32((int) value);
+        writeInt32((int) (value >>> Integer.SIZE));
     }
 
-    private void int32(int value) {
+    private void writeInt32(int value) {
         for (int shift = 0; shift < Integer.SIZE; shift += Byte.SIZE) {
             body.write(value >>> shift);
         }

@@ -19,8 +19,8 @@ import org.steelworks.core.tensor.Shape;
 final class GgufTensors {
 
     private static final int CHUNK_ELEMENTS = 1 << 18;
-    private static final Pattern NAME = Pattern.compile("(?:model\\.layers\\.(\\d+)\\.)?(.+)(\\.weight|\\.bias)");
-    private static final Map<String, String> NAMES = Map.ofEntries(
+    private static final Pattern PARAMETER_NAME = Pattern.compile("(?:model\\.layers\\.(\\d+)\\.)?(.+)(\\.weight|\\.bias)");
+    private static final Map<String, String> GGUF_NAMES = Map.ofEntries(
             Map.entry("model.embed_tokens", "token_embd"),
             Map.entry("model.norm", "output_norm"),
             Map.entry("lm_head", "output"),
@@ -35,7 +35,7 @@ final class GgufTensors {
             Map.entry("mlp.gate_proj", "ffn_gate"),
             Map.entry("mlp.up_proj", "ffn_up"),
             Map.entry("mlp.down_proj", "ffn_down"));
-    private static final Set<String> ROTATED = Set.of("attn_q", "attn_k");
+    private static final Set<String> ROPE_PROJECTIONS = Set.of("attn_q", "attn_k");
 
     private GgufTensors() {}
 
@@ -63,22 +63,22 @@ final class GgufTensors {
 
     private static GgufTensor tensor(
             GgufArchitecture architecture, Parameter parameter, WeightSource weights, GgufType requestedType) {
-        Matcher parts = NAME.matcher(parameter.name());
-        String part = parts.matches() ? NAMES.get(parts.group(2)) : null;
-        if (part == null) {
+        Matcher matcher = PARAMETER_NAME.matcher(parameter.name());
+        String ggufModule = matcher.matches() ? GGUF_NAMES.get(matcher.group(2)) : null;
+        if (ggufModule == null) {
             throw new FormatException("the model cannot be exported as GGUF because llama.cpp has no tensor for "
                     + parameter.name() + ": export it without --format gguf");
         }
-        String name = (parts.group(1) == null ? "" : "blk." + parts.group(1) + ".") + part + parts.group(3);
+        String name = (matcher.group(1) == null ? "" : "blk." + matcher.group(1) + ".") + ggufModule + matcher.group(3);
         Shape shape = parameter.shape();
-        int row = shape.rank() == 1 ? 1 : Math.toIntExact(shape.extent(1));
-        GgufType type = shape.rank() == 1 ? GgufType.F32 : requestedType.fitsRow(row) ? requestedType : GgufType.F16;
+        int rowLength = shape.rank() == 1 ? 1 : Math.toIntExact(shape.extent(1));
+        GgufType type = shape.rank() == 1 ? GgufType.F32 : requestedType.supportsRowLength(rowLength) ? requestedType : GgufType.F16;
         GgufTensor.Values values = (first, out) -> weights.read(parameter, first, out);
-        if (architecture.rotatesAdjacentPairs() && ROTATED.contains(part)) {
+        if (architecture.rotatesAdjacentPairs() && ROPE_PROJECTIONS.contains(ggufModule)) {
             int headSize = architecture.spec().attention().headSize();
-            return new GgufTensor(name, shape, type, headSize * row, interleaved(values, headSize));
+            return new GgufTensor(name, shape, type, headSize * rowLength, interleaved(values, headSize));
         }
-        return new GgufTensor(name, shape, type, Math.max(1, CHUNK_ELEMENTS / row) * row, values);
+        return new GgufTensor(name, shape, type, Math.max(1, CHUNK_ELEMENTS / rowLength) * rowLength, values);
     }
 
     /**

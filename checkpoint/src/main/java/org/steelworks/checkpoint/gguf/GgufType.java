@@ -29,8 +29,8 @@ public enum GgufType {
     }
 
     /** Parses a user-supplied type name. Returns empty if it is unknown. */
-    public static Optional<GgufType> of(String word) {
-        return switch (word.toLowerCase(Locale.ROOT)) {
+    public static Optional<GgufType> of(String typeName) {
+        return switch (typeName.toLowerCase(Locale.ROOT)) {
             case "f32", "float32" -> Optional.of(F32);
             case "f16", "float16" -> Optional.of(F16);
             case "bf16", "bfloat16" -> Optional.of(BF16);
@@ -54,7 +54,7 @@ public enum GgufType {
     }
 
     /** Whether a row of this length consists of whole blocks. */
-    boolean fitsRow(long elements) {
+    boolean supportsRowLength(long elements) {
         return elements % blockElements == 0;
     }
 
@@ -74,7 +74,7 @@ public enum GgufType {
             case F16 -> {
                 while (in.hasRemaining()) {
                     float value = in.getFloat();
-                    out.putShort(finiteHalf(value, value));
+                    out.putShort(toFiniteFp16(value, value));
                 }
             }
             case Q8_0 -> {
@@ -87,17 +87,17 @@ public enum GgufType {
     }
 
     private static void quantize(ByteBuffer in, float[] block, ByteBuffer out) {
-        float largest = 0;
+        float absMax = 0;
         for (int i = 0; i < block.length; i++) {
             block[i] = in.getFloat();
-            largest = Math.max(largest, Math.abs(block[i]));
+            absMax = Math.max(absMax, Math.abs(block[i]));
         }
-        float scale = largest / Byte.MAX_VALUE;
-        float inverse = scale == 0 ? 0 : 1 / scale;
-        out.putShort(finiteHalf(scale, largest));
+        float scale = absMax / Byte.MAX_VALUE;
+        float inverseScale = scale == 0 ? 0 : 1 / scale;
+        out.putShort(toFiniteFp16(scale, absMax));
         for (float value : block) {
             // ggml rounds ties away from zero
-            int magnitude = Math.round(Math.abs(value * inverse));
+            int magnitude = Math.round(Math.abs(value * inverseScale));
             out.put((byte) (value < 0 ? -magnitude : magnitude));
         }
     }
@@ -106,7 +106,7 @@ public enum GgufType {
      * Converts to IEEE binary16, rounding to nearest with ties to even. If the result is not finite, throws an
      * exception that reports {@code weight}.
      */
-    private static short finiteHalf(float value, float weight) {
+    private static short toFiniteFp16(float value, float weight) {
         // Subnormal numbers share the exponent -14. A significand that rounds up to 2048 carries into the exponent.
         int exponent = Math.max(-14, Math.getExponent(value));
         int significand = (int) Math.rint(Math.scalb(Math.abs(value), 10 - exponent));

@@ -6,20 +6,20 @@ import java.util.List;
  * The tokenizer metadata of a GGUF file.
  *
  * @param tokens one token per embedding row
- * @param bos the BOS token id, or -1 if there is none
+ * @param bosTokenId the BOS token id, or -1 if there is none
  * @param addBos whether BOS is prepended to a plain prompt
- * @param ends the distinct EOS token ids. The first is the {@code eos_token} of the chat template
+ * @param eosTokenIds the distinct EOS token ids. The first is the {@code eos_token} of the chat template
  * @param chatTemplate the Jinja chat template, or null
  */
 public record GgufVocabulary(
         GgufSegmentation segmentation,
         List<Token> tokens,
-        int bos,
+        int bosTokenId,
         boolean addBos,
-        List<Integer> ends,
+        List<Integer> eosTokenIds,
         String chatTemplate) {
 
-    private static final List<String> END_KEYS = List.of("eos_token_id", "eot_token_id", "eom_token_id");
+    private static final List<String> EOS_KEYS = List.of("eos_token_id", "eot_token_id", "eom_token_id");
     private static final String PREFIX = "tokenizer.ggml.";
 
     /** How llama.cpp treats a token. */
@@ -47,41 +47,41 @@ public record GgufVocabulary(
     public record Token(String text, Kind kind) {}
 
     /** Returns the EOS token ids that are not exported, because GGUF has only three keys for them. */
-    public List<Integer> omittedEnds() {
-        return ends.stream().skip(END_KEYS.size()).toList();
+    public List<Integer> omittedEosTokenIds() {
+        return eosTokenIds.stream().skip(EOS_KEYS.size()).toList();
     }
 
-    private void describeTokens(GgufHeader header, String model, String preTokenizer) {
-        header.putText(PREFIX + "model", model);
-        header.putText(PREFIX + "pre", preTokenizer);
-        header.putTexts(PREFIX + "tokens", tokens.stream().map(Token::text).toList());
+    private void writeTokens(GgufHeader header, String model, String preTokenizer) {
+        header.putString(PREFIX + "model", model);
+        header.putString(PREFIX + "pre", preTokenizer);
+        header.putStrings(PREFIX + "tokens", tokens.stream().map(Token::text).toList());
         header.putIntegers(
                 PREFIX + "token_type",
                 tokens.stream().map(token -> token.kind().code).toList());
     }
 
-    void describe(GgufHeader header) {
-        if (segmentation instanceof GgufSegmentation.ByteLevel bytes) {
-            describeTokens(header, "gpt2", bytes.preTokenizer());
-            header.putTexts(PREFIX + "merges", bytes.merges());
-        } else if (segmentation instanceof GgufSegmentation.SentencePiece pieces) {
-            describeTokens(header, "llama", "default");
-            header.putFloats(PREFIX + "scores", pieces.scores());
-            header.putFlag(PREFIX + "add_space_prefix", pieces.spacePrefix());
+    void writeMetadata(GgufHeader header) {
+        if (segmentation instanceof GgufSegmentation.ByteLevel byteLevel) {
+            writeTokens(header, "gpt2", byteLevel.preTokenizer());
+            header.putStrings(PREFIX + "merges", byteLevel.merges());
+        } else if (segmentation instanceof GgufSegmentation.SentencePiece sentencePiece) {
+            writeTokens(header, "llama", "default");
+            header.putFloats(PREFIX + "scores", sentencePiece.scores());
+            header.putBoolean(PREFIX + "add_space_prefix", sentencePiece.spacePrefix());
         }
-        int unknown = tokens.stream().map(Token::kind).toList().indexOf(Kind.UNKNOWN);
-        if (unknown >= 0) {
-            header.putCount(PREFIX + "unknown_token_id", unknown);
+        int unknownTokenId = tokens.stream().map(Token::kind).toList().indexOf(Kind.UNKNOWN);
+        if (unknownTokenId >= 0) {
+            header.putUint32(PREFIX + "unknown_token_id", unknownTokenId);
         }
-        if (bos >= 0) {
-            header.putCount(PREFIX + "bos_token_id", bos);
+        if (bosTokenId >= 0) {
+            header.putUint32(PREFIX + "bos_token_id", bosTokenId);
         }
-        for (int i = 0; i < Math.min(ends.size(), END_KEYS.size()); i++) {
-            header.putCount(PREFIX + END_KEYS.get(i), ends.get(i));
+        for (int i = 0; i < Math.min(eosTokenIds.size(), EOS_KEYS.size()); i++) {
+            header.putUint32(PREFIX + EOS_KEYS.get(i), eosTokenIds.get(i));
         }
-        header.putFlag(PREFIX + "add_bos_token", addBos);
+        header.putBoolean(PREFIX + "add_bos_token", addBos);
         if (chatTemplate != null) {
-            header.putText("tokenizer.chat_template", chatTemplate);
+            header.putString("tokenizer.chat_template", chatTemplate);
         }
     }
 }

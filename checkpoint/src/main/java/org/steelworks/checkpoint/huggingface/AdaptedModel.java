@@ -36,19 +36,19 @@ import org.steelworks.core.spec.ModelSpec;
  */
 public final class AdaptedModel implements WeightSource, Closeable {
     /** The subfolder of a run that holds a copy of its starting model. */
-    public static final String START = KeptInputs.START;
+    public static final String INITIAL_MODEL_FOLDER = KeptInputs.INITIAL_MODEL_FOLDER;
 
     /**
      * The number of folder levels searched for the run: the checkpoint, the folder of checkpoints and the run folder.
      */
-    private static final int RUN_LEVELS = 3;
+    private static final int RUN_SEARCH_DEPTH = 3;
 
     private final String name;
     private final ModelImport base;
     private final LoraAdapter adapter;
     private final LoraSpec lora;
     private String baseDigest;
-    private boolean checked;
+    private boolean baseVerified;
     private boolean baseDiffers;
 
     private AdaptedModel(String name, ModelImport base, LoraAdapter adapter, LoraSpec lora, String baseDigest) {
@@ -76,7 +76,7 @@ public final class AdaptedModel implements WeightSource, Closeable {
     public static AdaptedModel of(CheckpointFolder checkpoint, Path baseOverride) throws IOException {
         CheckpointFacts facts = checkpoint.manifest().facts();
         LoraAdapter adapter;
-        try (CheckpointWeights weights = CheckpointWeights.checking(checkpoint)) {
+        try (CheckpointWeights weights = CheckpointWeights.verifying(checkpoint)) {
             adapter = LoraAdapter.read(ParameterTable.of(facts.model()), weights::read);
         }
         Path folder = baseOverride == null ? baseFolder(checkpoint) : baseOverride;
@@ -84,7 +84,7 @@ public final class AdaptedModel implements WeightSource, Closeable {
             throw new NoSuchFileException(
                     checkpoint.name() + " holds a LoRA adapter, and its base model is no longer in " + folder
                             + ": restore that folder, give another with --base, or copy the model to the folder "
-                            + START + " of the run");
+                            + INITIAL_MODEL_FOLDER + " of the run");
         }
         ModelSpec spec = facts.model().base();
         if (baseOverride != null) {
@@ -115,12 +115,12 @@ public final class AdaptedModel implements WeightSource, Closeable {
         try {
             return ModelImport.readSpec(base);
         } catch (IllegalArgumentException | FormatException e) {
-            throw new FormatException(unusableBase(adapter, e.getMessage(), hint), e);
+            throw new FormatException(unusableBaseMessage(adapter, e.getMessage(), hint), e);
         }
     }
 
     /** The message for a base model that cannot be loaded, such as a quantized one. */
-    public static String unusableBase(String adapter, String cause, String hint) {
+    public static String unusableBaseMessage(String adapter, String cause, String hint) {
         return "the base model of the adapter " + adapter + " cannot be used (" + cause + "): give another base "
                 + hint;
     }
@@ -137,9 +137,9 @@ public final class AdaptedModel implements WeightSource, Closeable {
         Path recorded = Path.of(checkpoint.manifest().facts().base().folder());
         List<Path> candidates = new ArrayList<>();
         Stream.iterate(Path.of(checkpoint.name()).toAbsolutePath().normalize(), Objects::nonNull, Path::getParent)
-                .limit(RUN_LEVELS)
+                .limit(RUN_SEARCH_DEPTH)
                 .filter(run -> Files.exists(run.resolve(StepLedgerFile.FILE)))
-                .forEach(run -> candidates.add(run.resolve(START)));
+                .forEach(run -> candidates.add(run.resolve(INITIAL_MODEL_FOLDER)));
         candidates.add(recorded);
         HubName.ofSnapshot(recorded).flatMap(HubCache.ofProcess()::snapshot).ifPresent(candidates::add);
         return candidates.stream()
@@ -157,8 +157,8 @@ public final class AdaptedModel implements WeightSource, Closeable {
      */
     public static AdaptedModel ofPeft(Path folder, Path baseOverride) throws IOException {
         PeftConfig config = PeftConfig.read(folder, baseOverride);
-        Path files = config.baseFolder();
-        ModelImport base = ModelImport.open(files, baseSpec(folder.toString(), files, PeftConfig.BASE_OVERRIDE_HINT));
+        Path baseFolder = config.baseFolder();
+        ModelImport base = ModelImport.open(baseFolder, baseSpec(folder.toString(), baseFolder, PeftConfig.BASE_OVERRIDE_HINT));
         try {
             return new AdaptedModel(folder.toString(), base, PeftWeights.read(config, base), null, config.baseDigest());
         } catch (IOException | RuntimeException e) {
@@ -215,12 +215,12 @@ public final class AdaptedModel implements WeightSource, Closeable {
                     + " (the digest of those weights is " + digest.hex() + ", the adapter needs " + baseDigest
                     + "): put the model that it was trained on there, or choose a base with --base");
         }
-        checked = true;
+        baseVerified = true;
     }
 
     /** Reads the base model and verifies its digest, unless it is already verified or the adapter records no digest. */
     void checkBase() throws IOException {
-        if (!checked && baseDigest != null) {
+        if (!baseVerified && baseDigest != null) {
             checkBase(base.digest());
         }
     }
@@ -230,14 +230,14 @@ public final class AdaptedModel implements WeightSource, Closeable {
         if (baseDigest == null) {
             return;
         }
-        String trainedOn = baseDigest;
+        String recordedDigest = baseDigest;
         baseDigest = base.digest().hex();
-        checked = true;
-        baseDiffers = !baseDigest.equals(trainedOn);
+        baseVerified = true;
+        baseDiffers = !baseDigest.equals(recordedDigest);
     }
 
     /** Whether the accepted base is known to differ from the one that the adapter was trained on. */
-    public boolean hasOtherBase() {
+    public boolean hasDifferentBase() {
         return baseDiffers;
     }
 
@@ -265,7 +265,7 @@ public final class AdaptedModel implements WeightSource, Closeable {
         checkBase();
         FloatBuffer range = out.slice().order(ByteOrder.LITTLE_ENDIAN).asFloatBuffer();
         base.read(parameter, first, out);
-        adapter.addTo(parameter, first, range);
+        adapter.mergeInto(parameter, first, range);
     }
 
     @Override

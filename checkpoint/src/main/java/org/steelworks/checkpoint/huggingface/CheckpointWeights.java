@@ -25,9 +25,9 @@ public final class CheckpointWeights implements WeightSource, Closeable {
         this.reader = reader;
     }
 
-    /** Weights that are verified as they are read; see {@link StateReader#checking}. */
-    public static CheckpointWeights checking(CheckpointFolder checkpoint) throws IOException {
-        return new CheckpointWeights(checkpoint, StateReader.checking(checkpoint));
+    /** Weights that are verified as they are read; see {@link StateReader#withVerification}. */
+    public static CheckpointWeights verifying(CheckpointFolder checkpoint) throws IOException {
+        return new CheckpointWeights(checkpoint, StateReader.withVerification(checkpoint));
     }
 
     @Override

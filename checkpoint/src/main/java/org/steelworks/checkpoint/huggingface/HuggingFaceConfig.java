@@ -15,37 +15,37 @@ final class HuggingFaceConfig {
     private HuggingFaceConfig() {}
 
     static ObjectNode config(ModelSpec spec, DType dtype) {
-        ObjectNode config = ModelFamilies.of(spec).export(spec);
-        return config.put("torch_dtype", torchName(dtype)).put("dtype", torchName(dtype));
+        ObjectNode config = ModelFamilies.of(spec).exportConfig(spec);
+        return config.put("torch_dtype", torchDtypeName(dtype)).put("dtype", torchDtypeName(dtype));
     }
 
     /**
      * Returns Steel-LLM's generation settings. Qwen2's BOS token is its end-of-text token, so it also serves as an EOS
      * and padding token.
      */
-    static ObjectNode generation(ModelSpec spec, boolean doSample) {
-        ObjectNode generation = JsonNodeFactory.instance.objectNode();
-        generation.put("do_sample", doSample);
+    static ObjectNode generationConfig(ModelSpec spec, boolean doSample) {
+        ObjectNode generationConfig = JsonNodeFactory.instance.objectNode();
+        generationConfig.put("do_sample", doSample);
         if (doSample) {
-            generation.put("top_p", 0.8).put("repetition_penalty", 1.1);
+            generationConfig.put("top_p", 0.8).put("repetition_penalty", 1.1);
         }
         boolean qwen2 = spec.family().equals(ModelSpec.QWEN2);
         if (spec.eosId() >= 0) {
-            ArrayNode eosIds = generation.putArray("eos_token_id").add(spec.eosId());
+            ArrayNode eosIds = generationConfig.putArray("eos_token_id").add(spec.eosId());
             if (qwen2 && spec.bosId() >= 0 && spec.bosId() != spec.eosId()) {
                 eosIds.add(spec.bosId());
             }
         }
         if (spec.bosId() >= 0) {
-            generation.put("bos_token_id", spec.bosId());
+            generationConfig.put("bos_token_id", spec.bosId());
             if (qwen2) {
-                generation.put("pad_token_id", spec.bosId());
+                generationConfig.put("pad_token_id", spec.bosId());
             }
         }
-        return generation;
+        return generationConfig;
     }
 
-    static String torchName(DType dtype) {
+    static String torchDtypeName(DType dtype) {
         return switch (dtype) {
             case F32 -> "float32";
             case BF16 -> "bfloat16";

@@ -35,7 +35,7 @@ public record ModelCard(String title, List<String> origin, List<Score> scores, M
     }
 
     /** The text of {@code README.md}. */
-    String text(ModelSpec spec, DType dtype, boolean tokenizer) {
+    String text(ModelSpec spec, DType dtype, boolean hasTokenizer) {
         StringBuilder text = new StringBuilder(2048);
         text.append("---\n")
                 .append(licenceFor(spec).metadata())
@@ -44,9 +44,9 @@ public record ModelCard(String title, List<String> origin, List<Score> scores, M
                 .append(title)
                 .append("\n\n");
         origin.forEach(line -> text.append("- ").append(line).append('\n'));
-        architecture(text, spec, dtype);
-        evaluation(text);
-        usage(text, spec, tokenizer);
+        appendArchitecture(text, spec, dtype);
+        appendEvaluation(text);
+        appendUsage(text, spec, hasTokenizer);
         return text.toString();
     }
 
@@ -60,42 +60,42 @@ public record ModelCard(String title, List<String> origin, List<Score> scores, M
                 .append("\n\n");
         origin.forEach(line -> text.append("- ").append(line).append('\n'));
         text.append("\n## Adapter\n\n| item | value |\n|---|---|\n");
-        row(text, "base model", base);
-        row(text, "rank", lora.rank());
-        row(text, "alpha", lora.alpha());
-        row(text, "targets", String.join(", ", lora.targets()));
-        evaluation(text);
+        appendRow(text, "base model", base);
+        appendRow(text, "rank", lora.rank());
+        appendRow(text, "alpha", lora.alpha());
+        appendRow(text, "targets", String.join(", ", lora.targets()));
+        appendEvaluation(text);
         return text.append("\n## Use\n\n```python\nfrom peft import AutoPeftModelForCausalLM\n\n")
                 .append("model = AutoPeftModelForCausalLM.from_pretrained(\"PATH\")\n```\n")
                 .toString();
     }
 
-    private static void architecture(StringBuilder text, ModelSpec spec, DType dtype) {
+    private static void appendArchitecture(StringBuilder text, ModelSpec spec, DType dtype) {
         text.append("\n## Architecture\n\n| item | value |\n|---|---|\n");
-        row(text, "model type", ModelFamilies.of(spec).modelType());
-        row(text, "parameters", ParameterTable.of(spec).elements());
-        row(text, "layers", spec.layers());
-        row(text, "hidden size", spec.hiddenSize());
-        row(text, "intermediate size", spec.feedForward().innerSize());
-        row(
+        appendRow(text, "model type", ModelFamilies.of(spec).modelType());
+        appendRow(text, "parameters", ParameterTable.of(spec).elements());
+        appendRow(text, "layers", spec.layers());
+        appendRow(text, "hidden size", spec.hiddenSize());
+        appendRow(text, "intermediate size", spec.feedForward().innerSize());
+        appendRow(
                 text,
                 "attention heads / key-value heads",
                 spec.attention().heads() + " / " + spec.attention().kvHeads());
-        row(
+        appendRow(
                 text,
                 "feed-forward",
                 spec.feedForward().kind().key() + " with "
                         + spec.feedForward().mlp().key() + " experts");
-        row(text, "vocabulary", spec.vocabSize());
-        row(text, "context length", spec.maxPositionEmbeddings());
-        row(text, "weights", HuggingFaceConfig.torchName(dtype));
+        appendRow(text, "vocabulary", spec.vocabSize());
+        appendRow(text, "context length", spec.maxPositionEmbeddings());
+        appendRow(text, "weights", HuggingFaceConfig.torchDtypeName(dtype));
     }
 
-    private static void row(StringBuilder text, String item, Object value) {
+    private static void appendRow(StringBuilder text, String item, Object value) {
         text.append("| ").append(item).append(" | ").append(value).append(" |\n");
     }
 
-    private void evaluation(StringBuilder text) {
+    private void appendEvaluation(StringBuilder text) {
         text.append("\n## Evaluation\n\n");
         if (scores.isEmpty()) {
             text.append("No evaluation was run on these weights.\n");
@@ -108,14 +108,14 @@ public record ModelCard(String title, List<String> origin, List<Score> scores, M
         }
     }
 
-    private static void usage(StringBuilder text, ModelSpec spec, boolean tokenizer) {
+    private static void appendUsage(StringBuilder text, ModelSpec spec, boolean hasTokenizer) {
         String trust = ModelFamilies.of(spec).needsModellingFile() ? ", trust_remote_code=True" : "";
         text.append("\n## Use\n\n```python\nfrom transformers import AutoModelForCausalLM")
-                .append(tokenizer ? ", AutoTokenizer" : "")
+                .append(hasTokenizer ? ", AutoTokenizer" : "")
                 .append("\n\nmodel = AutoModelForCausalLM.from_pretrained(\"PATH\"")
                 .append(trust)
                 .append(")\n");
-        if (tokenizer) {
+        if (hasTokenizer) {
             text.append("tokenizer = AutoTokenizer.from_pretrained(\"PATH\"")
                     .append(trust)
                     .append(")\n");

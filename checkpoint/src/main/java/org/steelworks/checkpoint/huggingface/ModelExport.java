@@ -123,11 +123,11 @@ public final class ModelExport {
         ParameterTable table = ParameterTable.of(spec.withLora(lora));
         Path base = model.exportedBase();
         Map<String, byte[]> smallFiles = new LinkedHashMap<>();
-        smallFiles.put(PeftConfig.FILE, json(PeftConfig.write(lora, base)));
-        smallFiles.put(PeftConfig.BASE_FILE, json(PeftConfig.writeBase(model.baseDigest())));
+        smallFiles.put(PeftConfig.FILE, json(PeftConfig.toJson(lora, base)));
+        smallFiles.put(PeftConfig.BASE_FILE, json(PeftConfig.baseDigestJson(model.baseDigest())));
         smallFiles.put(
                 "generation_config.json",
-                json(usage.generationOr(HuggingFaceConfig.generation(spec, settings.draws()))));
+                json(usage.generationConfigOrDefault(HuggingFaceConfig.generationConfig(spec, settings.draws()))));
         if (settings.tokenizer() != null) {
             smallFiles.putAll(TokenizerFiles.read(settings.tokenizer(), usage.chat()));
         }
@@ -143,10 +143,10 @@ public final class ModelExport {
 
     /** Verifies the written folder before it is renamed to its final name. */
     private interface Check {
-        void of(Path written) throws IOException;
+        void verify(Path written) throws IOException;
     }
 
-    private Report publish(List<ExportFile> content, ParameterTable table, Path target, Check check)
+    private Report publish(List<ExportFile> content, ParameterTable table, Path target, Check verifier)
             throws IOException {
         Path folder = target.toAbsolutePath().normalize();
         Store store = new DirectoryStore(folder.getParent());
@@ -161,7 +161,7 @@ public final class ModelExport {
         store.makeFolder(temporary);
         try {
             List<String> files = write(content, store, temporary);
-            check.of(folder.resolveSibling(temporary));
+            verifier.verify(folder.resolveSibling(temporary));
             new AtomicPublish(store).folder("", temporary, name);
             return new Report(
                     folder,
@@ -184,7 +184,7 @@ public final class ModelExport {
         smallFiles.put("config.json", json(HuggingFaceConfig.config(spec, settings.dtype())));
         smallFiles.put(
                 "generation_config.json",
-                json(usage.generationOr(HuggingFaceConfig.generation(spec, settings.draws()))));
+                json(usage.generationConfigOrDefault(HuggingFaceConfig.generationConfig(spec, settings.draws()))));
         if (ModelFamilies.of(spec).needsModellingFile()) {
             smallFiles.put(
                     HuggingFaceConfig.MODELLING_FILE,
@@ -206,7 +206,7 @@ public final class ModelExport {
                     plan.fileName(shard), header.fileBytes(), new ShardContent(header, table::find, weights)));
         }
         if (plan.shards().size() > 1) {
-            smallFiles.put(ShardPlan.INDEX, json(index(plan)));
+            smallFiles.put(ShardPlan.INDEX_FILE, json(index(plan)));
         }
         smallFiles.forEach((name, bytes) -> files.add(ExportFile.of(name, bytes)));
         return files;
@@ -250,11 +250,11 @@ public final class ModelExport {
 
     /** Reads the folder as an import would and compares every stored byte with the source. */
     private void compare(ModelSpec spec, WeightSource weights, Path folder) throws IOException {
-        ModelSpec read = ModelImport.readSpec(folder);
-        ModelSpec written = ModelFamilies.of(spec).exported(spec);
-        if (!read.equals(written)) {
+        ModelSpec actualSpec = ModelImport.readSpec(folder);
+        ModelSpec expectedSpec = ModelFamilies.of(spec).exportedSpec(spec);
+        if (!actualSpec.equals(expectedSpec)) {
             throw new FormatException(
-                    folder + ": config.json reads back as " + read + ", but it was written as " + written);
+                    folder + ": config.json reads back as " + actualSpec + ", but it was written as " + expectedSpec);
         }
         ElementType type = ElementType.of(settings.dtype());
         Chunks chunks = new Chunks(type);
@@ -277,7 +277,7 @@ public final class ModelExport {
     /** Iterates over a parameter in chunks converted to the export type. */
     private static final class Chunks {
         private interface ChunkConsumer {
-            void with(long firstElement, ByteBuffer bytes) throws IOException;
+            void accept(long firstElement, ByteBuffer bytes) throws IOException;
         }
 
         private final ElementType type;
@@ -295,7 +295,7 @@ public final class ModelExport {
                 fp32Chunk.clear().limit(count * Float.BYTES);
                 weights.read(parameter, first, fp32Chunk);
                 Narrowing.narrow(type, fp32Chunk.flip(), convertedChunk.clear());
-                consumer.with(first, convertedChunk.flip());
+                consumer.accept(first, convertedChunk.flip());
             }
         }
 

@@ -73,7 +73,7 @@ public final class ModelImport implements WeightSource, Closeable {
         ModelImport model = new ModelImport(folder, spec);
         try {
             model.openFiles();
-            model.check();
+            model.validateTensors();
             model.checkTiedHead();
             return model;
         } catch (IOException | RuntimeException e) {
@@ -147,11 +147,11 @@ public final class ModelImport implements WeightSource, Closeable {
     public void read(Parameter parameter, long first, ByteBuffer out) throws IOException {
         out.order(ByteOrder.LITTLE_ENDIAN);
         TensorLocation location = location(parameter);
-        int width = location.tensor().type().bytes();
+        int elementBytes = location.tensor().type().bytes();
         for (long offset = first; out.hasRemaining(); ) {
-            int count = Math.min(CHUNK_BYTES / width, out.remaining() / Float.BYTES);
-            chunk.clear().limit(count * width);
-            location.file().read(location.tensor(), offset * width, chunk);
+            int count = Math.min(CHUNK_BYTES / elementBytes, out.remaining() / Float.BYTES);
+            chunk.clear().limit(count * elementBytes);
+            location.file().read(location.tensor(), offset * elementBytes, chunk);
             Narrowing.widen(location.tensor().type(), chunk.flip(), out);
             offset += count;
         }
@@ -193,14 +193,14 @@ public final class ModelImport implements WeightSource, Closeable {
     }
 
     private void openFiles() throws IOException {
-        if (Files.exists(folder.resolve(ShardPlan.INDEX))) {
+        if (Files.exists(folder.resolve(ShardPlan.INDEX_FILE))) {
             for (Map.Entry<String, Set<String>> file : weightMap().entrySet()) {
                 add(openFile(file.getKey()), file.getValue());
             }
-        } else if (Files.exists(folder.resolve(ShardPlan.SINGLE), LinkOption.NOFOLLOW_LINKS)) {
-            add(openFile(ShardPlan.SINGLE), null);
+        } else if (Files.exists(folder.resolve(ShardPlan.SINGLE_FILE), LinkOption.NOFOLLOW_LINKS)) {
+            add(openFile(ShardPlan.SINGLE_FILE), null);
         } else {
-            throw new FormatException(folder + " holds neither " + ShardPlan.SINGLE + " nor " + ShardPlan.INDEX
+            throw new FormatException(folder + " holds neither " + ShardPlan.SINGLE_FILE + " nor " + ShardPlan.INDEX_FILE
                     + ": save the model with safe_serialization; pickled weights (.bin, .pth) are not supported");
         }
     }
@@ -220,7 +220,7 @@ public final class ModelImport implements WeightSource, Closeable {
 
     /** Reads the shard index as a map from file name to tensor names. */
     private Map<String, Set<String>> weightMap() throws IOException {
-        Path file = folder.resolve(ShardPlan.INDEX);
+        Path file = folder.resolve(ShardPlan.INDEX_FILE);
         JsonNode map = CanonicalJson.read(Files.readString(file, StandardCharsets.UTF_8), file.toString())
                 .path("weight_map");
         if (!map.isObject() || map.isEmpty()) {
@@ -241,20 +241,20 @@ public final class ModelImport implements WeightSource, Closeable {
 
     private void add(SafetensorsReader file, Set<String> indexedNames) {
         files.add(file);
-        TreeSet<String> found = new TreeSet<>();
+        TreeSet<String> tensorNames = new TreeSet<>();
         for (SafetensorsHeader.Entry tensor : file.header().entries()) {
-            found.add(tensor.name());
+            tensorNames.add(tensor.name());
             if (locations.put(tensor.name(), new TensorLocation(file, tensor)) != null) {
                 throw new FormatException(file.name() + ": tensor " + tensor.name() + " is in another file too");
             }
         }
-        if (indexedNames != null && !indexedNames.equals(found)) {
-            throw new FormatException(file.name() + ": does not hold the tensors that " + ShardPlan.INDEX
-                    + " lists: it has " + found + ", the index names " + indexedNames);
+        if (indexedNames != null && !indexedNames.equals(tensorNames)) {
+            throw new FormatException(file.name() + ": does not hold the tensors that " + ShardPlan.INDEX_FILE
+                    + " lists: it has " + tensorNames + ", the index names " + indexedNames);
         }
     }
 
-    private void check() {
+    private void validateTensors() {
         List<String> errors = new ArrayList<>();
         for (Parameter parameter : table.parameters()) {
             TensorLocation location = locations.get(parameter.name());
@@ -263,7 +263,7 @@ public final class ModelImport implements WeightSource, Closeable {
             } else if (!location.tensor().shape().equals(parameter.shape())) {
                 errors.add(parameter.name() + " has shape " + location.tensor().shape() + ", the model needs "
                         + parameter.shape());
-            } else if (!isWeight(location.tensor().type())) {
+            } else if (!isSupportedDtype(location.tensor().type())) {
                 errors.add(parameter.name() + " is " + location.tensor().type()
                         + ", but only F32, BF16 and F16 are supported");
             }
@@ -281,7 +281,7 @@ public final class ModelImport implements WeightSource, Closeable {
         }
     }
 
-    private static boolean isWeight(ElementType type) {
+    private static boolean isSupportedDtype(ElementType type) {
         return type == ElementType.F32 || type == ElementType.BF16 || type == ElementType.F16;
     }
 
@@ -300,12 +300,12 @@ public final class ModelImport implements WeightSource, Closeable {
         }
         TensorLocation embedding = locations.get(EMBEDDING);
         boolean same = head.tensor().bytes() == embedding.tensor().bytes();
-        ByteBuffer other = ByteBuffer.allocateDirect(CHUNK_BYTES);
+        ByteBuffer embeddingChunk = ByteBuffer.allocateDirect(CHUNK_BYTES);
         for (long offset = 0; same && offset < head.tensor().bytes(); offset += chunk.limit()) {
             int count = (int) Math.min(CHUNK_BYTES, head.tensor().bytes() - offset);
             head.file().read(head.tensor(), offset, chunk.clear().limit(count));
-            embedding.file().read(embedding.tensor(), offset, other.clear().limit(count));
-            same = chunk.flip().equals(other.flip());
+            embedding.file().read(embedding.tensor(), offset, embeddingChunk.clear().limit(count));
+            same = chunk.flip().equals(embeddingChunk.flip());
         }
         if (!same) {
             throw new FormatException(folder + ": tie_word_embeddings is true, but " + HEAD + " differs from "

@@ -37,7 +37,7 @@ public record ModelLicence(String metadata, Map<String, byte[]> files) {
     private static final Pattern FILE_NAME = Pattern.compile(
             "(?i)(\\w[\\w-]*[_-])?(LICEN[CS]E|COPYING|NOTICE|USE_POLICY)([_-][\\w-]+(\\.\\d+)?)?(\\.(txt|md|rst|pdf))?");
     private static final Pattern KEY = Pattern.compile("[\"']?license(_name|_link)?[\"']? *:");
-    private static final String HEADER_MARK = "---";
+    private static final String FRONT_MATTER_DELIMITER = "---";
 
     public ModelLicence {
         files = Collections.unmodifiableMap(new TreeMap<>(files));
@@ -86,19 +86,19 @@ public record ModelLicence(String metadata, Map<String, byte[]> files) {
                 .lines()
                 .map(String::stripTrailing)
                 .toList();
-        if (lines.indexOf(HEADER_MARK) != 0) {
+        if (lines.indexOf(FRONT_MATTER_DELIMITER) != 0) {
             return "";
         }
-        StringBuilder kept = new StringBuilder();
+        StringBuilder licenceLines = new StringBuilder();
         boolean inLicence = false;
         for (String line : lines.subList(1, lines.size())) {
-            if (line.equals(HEADER_MARK)) {
-                return kept.toString();
+            if (line.equals(FRONT_MATTER_DELIMITER)) {
+                return licenceLines.toString();
             }
-            boolean continues = line.isEmpty() || " -#".indexOf(line.charAt(0)) >= 0;
-            inLicence = continues ? inLicence : KEY.matcher(line).lookingAt();
+            boolean isContinuation = line.isEmpty() || " -#".indexOf(line.charAt(0)) >= 0;
+            inLicence = isContinuation ? inLicence : KEY.matcher(line).lookingAt();
             if (inLicence) {
-                kept.append(line).append('\n');
+                licenceLines.append(line).append('\n');
             }
         }
         return "";
@@ -135,9 +135,9 @@ public record ModelLicence(String metadata, Map<String, byte[]> files) {
     }
 
     /** Serializes the licence as files, keyed by name, that {@link #read} can load. */
-    public Map<String, byte[]> asFolder() {
+    public Map<String, byte[]> toFiles() {
         Map<String, byte[]> all = new TreeMap<>(files);
-        all.put(CARD, (HEADER_MARK + "\n" + metadata + HEADER_MARK + "\n").getBytes(StandardCharsets.UTF_8));
+        all.put(CARD, (FRONT_MATTER_DELIMITER + "\n" + metadata + FRONT_MATTER_DELIMITER + "\n").getBytes(StandardCharsets.UTF_8));
         return all;
     }
 }

@@ -18,17 +18,17 @@ import org.steelworks.core.digest.CanonicalJson;
  * The prompting and sampling settings of an exported model.
  *
  * @param chat the chat format used in fine-tuning, or null to keep the tokenizer files unchanged
- * @param generation the content of {@code generation_config.json}, or null for the defaults of a model that Steelworks
+ * @param generationConfig the content of {@code generation_config.json}, or null for the defaults of a model that Steelworks
  *     pretrained
  */
-public record ModelUsage(Chat chat, ObjectNode generation) {
+public record ModelUsage(Chat chat, ObjectNode generationConfig) {
     /** The settings of a model that Steelworks pretrained. */
     public static final ModelUsage PRETRAINED = new ModelUsage(null, null);
 
     /** The key in {@code tokenizer_config.json} that marks a model fine-tuned by Steelworks. */
     static final String END_KEY = "steelworks_end_token";
 
-    private static final String GENERATION = "generation_config.json";
+    private static final String GENERATION_CONFIG_FILE = "generation_config.json";
     private static final String EOS_KEY = "eos_token_id";
 
     /**
@@ -37,7 +37,7 @@ public record ModelUsage(Chat chat, ObjectNode generation) {
      * @param template the Jinja chat template
      * @param endToken the token that ends a response
      */
-    public record Chat(String template, String endToken, int endId) {}
+    public record Chat(String template, String endToken, int endTokenId) {}
 
     /** Returns the end-of-response token if the folder is an export of a fine-tuned model. */
     public static Optional<String> endToken(Path folder) throws IOException {
@@ -46,41 +46,41 @@ public record ModelUsage(Chat chat, ObjectNode generation) {
     }
 
     /** Returns whether a Hugging Face folder has a {@code generation_config.json}. */
-    public static boolean hasGeneration(Path folder) {
-        return Files.isRegularFile(folder.resolve(GENERATION));
+    public static boolean hasGenerationConfig(Path folder) {
+        return Files.isRegularFile(folder.resolve(GENERATION_CONFIG_FILE));
     }
 
     /**
      * Reads a folder's {@code generation_config.json}. Missing special token ids are taken from {@code config.json}.
      */
-    public static ObjectNode generationOf(Path folder) throws IOException {
-        ObjectNode generation = object(folder.resolve(GENERATION));
+    public static ObjectNode readGenerationConfig(Path folder) throws IOException {
+        ObjectNode generationConfig = object(folder.resolve(GENERATION_CONFIG_FILE));
         // with this key, some versions of transformers replace the settings by those of config.json
-        generation.remove("_from_model_config");
+        generationConfig.remove("_from_model_config");
         ObjectNode config = object(folder.resolve("config.json"));
         for (String key : List.of("bos_token_id", EOS_KEY, "pad_token_id")) {
-            if (!generation.hasNonNull(key) && config.hasNonNull(key)) {
-                generation.set(key, config.get(key));
+            if (!generationConfig.hasNonNull(key) && config.hasNonNull(key)) {
+                generationConfig.set(key, config.get(key));
             }
         }
-        return generation;
+        return generationConfig;
     }
 
     /** Returns the EOS token ids in a generation config, or an empty list if the config is null. */
-    public static List<Integer> endIds(ObjectNode generation) {
-        if (generation == null) {
+    public static List<Integer> eosTokenIds(ObjectNode generationConfig) {
+        if (generationConfig == null) {
             return List.of();
         }
-        JsonNode eosIds = generation.path(EOS_KEY);
+        JsonNode eosIds = generationConfig.path(EOS_KEY);
         return (eosIds.isArray() ? StreamSupport.stream(eosIds.spliterator(), false) : Stream.of(eosIds))
-                .filter(end -> end.isInt() && end.intValue() >= 0)
+                .filter(eosId -> eosId.isInt() && eosId.intValue() >= 0)
                 .map(JsonNode::intValue)
                 .toList();
     }
 
     /** Returns the content of {@code generation_config.json}, with the chat end token added to the EOS ids. */
-    ObjectNode generationOr(ObjectNode defaults) {
-        ObjectNode settings = generation == null ? defaults : generation.deepCopy();
+    ObjectNode generationConfigOrDefault(ObjectNode defaults) {
+        ObjectNode settings = generationConfig == null ? defaults : generationConfig.deepCopy();
         if (chat == null) {
             return settings;
         }
@@ -91,12 +91,12 @@ public record ModelUsage(Chat chat, ObjectNode generation) {
         } else if (configuredEos.isIntegralNumber()) {
             eosIds.add(configuredEos);
         }
-        for (JsonNode end : eosIds) {
-            if (end.asLong() == chat.endId()) {
+        for (JsonNode eosId : eosIds) {
+            if (eosId.asLong() == chat.endTokenId()) {
                 return settings;
             }
         }
-        return settings.set(EOS_KEY, eosIds.insert(0, chat.endId()));
+        return settings.set(EOS_KEY, eosIds.insert(0, chat.endTokenId()));
     }
 
     /** Reads a JSON object. Returns an empty object if the file does not exist. */

@@ -34,17 +34,17 @@ public final class PeftConfig {
      */
     public static final String BASE_FILE = "steelworks_base.json";
 
-    private static final String BASE = "base_model_name_or_path";
+    private static final String BASE_MODEL_KEY = "base_model_name_or_path";
 
     /** The error hint that explains how to override an adapter's base model. */
-    public static final String BASE_OVERRIDE_HINT = "with --base, or as " + BASE + " in " + FILE;
+    public static final String BASE_OVERRIDE_HINT = "with --base, or as " + BASE_MODEL_KEY + " in " + FILE;
 
-    private static final String DIGEST = "weights_digest";
+    private static final String DIGEST_KEY = "weights_digest";
     private static final long MAX_BYTES = 1 << 20;
 
     /** Keys that are supported or matter only in training. Any other key must be null, false or empty. */
     private static final Set<String> KNOWN_KEYS = Set.of(
-            BASE,
+            BASE_MODEL_KEY,
             "auto_mapping",
             "bias",
             "eva_config",
@@ -67,7 +67,7 @@ public final class PeftConfig {
             "use_rslora");
 
     /** Initialisation methods that leave the base model unchanged. The others modify its weights. */
-    private static final Set<String> PLAIN_INIT = Set.of("true", "false", "gaussian", "eva", "orthogonal");
+    private static final Set<String> SUPPORTED_INIT_METHODS = Set.of("true", "false", "gaussian", "eva", "orthogonal");
 
     private final Path folder;
     private final JsonNode config;
@@ -87,8 +87,8 @@ public final class PeftConfig {
      */
     public static boolean isIn(Path folder) {
         return Files.isRegularFile(folder.resolve(FILE))
-                && !Files.exists(folder.resolve(ShardPlan.SINGLE))
-                && !Files.exists(folder.resolve(ShardPlan.INDEX));
+                && !Files.exists(folder.resolve(ShardPlan.SINGLE_FILE))
+                && !Files.exists(folder.resolve(ShardPlan.INDEX_FILE));
     }
 
     /** @throws FormatException naming the option that is not supported */
@@ -98,9 +98,9 @@ public final class PeftConfig {
 
     /** @param baseOverride the folder that replaces the adapter's base model, or null */
     public static PeftConfig read(Path folder, Path baseOverride) throws IOException {
-        PeftConfig read = new PeftConfig(folder, json(folder.resolve(FILE)), baseOverride);
-        read.check();
-        return read;
+        PeftConfig peftConfig = new PeftConfig(folder, json(folder.resolve(FILE)), baseOverride);
+        peftConfig.check();
+        return peftConfig;
     }
 
     private static JsonNode json(Path file) throws IOException {
@@ -116,7 +116,7 @@ public final class PeftConfig {
         require("bias", config.path("bias").asText("none").equals("none"));
         require(
                 "init_lora_weights",
-                PLAIN_INIT.contains(config.path("init_lora_weights").asText("true")));
+                SUPPORTED_INIT_METHODS.contains(config.path("init_lora_weights").asText("true")));
         config.fieldNames().forEachRemaining(key -> require(key, KNOWN_KEYS.contains(key) || !isSet(key)));
         if (!config.path("r").isInt()
                 || rank() < 1
@@ -125,9 +125,9 @@ public final class PeftConfig {
                     + ": r must be a positive integer and lora_alpha a number: save the adapter again");
         }
         if (baseOverride == null
-                && (!config.path(BASE).isTextual()
-                        || config.path(BASE).asText().isBlank()
-                        || config.path(BASE).asText().contains("\0"))) {
+                && (!config.path(BASE_MODEL_KEY).isTextual()
+                        || config.path(BASE_MODEL_KEY).asText().isBlank()
+                        || config.path(BASE_MODEL_KEY).asText().contains("\0"))) {
             throw new FormatException(
                     folder.resolve(FILE) + " names no base model: give its folder or hub name " + BASE_OVERRIDE_HINT);
         }
@@ -167,12 +167,12 @@ public final class PeftConfig {
      * Returns whether the adapter must have weights for this linear layer. Returns false if a pattern or filter selects
      * the layers.
      */
-    boolean requires(String module) {
+    boolean requiresWeightsFor(String module) {
         if (isSet("layers_to_transform") || isSet("exclude_modules")) {
             return false;
         }
         for (JsonNode target : config.path("target_modules")) {
-            if (LoraSpec.selects(target.asText(), module)) {
+            if (LoraSpec.matches(target.asText(), module)) {
                 return true;
             }
         }
@@ -181,21 +181,21 @@ public final class PeftConfig {
 
     private String baseName() {
         return baseOverride == null
-                ? config.path(BASE).asText()
+                ? config.path(BASE_MODEL_KEY).asText()
                 : baseOverride.toAbsolutePath().toString();
     }
 
     /** Resolves the base model's name as a path relative to the adapter folder. */
-    public Path namedBase() {
+    public Path baseRelativeToAdapter() {
         return folder.resolve(baseName()).toAbsolutePath().normalize();
     }
 
     /**
-     * Looks for the base model in {@link #namedBase}, then relative to the working directory as PEFT does. Returns
+     * Looks for the base model in {@link #baseRelativeToAdapter}, then relative to the working directory as PEFT does. Returns
      * empty if neither folder exists.
      */
     public Optional<Path> localBase() {
-        return Stream.of(namedBase(), Path.of(baseName()).toAbsolutePath().normalize())
+        return Stream.of(baseRelativeToAdapter(), Path.of(baseName()).toAbsolutePath().normalize())
                 .filter(Files::isDirectory)
                 .findFirst();
     }
@@ -210,16 +210,16 @@ public final class PeftConfig {
         String revision = config.path("revision").isTextual()
                 ? "@" + config.path("revision").asText()
                 : "";
-        return HubName.parse(baseName() + revision).filter(name -> !Files.exists(namedBase()));
+        return HubName.parse(baseName() + revision).filter(name -> !Files.exists(baseRelativeToAdapter()));
     }
 
     /** @throws NoSuchFileException if the base model is neither a local folder nor in the hub cache */
     public Path baseFolder() throws NoSuchFileException {
-        Optional<HubName> onHub = baseOnHub();
+        Optional<HubName> hubName = baseOnHub();
         return localBase()
-                .or(() -> onHub.flatMap(HubCache.ofProcess()::snapshot).filter(Files::isDirectory))
+                .or(() -> hubName.flatMap(HubCache.ofProcess()::snapshot).filter(Files::isDirectory))
                 .orElseThrow(() -> new NoSuchFileException("the base model " + baseName() + " of the adapter " + folder
-                        + (onHub.isPresent()
+                        + (hubName.isPresent()
                                 ? " is neither a folder nor in the hub's cache: download it with steel generate --model "
                                         + folder + ", or"
                                 : " is not a folder here:")
@@ -229,19 +229,19 @@ public final class PeftConfig {
     /** Returns the base model's digest, or null unless Steelworks exported the adapter. */
     String baseDigest() throws IOException {
         Path file = folder.resolve(BASE_FILE);
-        return Files.isRegularFile(file) ? json(file).path(DIGEST).textValue() : null;
+        return Files.isRegularFile(file) ? json(file).path(DIGEST_KEY).textValue() : null;
     }
 
     /**
      * Builds the {@code adapter_config.json} of an export. A base model in the hub cache is recorded by repository and
      * revision.
      */
-    static ObjectNode write(LoraSpec lora, Path base) {
+    static ObjectNode toJson(LoraSpec lora, Path base) {
         ObjectNode config = JsonNodeFactory.instance.objectNode();
         config.put("peft_type", "LORA").put("task_type", "CAUSAL_LM");
-        Optional<HubName> onHub = HubName.ofSnapshot(base);
-        config.put(BASE, onHub.map(HubName::repository).orElse(base.toString()));
-        config.put("revision", onHub.map(HubName::revision).orElse(null));
+        Optional<HubName> hubName = HubName.ofSnapshot(base);
+        config.put(BASE_MODEL_KEY, hubName.map(HubName::repository).orElse(base.toString()));
+        config.put("revision", hubName.map(HubName::revision).orElse(null));
         config.put("r", lora.rank());
         if (lora.alpha() == (long) lora.alpha()) {
             config.put("lora_alpha", (long) lora.alpha());
@@ -254,7 +254,7 @@ public final class PeftConfig {
     }
 
     /** The content of {@link #BASE_FILE}. */
-    static ObjectNode writeBase(String digest) {
-        return JsonNodeFactory.instance.objectNode().put(DIGEST, digest);
+    static ObjectNode baseDigestJson(String digest) {
+        return JsonNodeFactory.instance.objectNode().put(DIGEST_KEY, digest);
     }
 }

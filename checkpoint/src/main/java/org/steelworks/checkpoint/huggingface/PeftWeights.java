@@ -46,7 +46,7 @@ final class PeftWeights {
             reader.header().entries().forEach(tensor -> tensors.put(tensor.name(), tensor));
             List<String> modules = modules(config, base.spec(), tensors);
             ParameterTable table = ParameterTable.of(base.spec().withLora(new LoraSpec(config.rank(), 1, modules)));
-            check(config, base, table, tensors);
+            validateTensors(config, base, table, tensors);
             LoraAdapter values = LoraAdapter.read(table, (parameter, first, out) -> {
                 SafetensorsHeader.Entry tensor = tensors.get(PREFIX + parameter.name());
                 ByteBuffer stored =
@@ -65,8 +65,8 @@ final class PeftWeights {
                 .toList());
         Map<String, float[]> values = new HashMap<>();
         adapter.modules().forEach((module, matrices) -> {
-            values.put(module + LoraAdapter.A, matrices.a());
-            values.put(module + LoraAdapter.B, matrices.b());
+            values.put(module + LoraAdapter.A_SUFFIX, matrices.a());
+            values.put(module + LoraAdapter.B_SUFFIX, matrices.b());
         });
         WeightSource source = (parameter, first, out) -> {
             out.asFloatBuffer().put(values.get(parameter.name()), (int) first, out.remaining() / Float.BYTES);
@@ -86,20 +86,20 @@ final class PeftWeights {
             PeftConfig config, ModelSpec model, Map<String, SafetensorsHeader.Entry> tensors) {
         return IntStream.range(0, model.layers())
                 .boxed()
-                .flatMap(layer -> LoraSpec.adaptable(model).stream().map(name -> LoraSpec.module(layer, name)))
-                .filter(module -> config.requires(module) || tensors.containsKey(PREFIX + module + LoraAdapter.A))
+                .flatMap(layer -> LoraSpec.supportedModules(model).stream().map(name -> LoraSpec.module(layer, name)))
+                .filter(module -> config.requiresWeightsFor(module) || tensors.containsKey(PREFIX + module + LoraAdapter.A_SUFFIX))
                 .toList();
     }
 
-    private static void check(
+    private static void validateTensors(
             PeftConfig config, ModelImport base, ParameterTable table, Map<String, SafetensorsHeader.Entry> tensors) {
         for (String name : tensors.keySet()) {
             if (name.startsWith(PREFIX) && table.find(name.substring(PREFIX.length())) != null) {
                 continue;
             }
-            boolean inMixture =
+            boolean inMoeLayer =
                     name.contains(".mlp.") && !base.spec().feedForward().isSwiGlu();
-            if (inMixture || name.contains("embed_tokens") || name.contains("lm_head")) {
+            if (inMoeLayer || name.contains("embed_tokens") || name.contains("lm_head")) {
                 throw new FormatException("the adapter " + config.folder() + " has the tensor " + name
                         + ", and embeddings, the head and Steel-LLM's mixtures cannot have an adapter: merge it with"
                         + " merge_and_unload() of peft, and name the merged model");

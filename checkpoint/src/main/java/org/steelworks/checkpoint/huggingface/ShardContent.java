@@ -28,23 +28,23 @@ final class ShardContent implements ExportFile.Content {
 
     @Override
     public void read(long position, ByteBuffer out) throws IOException {
-        for (long at = position; out.hasRemaining(); ) {
-            Map.Entry<Long, SafetensorsHeader.Entry> tensor = tensors.floorEntry(at);
+        for (long fileOffset = position; out.hasRemaining(); ) {
+            Map.Entry<Long, SafetensorsHeader.Entry> tensor = tensors.floorEntry(fileOffset);
             long end = tensor == null
                     ? header.length
                     : tensor.getKey() + tensor.getValue().bytes();
-            if (at >= end) {
-                throw new IllegalArgumentException("byte " + at + " is past the end of the file");
+            if (fileOffset >= end) {
+                throw new IllegalArgumentException("byte " + fileOffset + " is past the end of the file");
             }
-            int count = (int) Math.min(out.remaining(), end - at);
+            int count = (int) Math.min(out.remaining(), end - fileOffset);
             ByteBuffer part = out.slice(out.position(), count).order(ByteOrder.LITTLE_ENDIAN);
             if (tensor == null) {
-                part.put(header, (int) at, count);
+                part.put(header, (int) fileOffset, count);
             } else {
-                read(tensor.getValue(), at - tensor.getKey(), part);
+                read(tensor.getValue(), fileOffset - tensor.getKey(), part);
             }
             out.position(out.position() + count);
-            at += count;
+            fileOffset += count;
         }
     }
 
@@ -55,9 +55,9 @@ final class ShardContent implements ExportFile.Content {
             weights.read(parameters.apply(tensor.name()), first, out);
             return;
         }
-        ByteBuffer wide = ByteBuffer.allocate(out.remaining() / type.bytes() * Float.BYTES)
+        ByteBuffer fp32Values = ByteBuffer.allocate(out.remaining() / type.bytes() * Float.BYTES)
                 .order(ByteOrder.LITTLE_ENDIAN);
-        weights.read(parameters.apply(tensor.name()), first, wide);
-        Narrowing.narrow(type, wide.flip(), out);
+        weights.read(parameters.apply(tensor.name()), first, fp32Values);
+        Narrowing.narrow(type, fp32Values.flip(), out);
     }
 }

@@ -12,8 +12,8 @@ import org.steelworks.checkpoint.format.SafetensorsHeader;
  * @param shards the tensors of each file, in order
  */
 record ShardPlan(List<List<SafetensorsHeader.TensorSpec>> shards) {
-    static final String SINGLE = "model.safetensors";
-    static final String INDEX = "model.safetensors.index.json";
+    static final String SINGLE_FILE = "model.safetensors";
+    static final String INDEX_FILE = "model.safetensors.index.json";
 
     ShardPlan {
         shards = shards.stream().map(List::copyOf).toList();
@@ -41,7 +41,7 @@ record ShardPlan(List<List<SafetensorsHeader.TensorSpec>> shards) {
     /** File name of a shard, as transformers expects it. */
     String fileName(int shard) {
         return shards.size() == 1
-                ? SINGLE
+                ? SINGLE_FILE
                 : String.format(Locale.ROOT, "model-%05d-of-%05d.safetensors", shard + 1, shards.size());
     }
 

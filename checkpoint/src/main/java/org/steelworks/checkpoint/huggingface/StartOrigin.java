@@ -35,7 +35,7 @@ public record StartOrigin(String source, String sourceStamp, String copyStamp) {
     /** Returns the origin of a run's {@code start} folder, or empty for any other folder. */
     public static Optional<StartOrigin> of(Path folder) {
         Path file = folder.resolveSibling(FILE);
-        if (!folder.endsWith(AdaptedModel.START) || !Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
+        if (!folder.endsWith(AdaptedModel.INITIAL_MODEL_FOLDER) || !Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
             return Optional.empty();
         }
         try (InputStream in = Files.newInputStream(file)) {

@@ -20,11 +20,11 @@ import org.steelworks.core.digest.CanonicalJson;
 final class TokenizerFiles {
     private static final String TOKENIZER = "tokenizer.json";
     private static final String CONFIG = "tokenizer_config.json";
-    private static final String SPECIAL = "special_tokens_map.json";
+    private static final String SPECIAL_TOKENS_FILE = "special_tokens_map.json";
     private static final String TEMPLATE = "chat_template.jinja";
     private static final String TEMPLATE_KEY = "chat_template";
-    private static final List<String> COPIED =
-            List.of(TOKENIZER, "vocab.json", "merges.txt", "added_tokens.json", SPECIAL, TEMPLATE);
+    private static final List<String> COPIED_FILES =
+            List.of(TOKENIZER, "vocab.json", "merges.txt", "added_tokens.json", SPECIAL_TOKENS_FILE, TEMPLATE);
     private static final List<String> SPECIAL_KEYS = List.of(
             "bos_token",
             "eos_token",
@@ -36,7 +36,7 @@ final class TokenizerFiles {
             "additional_special_tokens");
 
     /** Older tokenizers have these files instead of {@code tokenizer.json}. Transformers loads either form. */
-    private static final List<String> VOCABULARY = List.of("vocab.json", "merges.txt");
+    private static final List<String> LEGACY_VOCAB_FILES = List.of("vocab.json", "merges.txt");
 
     private TokenizerFiles() {}
 
@@ -46,12 +46,12 @@ final class TokenizerFiles {
      * @param chat overrides the tokenizer's chat template, or null
      */
     static Map<String, byte[]> read(Path folder, ModelUsage.Chat chat) throws IOException {
-        if (!VOCABULARY.stream().allMatch(name -> Files.isRegularFile(folder.resolve(name)))) {
-            required(folder, TOKENIZER);
+        if (!LEGACY_VOCAB_FILES.stream().allMatch(name -> Files.isRegularFile(folder.resolve(name)))) {
+            requireFile(folder, TOKENIZER);
         }
-        required(folder, CONFIG);
+        requireFile(folder, CONFIG);
         Map<String, byte[]> files = new LinkedHashMap<>();
-        for (String name : COPIED) {
+        for (String name : COPIED_FILES) {
             if (Files.isRegularFile(folder.resolve(name))) {
                 files.put(name, Files.readAllBytes(folder.resolve(name)));
             }
@@ -68,7 +68,7 @@ final class TokenizerFiles {
             config.put(TEMPLATE_KEY, new String(files.get(TEMPLATE), StandardCharsets.UTF_8));
         }
         files.put(CONFIG, (config.toPrettyString() + "\n").getBytes(StandardCharsets.UTF_8));
-        files.computeIfAbsent(SPECIAL, name -> specialTokens(config));
+        files.computeIfAbsent(SPECIAL_TOKENS_FILE, name -> specialTokens(config));
         return files;
     }
 
@@ -90,7 +90,7 @@ final class TokenizerFiles {
         throw new FormatException(file + ": a JSON object was expected");
     }
 
-    private static Path required(Path folder, String name) {
+    private static Path requireFile(Path folder, String name) {
         Path file = folder.resolve(name);
         if (!Files.isRegularFile(file)) {
             throw new FormatException(file + " is missing: give a folder with a tokenizer as transformers saves it");

@@ -63,9 +63,9 @@ public final class Bookmark {
             ByteBuffer bytes = ByteBuffer.allocate((int) in.size());
             in.read(0, bytes);
             long offset = bytes.flip().getLong();
-            Digest128 saved = new Digest128(bytes.getLong(), bytes.getLong());
+            Digest128 savedDigest = new Digest128(bytes.getLong(), bytes.getLong());
             byte[] json = Arrays.copyOfRange(bytes.array(), HEADER_BYTES, bytes.limit());
-            if (!saved.equals(digest(offset, json))) {
+            if (!savedDigest.equals(digest(offset, json))) {
                 throw new IOException("it is damaged, or the file has changed");
             }
             T state = JSON.readValue(json, type);
@@ -78,7 +78,7 @@ public final class Bookmark {
      * Saves the state if the offset is at least {@code SAVE_INTERVAL_BYTES} from the last saved offset. Failures are
      * only logged, because a bookmark is just a cache.
      */
-    public void moveTo(long offset, Supplier<?> state) {
+    public void saveIfDue(long offset, Supplier<?> state) {
         if (Math.abs(offset - position) < SAVE_INTERVAL_BYTES) {
             return;
         }
@@ -104,10 +104,10 @@ public final class Bookmark {
             if (offset < 0 || offset > in.size()) {
                 throw new IOException(file + " has no position " + offset);
             }
-            ByteBuffer before = ByteBuffer.allocate((int) Math.min(COMPARED_BYTES, offset));
-            in.read(offset - before.capacity(), before);
+            ByteBuffer precedingBytes = ByteBuffer.allocate((int) Math.min(COMPARED_BYTES, offset));
+            in.read(offset - precedingBytes.capacity(), precedingBytes);
             return new DigestStream()
-                    .put(before.flip())
+                    .put(precedingBytes.flip())
                     .put(ByteBuffer.wrap(state))
                     .digest();
         }

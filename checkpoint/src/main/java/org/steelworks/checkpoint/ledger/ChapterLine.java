@@ -137,8 +137,8 @@ final class ChapterLine {
     /** Parses a chapter line. {@code name} and {@code lineNumber} locate it in error messages. */
     static Chapter read(ObjectNode line, String name, long lineNumber) {
         JsonNode chapter = line.path(CHAPTER);
-        JsonNode after = line.path("after_step");
-        if (!chapter.isIntegralNumber() || !after.isIntegralNumber()) {
+        JsonNode afterStep = line.path("after_step");
+        if (!chapter.isIntegralNumber() || !afterStep.isIntegralNumber()) {
             throw new FormatException(name + ", line " + lineNumber
                     + ": begins a chapter without a whole number under chapter and after_step: the ledger is damaged");
         }
@@ -150,7 +150,7 @@ final class ChapterLine {
         try {
             return new Chapter(
                     chapter.longValue(),
-                    after.longValue(),
+                    afterStep.longValue(),
                     line.path("fingerprint").isNull() ? null : new Fingerprint(items),
                     line.path("differs").asText());
         } catch (IllegalArgumentException e) {

@@ -65,9 +65,9 @@ public final class JsonLinesFile implements Closeable {
     /** Opens or creates a file that may grow large. Maintains a {@link Bookmark} and checks only the lines after it. */
     public static JsonLinesFile openAtBookmark(Store store, String folder, String file) throws IOException {
         LineScan scan = plainScan(store, folder, file);
-        Bookmark mark = new Bookmark(store, folder, file, file);
-        mark.read(LineScan.State.class).ifPresent(scan::skipTo);
-        return open(store, folder, file, scan, () -> mark.moveTo(scan.validBytes(), scan::state));
+        Bookmark bookmark = new Bookmark(store, folder, file, file);
+        bookmark.read(LineScan.State.class).ifPresent(scan::skipTo);
+        return open(store, folder, file, scan, () -> bookmark.saveIfDue(scan.validBytes(), scan::state));
     }
 
     private static LineScan plainScan(Store store, String folder, String file) {

@@ -54,7 +54,7 @@ final class LedgerIndex implements Closeable {
     private boolean partEnded = true;
     private LineCursor cursor;
     private Part cursorPart;
-    private long cursorEnd;
+    private long lastStepVisibleToCursor;
 
     LedgerIndex(Store store, String path) {
         this.store = store;
@@ -153,12 +153,12 @@ final class LedgerIndex implements Closeable {
         }
         Part part = partOf(step);
         long lineNumber = part.line(step);
-        boolean mustSeek = cursor == null || cursorPart != part || cursor.nextLine() > lineNumber || cursorEnd < step;
-        if (mustSeek || lineNumber - cursor.nextLine() > INDEX_INTERVAL) {
+        boolean mustSeek = cursor == null || cursorPart != part || cursor.nextLineNumber() > lineNumber || lastStepVisibleToCursor < step;
+        if (mustSeek || lineNumber - cursor.nextLineNumber() > INDEX_INTERVAL) {
             moveCursor(part, step);
         }
         String line = cursor.next();
-        while (cursor.nextLine() <= lineNumber) {
+        while (cursor.nextLineNumber() <= lineNumber) {
             line = cursor.next();
         }
         return RecordLine.read(JsonLinesFile.parse(line, name, lineNumber), name, lineNumber);
@@ -175,7 +175,7 @@ final class LedgerIndex implements Closeable {
     private void moveCursor(Part part, long step) throws IOException {
         close();
         cursorPart = part;
-        cursorEnd = lastStep;
+        lastStepVisibleToCursor = lastStep;
         int slot = (int) ((step - part.firstStep()) / INDEX_INTERVAL);
         long firstLine = part.firstLine() + (long) slot * INDEX_INTERVAL;
         cursor = new LineCursor(store.open(path), name, part.index().get(slot), firstLine);

@@ -14,18 +14,18 @@ final class LineCursor implements Closeable {
     private final String name;
     private final ByteBuffer chunk = ByteBuffer.allocate(1 << 16).limit(0);
     private long position;
-    private long nextLine;
+    private long nextLineNumber;
 
     LineCursor(Store.Input in, String name, long offset, long firstLine) {
         this.in = in;
         this.name = name;
         this.position = offset;
-        this.nextLine = firstLine;
+        this.nextLineNumber = firstLine;
     }
 
     /** Returns the 1-based number of the line that {@link #next} will return. */
-    long nextLine() {
-        return nextLine;
+    long nextLineNumber() {
+        return nextLineNumber;
     }
 
     String next() throws IOException {
@@ -36,7 +36,7 @@ final class LineCursor implements Closeable {
             }
             byte b = chunk.get();
             if (b == '\n') {
-                nextLine++;
+                nextLineNumber++;
                 return line.toString(StandardCharsets.UTF_8);
             }
             line.write(b);
@@ -46,7 +46,7 @@ final class LineCursor implements Closeable {
     private void fill() throws IOException {
         int count = (int) Math.min(chunk.capacity(), in.size() - position);
         if (count <= 0) {
-            throw new EOFException(name + ": ends inside line " + nextLine + ", which was there when it was opened");
+            throw new EOFException(name + ": ends inside line " + nextLineNumber + ", which was there when it was opened");
         }
         chunk.clear().limit(count);
         in.read(position, chunk);

@@ -39,13 +39,13 @@ public final class StepLedgerFile implements Closeable {
     private final String name;
     private final LedgerIndex index;
     private final JsonLinesFile lines;
-    private volatile long durable;
+    private volatile long lastDurableStep;
 
     private StepLedgerFile(String name, LedgerIndex index, JsonLinesFile lines) {
         this.name = name;
         this.index = index;
         this.lines = lines;
-        this.durable = index.lastStep();
+        this.lastDurableStep = index.lastStep();
     }
 
     /**
@@ -59,13 +59,13 @@ public final class StepLedgerFile implements Closeable {
         String path = AtomicPublish.join(folder, FILE);
         LedgerIndex index = new LedgerIndex(store, path);
         LineScan scan = new LineScan(store.describe(path), index::addLine);
-        Bookmark mark = bookmark(store, folder);
-        mark.read(LedgerIndex.State.class).ifPresent(state -> {
+        Bookmark bookmark = bookmark(store, folder);
+        bookmark.read(LedgerIndex.State.class).ifPresent(state -> {
             index.restore(state);
             scan.skipTo(state.scan());
         });
         JsonLinesFile lines = JsonLinesFile.open(
-                store, folder, FILE, scan, () -> mark.moveTo(scan.validBytes(), () -> index.state(scan)));
+                store, folder, FILE, scan, () -> bookmark.saveIfDue(scan.validBytes(), () -> index.state(scan)));
         return new StepLedgerFile(store.describe(path), index, lines);
     }
 
@@ -141,7 +141,7 @@ public final class StepLedgerFile implements Closeable {
     public void sync() throws IOException {
         long written = lastStep();
         lines.sync();
-        durable = written;
+        lastDurableStep = written;
     }
 
     /** Returns the newest recorded step, or 0 if there is none. */
@@ -151,7 +151,7 @@ public final class StepLedgerFile implements Closeable {
 
     /** Returns the newest durable step, or 0 if there is none. */
     public long durableThrough() {
-        return durable;
+        return lastDurableStep;
     }
 
     /** Describes the torn line that was truncated on opening, or returns null. */

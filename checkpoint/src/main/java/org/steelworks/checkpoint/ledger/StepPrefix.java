@@ -20,8 +20,8 @@ public final class StepPrefix {
     private final long step;
     private long chapter = 1;
     private long chapterOfStep = 1;
-    private boolean endsHere;
-    private long bytes;
+    private boolean lastLineMatchesStep;
+    private long prefixBytes;
 
     private StepPrefix(Path file, long step) {
         this.file = file;
@@ -39,16 +39,16 @@ public final class StepPrefix {
                     new DirectoryStore(file.getParent()).open(file.getFileName().toString())) {
                 scan.read(in);
             }
-            prefix.bytes = prefix.endsHere ? scan.validBytes() : prefix.bytes;
+            prefix.prefixBytes = prefix.lastLineMatchesStep ? scan.validBytes() : prefix.prefixBytes;
         }
-        return step == 0 || prefix.bytes > 0 ? Optional.of(prefix) : Optional.empty();
+        return step == 0 || prefix.prefixBytes > 0 ? Optional.of(prefix) : Optional.empty();
     }
 
     private void line(long number, long offset, ObjectNode line) {
-        bytes = endsHere ? offset : bytes;
+        prefixBytes = lastLineMatchesStep ? offset : prefixBytes;
         chapter = line.path(JsonLinesFile.CHAPTER).asLong(chapter);
-        endsHere = line.path("step").asLong() == step;
-        chapterOfStep = endsHere ? chapter : chapterOfStep;
+        lastLineMatchesStep = line.path("step").asLong() == step;
+        chapterOfStep = lastLineMatchesStep ? chapter : chapterOfStep;
     }
 
     /** The number of the chapter that computed the step. */
@@ -60,14 +60,14 @@ public final class StepPrefix {
     public void copyTo(Path folder) throws IOException {
         try (FileChannel out = FileChannel.open(
                 folder.resolve(file.getFileName()), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-            if (bytes > 0) {
+            if (prefixBytes > 0) {
                 try (FileChannel in = FileChannel.open(file)) {
-                    for (long done = 0; done < bytes; ) {
-                        long moved = in.transferTo(done, bytes - done, out);
-                        if (moved == 0) {
+                    for (long copiedBytes = 0; copiedBytes < prefixBytes; ) {
+                        long transferredBytes = in.transferTo(copiedBytes, prefixBytes - copiedBytes, out);
+                        if (transferredBytes == 0) {
                             throw new IOException(file + " became shorter while it was copied: try again");
                         }
-                        done += moved;
+                        copiedBytes += transferredBytes;
                     }
                 }
             }

@@ -29,7 +29,7 @@ public final class RecoveryRule {
      * @param recipeDigest the checkpoint's recipe digest, or null if unreadable
      * @param fingerprint the checkpoint's fingerprint, or null if unreadable
      * @param checksums the verification state
-     * @param checksumFault the first verification error, or null
+     * @param checksumError the first verification error, or null
      */
     public record Candidate(
             long step,
@@ -37,7 +37,7 @@ public final class RecoveryRule {
             String recipeDigest,
             Fingerprint fingerprint,
             Checksums checksums,
-            String checksumFault) {
+            String checksumError) {
         /** A folder that cannot be read. */
         public static Candidate incomplete(long step, String reason) {
             return new Candidate(step, reason, null, null, Checksums.UNKNOWN, null);
@@ -49,9 +49,9 @@ public final class RecoveryRule {
         }
 
         /** Returns a copy with the verification result. {@code fault} is null if all checksums match. */
-        public Candidate checked(String fault) {
-            Checksums found = fault == null ? Checksums.HOLD : Checksums.FAIL;
-            return new Candidate(step, incomplete, recipeDigest, fingerprint, found, fault);
+        public Candidate withVerificationResult(String fault) {
+            Checksums checksumState = fault == null ? Checksums.HOLD : Checksums.FAIL;
+            return new Candidate(step, incomplete, recipeDigest, fingerprint, checksumState, fault);
         }
     }
 
@@ -101,10 +101,10 @@ public final class RecoveryRule {
         newestFirst.sort(Comparator.comparingLong(Candidate::step).reversed());
         List<Reason> skipped = new ArrayList<>();
         for (Candidate candidate : newestFirst) {
-            String unusable = unusable(candidate);
-            String mismatch = unusable == null ? mismatch(candidate, requirements) : null;
-            if (unusable != null || (mismatch != null && !requirements.forced())) {
-                skipped.add(ReasonCode.CHECKPOINT_SKIPPED.of(candidate.step(), unusable != null ? unusable : mismatch));
+            String unusableReason = unusableReason(candidate);
+            String mismatch = unusableReason == null ? mismatch(candidate, requirements) : null;
+            if (unusableReason != null || (mismatch != null && !requirements.forced())) {
+                skipped.add(ReasonCode.CHECKPOINT_SKIPPED.of(candidate.step(), unusableReason != null ? unusableReason : mismatch));
             } else if (candidate.checksums() == Checksums.UNKNOWN) {
                 return new Verify(
                         candidate.step(), withSkipped(ReasonCode.CHECKPOINT_UNCHECKED.of(candidate.step()), skipped));
@@ -116,7 +116,7 @@ public final class RecoveryRule {
                         withSkipped(
                                 ReasonCode.CHECKPOINT_CHOSEN
                                         .of(candidate.step())
-                                        .with(inexact),
+                                        .withDetail(inexact),
                                 skipped));
             }
         }
@@ -131,14 +131,14 @@ public final class RecoveryRule {
     }
 
     private static Reason withSkipped(Reason reason, List<Reason> skipped) {
-        return reason.with(Reason.all(skipped));
+        return reason.withDetail(Reason.combine(skipped));
     }
 
-    private static String unusable(Candidate candidate) {
+    private static String unusableReason(Candidate candidate) {
         if (candidate.incomplete() != null) {
             return "not complete: " + candidate.incomplete();
         }
-        return candidate.checksums() == Checksums.FAIL ? "damaged: " + candidate.checksumFault() : null;
+        return candidate.checksums() == Checksums.FAIL ? "damaged: " + candidate.checksumError() : null;
     }
 
     private static String mismatch(Candidate candidate, Requirements requirements) {
@@ -152,6 +152,6 @@ public final class RecoveryRule {
                 requirements.chapterStartStep() > 0 && candidate.step() == requirements.chapterStartStep();
         return requirements.fingerprint() == null || startsChapter
                 ? null
-                : requirements.fingerprint().difference(candidate.fingerprint()).orElse(null);
+                : requirements.fingerprint().describeFirstDifference(candidate.fingerprint()).orElse(null);
     }
 }

@@ -42,22 +42,22 @@ public final class RetentionRule {
         if (keep < 1) {
             throw new IllegalArgumentException("checkpoint.keep is " + keep + ", must be at least 1");
         }
-        long limit = oldestKept(published, keep);
-        if (limit == Long.MIN_VALUE) {
+        long oldestKeptStep = oldestKept(published, keep);
+        if (oldestKeptStep == Long.MIN_VALUE) {
             long valid = published.stream().filter(Published::valid).count();
             return new Decision(List.of(), valid + " valid checkpoints, fewer than the " + keep + " to keep");
         }
-        long untimedLimit = oldestKept(
+        long oldestKeptUntimedStep = oldestKept(
                 published.stream().filter(checkpoint -> !checkpoint.timed()).toList(), keep);
-        List<Long> delete = published.stream()
-                .filter(checkpoint -> checkpoint.step() < (checkpoint.timed() ? limit : untimedLimit)
+        List<Long> stepsToDelete = published.stream()
+                .filter(checkpoint -> checkpoint.step() < (checkpoint.timed() ? oldestKeptStep : oldestKeptUntimedStep)
                         && !permanent.test(checkpoint.step()))
                 .map(Published::step)
                 .sorted()
                 .toList();
         return new Decision(
-                delete,
-                delete.size() + " checkpoints are older than step " + limit + ", the oldest of the " + keep
+                stepsToDelete,
+                stepsToDelete.size() + " checkpoints are older than step " + oldestKeptStep + ", the oldest of the " + keep
                         + " newest valid ones");
     }
 

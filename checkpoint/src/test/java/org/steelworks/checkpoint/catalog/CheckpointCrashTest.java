@@ -67,7 +67,7 @@ class CheckpointCrashTest {
 
     @Test
     @Faults(14)
-    void shouldNameWhatADiskOnlyClaimedToHaveAndTakeTheOneBefore() throws IOException {
+    void shouldFallBackToThePreviousCheckpointWhenFsyncWasIgnored() throws IOException {
         int torn = 0;
         for (long seed = 0; seed < 500; seed++) {
             CrashingStore before = new CrashingStore(seed);

@@ -222,7 +222,7 @@ class CheckpointPublisherTest {
                         "a/w0",
                         List.of(bucket),
                         (b, use) ->
-                                use.with(ByteBuffer.allocate(40), ByteBuffer.allocate(36), ByteBuffer.allocate(40))))
+                                use.accept(ByteBuffer.allocate(40), ByteBuffer.allocate(36), ByteBuffer.allocate(40))))
                 .hasMessageContaining("m.0 needs 40 bytes");
         assertThat(store.usedBytes()).isZero();
     }

@@ -26,17 +26,17 @@ class RecoveryRuleTest {
         assertThat(RecoveryRule.decide(List.of(old, newest), REQUIREMENTS))
                 .isInstanceOfSatisfying(
                         RecoveryRule.Verify.class, v -> assertThat(v.step()).isEqualTo(20));
-        assertThat(RecoveryRule.decide(List.of(old, newest.checked(null)), REQUIREMENTS))
+        assertThat(RecoveryRule.decide(List.of(old, newest.withVerificationResult(null)), REQUIREMENTS))
                 .isEqualTo(new RecoveryRule.Take(20, true, ReasonCode.CHECKPOINT_CHOSEN.of(20)));
     }
 
     @Test
     void shouldExplainEachSkippedCheckpoint() {
         List<Candidate> candidates = List.of(
-                Candidate.readable(10, "r", CURRENT_FINGERPRINT).checked(null),
+                Candidate.readable(10, "r", CURRENT_FINGERPRINT).withVerificationResult(null),
                 Candidate.readable(20, "r", new Fingerprint(Map.of("isa", "avx2", "threads", "1"))),
                 Candidate.readable(30, "other", CURRENT_FINGERPRINT),
-                Candidate.readable(40, "r", CURRENT_FINGERPRINT).checked("tensor w.3 has checksum x"),
+                Candidate.readable(40, "r", CURRENT_FINGERPRINT).withVerificationResult("tensor w.3 has checksum x"),
                 Candidate.incomplete(50, "manifest.json is missing"));
 
         RecoveryRule.Decision decision = RecoveryRule.decide(candidates, REQUIREMENTS);
@@ -62,9 +62,9 @@ class RecoveryRuleTest {
     @Test
     void shouldAcceptAnyFingerprintIfNoneIsRequired() {
         Candidate elsewhere = Candidate.readable(5, "r", new Fingerprint(Map.of("isa", "neon")))
-                .checked(null);
+                .withVerificationResult(null);
         Candidate otherRecipe =
-                Candidate.readable(6, "other", CURRENT_FINGERPRINT).checked(null);
+                Candidate.readable(6, "other", CURRENT_FINGERPRINT).withVerificationResult(null);
 
         assertThat(RecoveryRule.decide(
                         List.of(elsewhere, otherRecipe), new RecoveryRule.Requirements("r", null, 0, false)))
@@ -77,22 +77,22 @@ class RecoveryRuleTest {
         Fingerprint before = new Fingerprint(Map.of("isa", "avx2", "threads", "1"));
         RecoveryRule.Requirements third = new RecoveryRule.Requirements("r", CURRENT_FINGERPRINT, 20, false);
         Candidate ofTheFirstChapter =
-                Candidate.readable(10, "r", CURRENT_FINGERPRINT).checked(null);
-        Candidate opening = Candidate.readable(20, "r", before).checked(null);
-        Candidate superseded = Candidate.readable(25, "r", before).checked(null);
+                Candidate.readable(10, "r", CURRENT_FINGERPRINT).withVerificationResult(null);
+        Candidate opening = Candidate.readable(20, "r", before).withVerificationResult(null);
+        Candidate superseded = Candidate.readable(25, "r", before).withVerificationResult(null);
         Candidate inCurrentChapter =
-                Candidate.readable(30, "r", CURRENT_FINGERPRINT).checked(null);
+                Candidate.readable(30, "r", CURRENT_FINGERPRINT).withVerificationResult(null);
 
         assertThat(RecoveryRule.decide(List.of(ofTheFirstChapter, opening, superseded, inCurrentChapter), third))
                 .isInstanceOfSatisfying(
                         RecoveryRule.Take.class, take -> assertThat(take.step()).isEqualTo(30));
         assertThat(RecoveryRule.decide(
-                        List.of(ofTheFirstChapter, opening, superseded, inCurrentChapter.checked("bad")), third))
+                        List.of(ofTheFirstChapter, opening, superseded, inCurrentChapter.withVerificationResult("bad")), third))
                 .isInstanceOfSatisfying(RecoveryRule.Take.class, take -> {
                     assertThat(take.step()).isEqualTo(20);
                     assertThat(take.exact()).isTrue();
                 });
-        RecoveryRule.Decision none = RecoveryRule.decide(List.of(ofTheFirstChapter, opening.checked("bad")), third);
+        RecoveryRule.Decision none = RecoveryRule.decide(List.of(ofTheFirstChapter, opening.withVerificationResult("bad")), third);
         assertThat(none).isInstanceOf(RecoveryRule.Lost.class);
         assertThat(none.reason().english())
                 .contains("began with the checkpoint of step 20")
@@ -103,7 +103,7 @@ class RecoveryRuleTest {
     @Test
     void shouldFlagAForcedCheckpointOfAnotherRecipeAsInexact() {
         Candidate otherRecipe =
-                Candidate.readable(5, "other", CURRENT_FINGERPRINT).checked(null);
+                Candidate.readable(5, "other", CURRENT_FINGERPRINT).withVerificationResult(null);
 
         assertThat(RecoveryRule.decide(List.of(otherRecipe), FORCED))
                 .isInstanceOfSatisfying(RecoveryRule.Take.class, take -> {
@@ -117,7 +117,7 @@ class RecoveryRuleTest {
     @Test
     void shouldNeverTakeADamagedOneEvenWhenForced() {
         assertThat(RecoveryRule.decide(
-                        List.of(Candidate.readable(5, "r", CURRENT_FINGERPRINT).checked("bad")), FORCED))
+                        List.of(Candidate.readable(5, "r", CURRENT_FINGERPRINT).withVerificationResult("bad")), FORCED))
                 .isInstanceOf(RecoveryRule.StartFresh.class);
         assertThat(RecoveryRule.decide(List.of(), REQUIREMENTS).reason().english())
                 .contains("there is no checkpoint");

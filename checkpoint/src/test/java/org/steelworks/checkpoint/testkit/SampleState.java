@@ -63,7 +63,7 @@ public final class SampleState {
 
     /** Lends the state of a step. */
     public static BucketSource source(long step) {
-        return (bucket, use) -> use.with(
+        return (bucket, use) -> use.accept(
                 bytes(step, bucket, StatePart.WEIGHTS),
                 bytes(step, bucket, StatePart.FIRST_MOMENT),
                 bytes(step, bucket, StatePart.SECOND_MOMENT));

@@ -20,11 +20,11 @@ import org.agrona.concurrent.IdleStrategy;
  * @param lingerNs how long sent bytes stay readable after the sender closes
  * @param clientTimeoutNs the time after which the driver drops an unresponsive client
  * @param driverTimeoutMs the time after which a client considers an unresponsive driver dead
- * @param reopenFirstNs the initial backoff before a publication is reopened
- * @param reopenLastNs the maximum backoff
- * @param queuedItems the maximum number of queued items per peer
- * @param partialItems the maximum number of partly received items
- * @param streamSessions the maximum number of concurrent senders to one UDP inbox
+ * @param initialReopenBackoffNs the initial backoff before a publication is reopened
+ * @param maxReopenBackoffNs the maximum backoff
+ * @param maxQueuedItems the maximum number of queued items per peer
+ * @param maxPartialItems the maximum number of partly received items
+ * @param maxStreamSessions the maximum number of concurrent senders to one UDP inbox
  * @param forceUdp whether to use UDP even within a machine
  * @param keyFile the file with the secret that encrypts traffic between machines, or null
  * @param shareMemory whether local processes may read each other's gradients from shared memory
@@ -45,11 +45,11 @@ public record AeronSettings(
         long lingerNs,
         long clientTimeoutNs,
         long driverTimeoutMs,
-        long reopenFirstNs,
-        long reopenLastNs,
-        int queuedItems,
-        int partialItems,
-        int streamSessions,
+        long initialReopenBackoffNs,
+        long maxReopenBackoffNs,
+        int maxQueuedItems,
+        int maxPartialItems,
+        int maxStreamSessions,
         boolean forceUdp,
         Path keyFile,
         boolean shareMemory,
@@ -69,13 +69,13 @@ public record AeronSettings(
         requireTerm("udp-term", udpTermBytes);
         requireMtu("ipc-mtu", ipcMtuBytes, ipcTermBytes);
         requireMtu("udp-mtu", udpMtuBytes, udpTermBytes);
-        if (reopenFirstNs < 1 || reopenLastNs < reopenFirstNs) {
+        if (initialReopenBackoffNs < 1 || maxReopenBackoffNs < initialReopenBackoffNs) {
             throw new IllegalArgumentException("steel.aeron.reopen-last must not be below reopen-first");
         }
-        if (queuedItems < 1 || partialItems < 1) {
+        if (maxQueuedItems < 1 || maxPartialItems < 1) {
             throw new IllegalArgumentException("steel.aeron.queued-items and partial-items must be at least 1");
         }
-        if (streamSessions < 1) {
+        if (maxStreamSessions < 1) {
             throw new IllegalArgumentException("steel.aeron.stream-sessions must be at least 1");
         }
         if (tcpThreads < 0 || tcpThreads > MAX_TCP_THREADS) {

@@ -27,10 +27,10 @@ public interface ChunkSink {
     /**
      * Called when the whole item has arrived.
      *
-     * @param memory the buffer returned by {@link #destination}
+     * @param buffer the buffer returned by {@link #destination}
      */
-    void onComplete(FrameKey key, ByteBuffer memory);
+    void onComplete(FrameKey key, ByteBuffer buffer);
 
-    /** Called when a partly received item is abandoned. Nothing more will be written to {@code memory}. */
-    default void onAbandoned(FrameKey key, ByteBuffer memory) {}
+    /** Called when a partly received item is abandoned. Nothing more will be written to {@code buffer}. */
+    default void onAbandoned(FrameKey key, ByteBuffer buffer) {}
 }

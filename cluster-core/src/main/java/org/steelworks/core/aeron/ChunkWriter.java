@@ -13,12 +13,12 @@ import org.steelworks.core.frame.FrameEncoder;
 /** Writes items to one peer's Aeron log in chunks, and applies any injected {@link LinkFaults}. */
 final class ChunkWriter {
     /** Chunk offsets within an item are multiples of a cache line, regardless of the MTU. */
-    private static final int CHUNK_MULTIPLE = 64;
+    private static final int CHUNK_ALIGNMENT = 64;
 
     /** Aeron requests a retry when the log rotates to its next term. */
     private static final int MAX_ATTEMPTS = 3;
 
-    private static final int MAX_HELD = 1024;
+    private static final int MAX_DELAYED_FRAMES = 1024;
 
     /** The log is temporarily full or has no subscriber. */
     static final int UNAVAILABLE = -1;
@@ -29,19 +29,19 @@ final class ChunkWriter {
     private final PeerId peer;
     private final LinkFaults faults;
     private final DataPlaneCounters counters;
-    private final FrameCipher seal;
-    private final int sealLength;
+    private final FrameCipher cipher;
+    private final int cipherOverheadBytes;
     private final FrameEncoder encoder = new FrameEncoder();
     private final BufferClaim claim = new BufferClaim();
-    private final Deque<HeldFrame> held = new ArrayDeque<>();
+    private final Deque<HeldFrame> delayedFrames = new ArrayDeque<>();
 
-    /** @param seal the frame cipher, or null for no encryption */
-    ChunkWriter(PeerId peer, LinkFaults faults, DataPlaneCounters counters, FrameCipher seal) {
+    /** @param cipher the frame cipher, or null for no encryption */
+    ChunkWriter(PeerId peer, LinkFaults faults, DataPlaneCounters counters, FrameCipher cipher) {
         this.peer = peer;
         this.faults = faults;
         this.counters = counters;
-        this.seal = seal;
-        this.sealLength = seal == null ? 0 : FrameCipher.OVERHEAD_BYTES;
+        this.cipher = cipher;
+        this.cipherOverheadBytes = cipher == null ? 0 : FrameCipher.OVERHEAD_BYTES;
     }
 
     /** A frame delayed by fault injection. */
@@ -53,22 +53,22 @@ final class ChunkWriter {
      * @return the payload bytes written or consumed by an injected fault, or {@link #UNAVAILABLE} or {@link #FULL}
      */
     int write(ExclusivePublication publication, PendingSend item, long nowNs) {
-        int chunk = item.nextChunk(maxChunkBytes(publication));
+        int chunkBytes = item.nextChunkLength(maxChunkBytes(publication));
         if (faults == LinkFaults.NONE) {
-            return claimAndWrite(publication, item, chunk, false);
+            return claimAndWrite(publication, item, chunkBytes, false);
         }
-        return switch (item.fate(faults, peer)) {
-            case PASS -> claimAndWrite(publication, item, chunk, false);
-            case CORRUPT -> claimAndWrite(publication, item, chunk, true);
-            case DROP -> chunk;
+        return switch (item.injectedFault(faults, peer)) {
+            case PASS -> claimAndWrite(publication, item, chunkBytes, false);
+            case CORRUPT -> claimAndWrite(publication, item, chunkBytes, true);
+            case DROP -> chunkBytes;
             case DELAY -> {
-                hold(item, chunk, nowNs + faults.delayNs());
-                yield chunk;
+                delayFrame(item, chunkBytes, nowNs + faults.delayNs());
+                yield chunkBytes;
             }
             case DUPLICATE -> {
-                int written = claimAndWrite(publication, item, chunk, false);
+                int written = claimAndWrite(publication, item, chunkBytes, false);
                 if (written >= 0) {
-                    hold(item, chunk, nowNs);
+                    delayFrame(item, chunkBytes, nowNs);
                 }
                 yield written;
             }
@@ -76,14 +76,14 @@ final class ChunkWriter {
     }
 
     /** Sends the delayed frames that are due, and returns their count. */
-    int release(ExclusivePublication publication, long nowNs) {
+    int sendDueFrames(ExclusivePublication publication, long nowNs) {
         int sent = 0;
-        while (!held.isEmpty() && held.peekFirst().dueNs() - nowNs <= 0) {
-            UnsafeBuffer frame = held.peekFirst().frame();
+        while (!delayedFrames.isEmpty() && delayedFrames.peekFirst().dueNs() - nowNs <= 0) {
+            UnsafeBuffer frame = delayedFrames.peekFirst().frame();
             if (offerWithRetries(publication, frame) < 0) {
                 return sent;
             }
-            held.removeFirst();
+            delayedFrames.removeFirst();
             count(frame.capacity());
             sent++;
         }
@@ -92,16 +92,16 @@ final class ChunkWriter {
 
     /** Discards all delayed frames. */
     void clear() {
-        held.clear();
+        delayedFrames.clear();
     }
 
     private int maxChunkBytes(ExclusivePublication publication) {
-        int capacity = publication.maxPayloadLength() - FrameEncoder.HEADER_LENGTH - sealLength;
-        return capacity - capacity % CHUNK_MULTIPLE;
+        int capacity = publication.maxPayloadLength() - FrameEncoder.HEADER_LENGTH - cipherOverheadBytes;
+        return capacity - capacity % CHUNK_ALIGNMENT;
     }
 
-    private int claimAndWrite(ExclusivePublication publication, PendingSend item, int chunk, boolean corrupt) {
-        int length = FrameEncoder.HEADER_LENGTH + chunk + sealLength;
+    private int claimAndWrite(ExclusivePublication publication, PendingSend item, int chunkBytes, boolean corrupt) {
+        int length = FrameEncoder.HEADER_LENGTH + chunkBytes + cipherOverheadBytes;
         long position = Publication.ADMIN_ACTION;
         for (int i = 0; i < MAX_ATTEMPTS && position == Publication.ADMIN_ACTION; i++) {
             position = publication.tryClaim(length, claim);
@@ -111,9 +111,9 @@ final class ChunkWriter {
         }
         boolean complete = false;
         try {
-            encode(claim.buffer(), claim.offset(), item, chunk);
+            encode(claim.buffer(), claim.offset(), item, chunkBytes);
             if (corrupt) {
-                flip(claim.buffer(), claim.offset() + length - 1);
+                flipBit(claim.buffer(), claim.offset() + length - 1);
             }
             complete = true;
         } finally {
@@ -125,28 +125,28 @@ final class ChunkWriter {
             }
         }
         count(length);
-        return chunk;
+        return chunkBytes;
     }
 
-    private void encode(MutableDirectBuffer buffer, int offset, PendingSend item, int chunk) {
-        buffer.putBytes(offset + FrameEncoder.HEADER_LENGTH, item.payload(), item.nextByte(), chunk);
+    private void encode(MutableDirectBuffer buffer, int offset, PendingSend item, int chunkBytes) {
+        buffer.putBytes(offset + FrameEncoder.HEADER_LENGTH, item.payload(), item.nextChunkOffset(), chunkBytes);
         if (item.isLocation()) {
             encoder.encodeLocation(buffer, offset, item.key(), item.itemLength());
         } else {
-            encoder.encode(buffer, offset, item.key(), item.itemLength(), item.sent(), chunk);
+            encoder.encode(buffer, offset, item.key(), item.itemLength(), item.bytesSent(), chunkBytes);
         }
-        if (seal != null) {
-            seal.seal(buffer, offset, FrameEncoder.HEADER_LENGTH + chunk);
+        if (cipher != null) {
+            cipher.seal(buffer, offset, FrameEncoder.HEADER_LENGTH + chunkBytes);
         }
     }
 
-    private void hold(PendingSend item, int chunk, long dueNs) {
-        if (held.size() == MAX_HELD) {
-            held.removeFirst();
+    private void delayFrame(PendingSend item, int chunkBytes, long dueNs) {
+        if (delayedFrames.size() == MAX_DELAYED_FRAMES) {
+            delayedFrames.removeFirst();
         }
-        UnsafeBuffer frame = new UnsafeBuffer(new byte[FrameEncoder.HEADER_LENGTH + chunk + sealLength]);
-        encode(frame, 0, item, chunk);
-        held.addLast(new HeldFrame(frame, dueNs));
+        UnsafeBuffer frame = new UnsafeBuffer(new byte[FrameEncoder.HEADER_LENGTH + chunkBytes + cipherOverheadBytes]);
+        encode(frame, 0, item, chunkBytes);
+        delayedFrames.addLast(new HeldFrame(frame, dueNs));
     }
 
     private static long offerWithRetries(ExclusivePublication publication, UnsafeBuffer frame) {
@@ -157,7 +157,7 @@ final class ChunkWriter {
         return position;
     }
 
-    private static void flip(MutableDirectBuffer buffer, int index) {
+    private static void flipBit(MutableDirectBuffer buffer, int index) {
         buffer.putByte(index, (byte) (buffer.getByte(index) ^ 1));
     }
 

@@ -20,7 +20,7 @@ import org.steelworks.core.tensor.CommonBuffer;
 /**
  * Named read-only buffers that a node's processes share through memory-mapped files. The first process to map a buffer
  * fills its file, and the last to close it deletes the file. A file holds a state byte, zero padding up to
- * {@link SharedFiles#HEADER}, and the buffer.
+ * {@link SharedFiles#HEADER_BYTES}, and the buffer.
  *
  * <p>The usage lock and the fill lock cover different bytes, so a process never waits for a reader. The kernel releases
  * the locks of a killed process.
@@ -58,7 +58,7 @@ final class CommonFiles {
         if (channel.tryLock(USE_LOCK, 1, false) != null && state(channel) != REMOVED) {
             // Unlink first, so that a kill between these calls cannot leave a REMOVED file at the path.
             Files.deleteIfExists(file);
-            mark(channel, REMOVED);
+            writeState(channel, REMOVED);
         }
     }
 
@@ -85,18 +85,18 @@ final class CommonFiles {
         while (true) {
             FileChannel channel = FileChannel.open(
                     file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
-            boolean used = false;
+            boolean mappedSuccessfully = false;
             try {
                 FileLock lock = channel.lock(USE_LOCK, 1, true);
                 if (state(channel) != REMOVED) {
                     fillOnce(channel, bytes, filler);
                     MappedByteBuffer mapped =
-                            channel.map(FileChannel.MapMode.READ_ONLY, SharedFiles.HEADER, Math.max(1, bytes));
-                    used = true;
+                            channel.map(FileChannel.MapMode.READ_ONLY, SharedFiles.HEADER_BYTES, Math.max(1, bytes));
+                    mappedSuccessfully = true;
                     return new Mapping(file, channel, lock, mapped.order(ByteOrder.LITTLE_ENDIAN));
                 }
             } finally {
-                if (!used) {
+                if (!mappedSuccessfully) {
                     channel.close();
                 }
             }
@@ -113,15 +113,15 @@ final class CommonFiles {
     }
 
     private static long size(long bytes) {
-        return SharedFiles.HEADER + Math.max(1, bytes);
+        return SharedFiles.HEADER_BYTES + Math.max(1, bytes);
     }
 
     private static void fill(FileChannel channel, long bytes, CommonBuffer.Filler filler) throws IOException {
         channel.truncate(0);
-        SharedMemory.fill(channel, size(bytes));
-        filler.fill(channel.map(FileChannel.MapMode.READ_WRITE, SharedFiles.HEADER, bytes)
+        SharedMemory.preallocate(channel, size(bytes));
+        filler.fill(channel.map(FileChannel.MapMode.READ_WRITE, SharedFiles.HEADER_BYTES, bytes)
                 .order(ByteOrder.LITTLE_ENDIAN));
-        mark(channel, READY);
+        writeState(channel, READY);
     }
 
     private static byte state(FileChannel channel) throws IOException {
@@ -129,7 +129,7 @@ final class CommonFiles {
         return channel.read(state, 0) == 1 ? state.get(0) : 0;
     }
 
-    private static void mark(FileChannel channel, byte state) throws IOException {
+    private static void writeState(FileChannel channel, byte state) throws IOException {
         channel.write(ByteBuffer.wrap(new byte[] {state}), 0);
     }
 }

@@ -32,37 +32,37 @@ public final class DataPlane implements Agent, AutoCloseable {
     private final DataPlaneCounters counters = new DataPlaneCounters();
     private final FrameSender sender;
     private final FrameReceiver receiver;
-    private final SpaceWatch space;
+    private final SpaceWatch spaceWatch;
     /** Null if this process does not use TCP. */
     private final TcpTransport tcp;
 
     private boolean closed;
 
-    private DataPlane(DataPlaneContext context, DriverClient client, FrameCipher seal, boolean worker) {
+    private DataPlane(DataPlaneContext context, DriverClient client, FrameCipher cipher, boolean isWorker) {
         this.client = client;
-        this.space = new SpaceWatch(context, client.aeron().countersReader());
+        this.spaceWatch = new SpaceWatch(context, client.aeron().countersReader());
         List<Subscription> inbox = client.openInbox();
         this.endpoint = client.resolve(inbox);
         SharedFiles files = new SharedFiles(context.driverFolder());
         this.memory = new SharedMemory(context.settings().shareMemory(), files);
         SenderContext senderContext =
-                new SenderContext(client.aeron(), context.settings(), context.faults(), counters, memory, seal);
+                new SenderContext(client.aeron(), context.settings(), context.faults(), counters, memory, cipher);
         this.receiver = new FrameReceiver(
-                inbox, context.sink(), counters, context.settings().partialItems(), new SharedReader(files), seal);
-        boolean usesTcp = worker && context.settings().tcp() && !endpoint.udp().isEmpty();
-        this.tcp = usesTcp ? receiver.openTcp(tcpSettings(context, endpoint, seal)) : null;
-        this.sender = new FrameSender(senderContext, endpoint, context.nanoClock(), worker, tcp);
+                inbox, context.sink(), counters, context.settings().maxPartialItems(), new SharedReader(files), cipher);
+        boolean usesTcp = isWorker && context.settings().tcp() && !endpoint.udp().isEmpty();
+        this.tcp = usesTcp ? receiver.openTcp(tcpSettings(context, endpoint, cipher)) : null;
+        this.sender = new FrameSender(senderContext, endpoint, context.nanoClock(), isWorker, tcp);
     }
 
     private static TcpTransport.Settings tcpSettings(
-            DataPlaneContext context, Endpoint localEndpoint, FrameCipher seal) {
+            DataPlaneContext context, Endpoint localEndpoint, FrameCipher cipher) {
         AeronSettings settings = context.settings();
         return new TcpTransport.Settings(
                 DataPort.listenAddress(localEndpoint.udp(), settings),
                 localEndpoint.stream(),
                 settings.tcpThreadsFor(Runtime.getRuntime().availableProcessors()),
-                settings.streamSessions(),
-                seal == null ? List::of : seal::secrets,
+                settings.maxStreamSessions(),
+                cipher == null ? List::of : cipher::secrets,
                 context.nanoClock()::nanoTime);
     }
 
@@ -76,15 +76,15 @@ public final class DataPlane implements Agent, AutoCloseable {
      * number.
      */
     public static DataPlane openForWorker(DataPlaneContext context) {
-        return open(context.withInbox(DataPort.forBothProtocols(context.inbox(), context.settings())), true);
+        return open(context.withInbox(DataPort.withFreeTcpAndUdpPort(context.inbox(), context.settings())), true);
     }
 
-    private static DataPlane open(DataPlaneContext context, boolean worker) {
+    private static DataPlane open(DataPlaneContext context, boolean isWorker) {
         // Create the cipher first: its warm-up is slow enough for a connected client to time out.
-        FrameCipher seal = FrameCipher.of(context.settings().keyFile());
+        FrameCipher cipher = FrameCipher.of(context.settings().keyFile());
         DriverClient client = new DriverClient(context);
         try {
-            return new DataPlane(context, client, seal, worker);
+            return new DataPlane(context, client, cipher, isWorker);
         } catch (RuntimeException e) {
             client.close();
             throw e;
@@ -142,7 +142,7 @@ public final class DataPlane implements Agent, AutoCloseable {
     /** Returns whether an item is still being sent to the peer, in which case resending it is a no-op. */
     public boolean isSending(PeerId peer, FrameKey key) {
         PeerRoute route = sender.route(peer);
-        return route != null && route.has(key);
+        return route != null && route.isQueued(key);
     }
 
     /**
@@ -172,11 +172,11 @@ public final class DataPlane implements Agent, AutoCloseable {
      * Returns a diagnostic if this machine's shared memory is full and a stream to or from one of the peers is not
      * connected. Otherwise returns an empty string.
      */
-    public String shortage(Set<PeerId> peers) {
-        String shortage = space.shortage();
-        boolean missing = !shortage.isEmpty()
-                && (receiver.senders() < peers.size() || !peers.stream().allMatch(this::connected));
-        return missing ? shortage : "";
+    public String sharedMemoryShortage(Set<PeerId> peers) {
+        String sharedMemoryShortage = spaceWatch.shortage();
+        boolean missing = !sharedMemoryShortage.isEmpty()
+                && (receiver.senderCount() < peers.size() || !peers.stream().allMatch(this::connected));
+        return missing ? sharedMemoryShortage : "";
     }
 
     /** Returns the number of items queued for the peer. */

@@ -17,11 +17,11 @@ final class DataPort {
 
     /** Returns the listen address for an advertised {@code host:port}. */
     static String listenAddress(String advertised, AeronSettings settings) {
-        return settings.bind().isEmpty() ? advertised : settings.bind() + portOf(advertised);
+        return settings.bind().isEmpty() ? advertised : settings.bind() + portSuffix(advertised);
     }
 
     /** The port of {@code host:port}, with its colon. */
-    static String portOf(String address) {
+    static String portSuffix(String address) {
         return address.substring(address.lastIndexOf(':'));
     }
 
@@ -29,7 +29,7 @@ final class DataPort {
      * Replaces port 0 with a port that is free for both TCP and UDP. If none is found, returns the inbox unchanged, so
      * that the media driver picks a port or reports the bind error.
      */
-    static Endpoint forBothProtocols(Endpoint inbox, AeronSettings settings) {
+    static Endpoint withFreeTcpAndUdpPort(Endpoint inbox, AeronSettings settings) {
         if (!inbox.udp().endsWith(":0")) {
             return inbox;
         }

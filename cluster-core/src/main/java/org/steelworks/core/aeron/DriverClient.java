@@ -85,7 +85,7 @@ final class DriverClient {
         String bound = await("bind " + listenAddress(requested.udp()), udp::resolvedEndpoint);
         String advertised = context.settings().bind().isEmpty()
                 ? bound
-                : requested.udp().substring(0, requested.udp().lastIndexOf(':')) + DataPort.portOf(bound);
+                : requested.udp().substring(0, requested.udp().lastIndexOf(':')) + DataPort.portSuffix(bound);
         return new Endpoint(requested.machine(), requested.stream(), advertised);
     }
 

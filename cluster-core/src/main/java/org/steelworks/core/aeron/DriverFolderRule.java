@@ -7,7 +7,7 @@ import java.util.regex.Pattern;
 /** Decides whether an existing Aeron media driver folder is stale and may be removed. */
 final class DriverFolderRule {
     /** A driver writes its heartbeat every second. */
-    static final long FRESH_HEARTBEAT_MS = 3_000;
+    static final long HEARTBEAT_TIMEOUT_MS = 3_000;
 
     private static final Pattern NAME = Pattern.compile("steel-(\\d{1,10})-([a-z0-9-]{1,64})-(\\d{1,10})-(\\d{1,19})");
 
@@ -46,7 +46,7 @@ final class DriverFolderRule {
      *
      * @param start the start time of the process with the folder's pid, or empty if there is none
      * @param visible whether the folder was created in this process's pid namespace
-     * @param freshHeartbeat whether the folder's driver was alive within {@link #FRESH_HEARTBEAT_MS}
+     * @param freshHeartbeat whether the folder's driver was alive within {@link #HEARTBEAT_TIMEOUT_MS}
      */
     record Evidence(OptionalLong start, boolean visible, boolean freshHeartbeat) {}
 
@@ -60,11 +60,11 @@ final class DriverFolderRule {
                     ? new Decision(false, "a driver of another container is alive in it")
                     : new Decision(true, "the driver of another container in it has stopped");
         }
-        OptionalLong start = evidence.start();
-        if (start.isPresent() && start.getAsLong() == name.start()) {
+        OptionalLong processStartTime = evidence.start();
+        if (processStartTime.isPresent() && processStartTime.getAsLong() == name.start()) {
             return new Decision(false, "process " + name.pid() + " of node " + name.node() + " is alive");
         }
-        String gone = start.isPresent() ? " is another process now" : " is gone";
-        return new Decision(true, "process " + name.pid() + " of node " + name.node() + gone);
+        String processStatus = processStartTime.isPresent() ? " is another process now" : " is gone";
+        return new Decision(true, "process " + name.pid() + " of node " + name.node() + processStatus);
     }
 }

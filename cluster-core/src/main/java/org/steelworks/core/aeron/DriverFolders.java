@@ -18,8 +18,8 @@ import org.slf4j.LoggerFactory;
 /** Creates this process's driver folder, and removes the folders of dead processes. */
 final class DriverFolders {
     private static final Logger LOG = LoggerFactory.getLogger(DriverFolders.class);
-    private static final String DRIVER = "aeron";
-    private static final String NAMESPACE = "pid-namespace";
+    private static final String DRIVER_SUBFOLDER = "aeron";
+    private static final String NAMESPACE_FILE = "pid-namespace";
 
     private final Path root;
 
@@ -30,11 +30,11 @@ final class DriverFolders {
     /** Creates this process's folder with owner-only permissions. */
     Path create(String node) throws IOException {
         long pid = ProcessHandle.current().pid();
-        long start = ProcessStart.of(pid).orElseThrow();
-        Path folder = root.resolve(new DriverFolderRule.Name(ownUid(), node, pid, start).toString());
+        long processStartTime = ProcessStart.of(pid).orElseThrow();
+        Path folder = root.resolve(new DriverFolderRule.Name(ownUid(), node, pid, processStartTime).toString());
         Files.createDirectory(
                 folder, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-        Files.writeString(folder.resolve(NAMESPACE), ownNamespace(), StandardCharsets.UTF_8);
+        Files.writeString(folder.resolve(NAMESPACE_FILE), ownNamespace(), StandardCharsets.UTF_8);
         return folder;
     }
 
@@ -42,7 +42,7 @@ final class DriverFolders {
      * Returns the driver's subfolder. It is separate because Aeron recreates its directory with its own permissions.
      */
     static Path driver(Path folder) {
-        return folder.resolve(DRIVER);
+        return folder.resolve(DRIVER_SUBFOLDER);
     }
 
     /** Removes the folders that {@link DriverFolderRule} finds stale. */
@@ -51,7 +51,7 @@ final class DriverFolders {
             for (Path folder : folders) {
                 DriverFolderRule.Name name =
                         DriverFolderRule.Name.parse(folder.getFileName().toString());
-                if (name != null && ownedFolder(folder)) {
+                if (name != null && isOwnedByCurrentUser(folder)) {
                     removeIfStale(folder, name);
                 }
             }
@@ -70,7 +70,7 @@ final class DriverFolders {
 
     private static DriverFolderRule.Evidence evidence(Path folder, DriverFolderRule.Name name) throws IOException {
         return new DriverFolderRule.Evidence(
-                ProcessStart.of(name.pid()), isInOurPidNamespace(folder), freshHeartbeat(folder));
+                ProcessStart.of(name.pid()), isInOurPidNamespace(folder), hasFreshHeartbeat(folder));
     }
 
     /**
@@ -79,7 +79,7 @@ final class DriverFolders {
      */
     private static boolean isInOurPidNamespace(Path folder) throws IOException {
         try {
-            return Files.readString(folder.resolve(NAMESPACE), StandardCharsets.UTF_8)
+            return Files.readString(folder.resolve(NAMESPACE_FILE), StandardCharsets.UTF_8)
                     .equals(ownNamespace());
         } catch (NoSuchFileException e) {
             return true;
@@ -91,7 +91,7 @@ final class DriverFolders {
         return Files.readSymbolicLink(Path.of("/proc/self/ns/pid")).toString();
     }
 
-    private static boolean ownedFolder(Path folder) throws IOException {
+    private static boolean isOwnedByCurrentUser(Path folder) throws IOException {
         try {
             return Files.isDirectory(folder, LinkOption.NOFOLLOW_LINKS) && uid(folder) == ownUid();
         } catch (NoSuchFileException e) {
@@ -99,14 +99,14 @@ final class DriverFolders {
         }
     }
 
-    private static boolean freshHeartbeat(Path folder) {
+    private static boolean hasFreshHeartbeat(Path folder) {
         try {
             // Aeron compares the heartbeat with the wall clock, but our drivers use DriverClock.
             long clockSkewMs =
                     System.currentTimeMillis() - DriverClock.of(driver(folder)).time();
             return CommonContext.isDriverActive(
                     driver(folder).toFile(),
-                    DriverFolderRule.FRESH_HEARTBEAT_MS + clockSkewMs,
+                    DriverFolderRule.HEARTBEAT_TIMEOUT_MS + clockSkewMs,
                     line -> LOG.debug("{}", line));
         } catch (RuntimeException e) {
             // A corrupt or incompatible counters file counts as no heartbeat.

@@ -28,28 +28,28 @@ import org.agrona.concurrent.UnsafeBuffer;
  * Not thread-safe.
  */
 final class FrameCipher {
-    private static final int TAG = 16;
-    private static final int SALT = 16;
-    private static final int NONCE = 12;
+    private static final int TAG_BYTES = 16;
+    private static final int SALT_BYTES = 16;
+    private static final int NONCE_BYTES = 12;
     /** The bytes that encryption adds to a frame. */
-    static final int OVERHEAD_BYTES = TAG + SALT + Long.BYTES;
+    static final int OVERHEAD_BYTES = TAG_BYTES + SALT_BYTES + Long.BYTES;
 
     /** Warm-up frames are small, because JIT compilation depends on the number of calls. */
-    private static final int WARM_BYTES = 88;
+    private static final int WARM_UP_FRAME_BYTES = 88;
 
-    private static final int WARM_FRAMES = 8000;
+    private static final int WARM_UP_FRAMES = 8000;
     private static final long MAX_WARM_UP_NS = 5_000_000_000L;
 
     static final long FRAMES_PER_KEY = 1L << 27;
     /** The maximum number of cached sender keys. */
     private static final int MAX_CACHED_KEYS = 4096;
 
-    private final DataKeys source;
+    private final DataKeys secretSource;
     private final long framesPerKey;
     private final SecureRandom random = new SecureRandom();
-    private final byte[] salt = new byte[SALT];
+    private final byte[] salt = new byte[SALT_BYTES];
     private final Cipher cipher;
-    private final Map<ByteBuffer, SecretKeySpec> keys = new LinkedHashMap<>(16, 0.75f, true) {
+    private final Map<ByteBuffer, SecretKeySpec> keysBySalt = new LinkedHashMap<>(16, 0.75f, true) {
         private static final long serialVersionUID = 1L;
 
         @Override
@@ -57,17 +57,17 @@ final class FrameCipher {
             return size() > MAX_CACHED_KEYS;
         }
     };
-    private final byte[] nonce = new byte[NONCE];
+    private final byte[] nonce = new byte[NONCE_BYTES];
     private byte[] in = new byte[1 << 12];
     private byte[] out = new byte[1 << 12];
     private List<SecretKeySpec> secrets = List.of();
     /** Null if the next frame needs a new salt. */
     private SecretKeySpec sendKey;
 
-    private long count;
+    private long frameCounter;
 
-    FrameCipher(DataKeys source, long framesPerKey) {
-        this.source = source;
+    FrameCipher(DataKeys secretSource, long framesPerKey) {
+        this.secretSource = secretSource;
         this.framesPerKey = framesPerKey;
         try {
             this.cipher = Cipher.getInstance("AES/GCM/NoPadding");
@@ -81,14 +81,14 @@ final class FrameCipher {
         if (file == null) {
             return null;
         }
-        FrameCipher seal = new FrameCipher(DataKeys.watch(file), FRAMES_PER_KEY);
-        seal.warmUp();
-        return seal;
+        FrameCipher frameCipher = new FrameCipher(DataKeys.watch(file), FRAMES_PER_KEY);
+        frameCipher.warmUp();
+        return frameCipher;
     }
 
     /** Returns the cluster's current secrets. Thread-safe. */
     List<SecretKeySpec> secrets() {
-        return source.current();
+        return secretSource.current();
     }
 
     /**
@@ -100,21 +100,21 @@ final class FrameCipher {
             // Without C2, warm-up does not help.
             return;
         }
-        UnsafeBuffer frame = new UnsafeBuffer(ByteBuffer.allocateDirect(WARM_BYTES + OVERHEAD_BYTES));
+        UnsafeBuffer frame = new UnsafeBuffer(ByteBuffer.allocateDirect(WARM_UP_FRAME_BYTES + OVERHEAD_BYTES));
         long startNs = System.nanoTime();
-        for (int i = 0; i < WARM_FRAMES && System.nanoTime() - startNs < MAX_WARM_UP_NS; i++) {
-            seal(frame, 0, WARM_BYTES);
-            open(frame, 0, WARM_BYTES + OVERHEAD_BYTES);
+        for (int i = 0; i < WARM_UP_FRAMES && System.nanoTime() - startNs < MAX_WARM_UP_NS; i++) {
+            seal(frame, 0, WARM_UP_FRAME_BYTES);
+            open(frame, 0, WARM_UP_FRAME_BYTES + OVERHEAD_BYTES);
         }
     }
 
     /** Clears the derived keys if the secrets have been rotated. */
     @SuppressWarnings("ReferenceEquality") // a list is replaced only when its content changes
-    private void followRotation() {
-        List<SecretKeySpec> latest = source.current();
+    private void refreshSecrets() {
+        List<SecretKeySpec> latest = secretSource.current();
         if (latest != secrets) {
             secrets = latest;
-            keys.clear();
+            keysBySalt.clear();
             sendKey = null;
         }
     }
@@ -127,21 +127,21 @@ final class FrameCipher {
 
     /** Encrypts a frame in place. The buffer must have {@link #OVERHEAD_BYTES} spare bytes after the frame. */
     void seal(MutableDirectBuffer buffer, int offset, int length) {
-        reserve(length + OVERHEAD_BYTES);
+        ensureCapacity(length + OVERHEAD_BYTES);
         buffer.getBytes(offset, in, 0, length);
-        followRotation();
+        refreshSecrets();
         try {
-            if (sendKey == null || count == framesPerKey) {
+            if (sendKey == null || frameCounter == framesPerKey) {
                 random.nextBytes(salt);
                 sendKey = key(secrets.get(0), salt);
-                count = 0;
+                frameCounter = 0;
             }
-            count++;
-            cipher.init(Cipher.ENCRYPT_MODE, sendKey, nonce(count));
-            int sealedLength = cipher.doFinal(in, 0, length, out, 0);
-            buffer.putBytes(offset, out, 0, sealedLength);
-            buffer.putBytes(offset + sealedLength, salt);
-            buffer.putLong(offset + sealedLength + SALT, count);
+            frameCounter++;
+            cipher.init(Cipher.ENCRYPT_MODE, sendKey, nonce(frameCounter));
+            int ciphertextLength = cipher.doFinal(in, 0, length, out, 0);
+            buffer.putBytes(offset, out, 0, ciphertextLength);
+            buffer.putBytes(offset + ciphertextLength, salt);
+            buffer.putLong(offset + ciphertextLength + SALT_BYTES, frameCounter);
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("a frame cannot be encrypted", e);
         }
@@ -149,25 +149,25 @@ final class FrameCipher {
 
     /** Decrypts a frame. Returns null if it fails authentication. The result is valid until the next call. */
     UnsafeBuffer open(DirectBuffer buffer, int offset, int length) {
-        int sealedLength = length - SALT - Long.BYTES;
-        if (sealedLength < TAG) {
+        int ciphertextLength = length - SALT_BYTES - Long.BYTES;
+        if (ciphertextLength < TAG_BYTES) {
             return null;
         }
-        reserve(length);
+        ensureCapacity(length);
         buffer.getBytes(offset, in, 0, length);
-        long number = buffer.getLong(offset + sealedLength + SALT);
-        followRotation();
-        ByteBuffer sender = ByteBuffer.wrap(Arrays.copyOfRange(in, sealedLength, sealedLength + SALT));
+        long frameNumber = buffer.getLong(offset + ciphertextLength + SALT_BYTES);
+        refreshSecrets();
+        ByteBuffer senderSalt = ByteBuffer.wrap(Arrays.copyOfRange(in, ciphertextLength, ciphertextLength + SALT_BYTES));
         try {
-            SecretKeySpec cachedKey = keys.get(sender);
+            SecretKeySpec cachedKey = keysBySalt.get(senderSalt);
             if (cachedKey != null) {
-                return decrypt(cachedKey, number, sealedLength);
+                return decrypt(cachedKey, frameNumber, ciphertextLength);
             }
             for (SecretKeySpec secret : secrets) {
-                SecretKeySpec key = key(secret, sender.array());
-                UnsafeBuffer frame = decrypt(key, number, sealedLength);
+                SecretKeySpec key = key(secret, senderSalt.array());
+                UnsafeBuffer frame = decrypt(key, frameNumber, ciphertextLength);
                 if (frame != null) {
-                    keys.put(sender, key);
+                    keysBySalt.put(senderSalt, key);
                     return frame;
                 }
             }
@@ -177,21 +177,21 @@ final class FrameCipher {
         }
     }
 
-    private UnsafeBuffer decrypt(SecretKeySpec key, long number, int sealedLength) throws GeneralSecurityException {
-        cipher.init(Cipher.DECRYPT_MODE, key, nonce(number));
+    private UnsafeBuffer decrypt(SecretKeySpec key, long frameNumber, int ciphertextLength) throws GeneralSecurityException {
+        cipher.init(Cipher.DECRYPT_MODE, key, nonce(frameNumber));
         try {
-            return new UnsafeBuffer(out, 0, cipher.doFinal(in, 0, sealedLength, out, 0));
+            return new UnsafeBuffer(out, 0, cipher.doFinal(in, 0, ciphertextLength, out, 0));
         } catch (AEADBadTagException e) {
             return null;
         }
     }
 
-    private GCMParameterSpec nonce(long number) {
-        ByteBuffer.wrap(nonce).putLong(NONCE - Long.BYTES, number);
-        return new GCMParameterSpec(8 * TAG, nonce);
+    private GCMParameterSpec nonce(long frameNumber) {
+        ByteBuffer.wrap(nonce).putLong(NONCE_BYTES - Long.BYTES, frameNumber);
+        return new GCMParameterSpec(8 * TAG_BYTES, nonce);
     }
 
-    private void reserve(int length) {
+    private void ensureCapacity(int length) {
         if (in.length < length) {
             in = new byte[length];
             out = new byte[length];

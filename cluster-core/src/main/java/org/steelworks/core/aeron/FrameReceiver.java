@@ -29,7 +29,7 @@ import org.steelworks.core.tcp.TcpTransport;
  */
 final class FrameReceiver {
     /** The maximum number of frames per poll of one subscription. */
-    private static final int BURST = 64;
+    private static final int MAX_FRAMES_PER_POLL = 64;
 
     private static final long UNKNOWN_RUN = Long.MIN_VALUE;
 
@@ -38,14 +38,14 @@ final class FrameReceiver {
     private final DataPlaneCounters counters;
     private final FrameDecoder decoder = new FrameDecoder();
     private final FrameAssembly assembly;
-    private final Long2LongHashMap oldestGeneration = new Long2LongHashMap(UNKNOWN_RUN);
+    private final Long2LongHashMap minGenerationByRun = new Long2LongHashMap(UNKNOWN_RUN);
     private final SharedReader sharedReader;
     private final ControlledFragmentHandler handler =
             (buffer, offset, length, header) -> onFragment(buffer, offset, length);
     private final ControlledFragmentHandler decryptingHandler =
-            (buffer, offset, length, header) -> onSealed(buffer, offset, length);
+            (buffer, offset, length, header) -> onEncryptedFrame(buffer, offset, length);
     /** Decrypts frames from other machines. Null without encryption. */
-    private final FrameCipher seal;
+    private final FrameCipher cipher;
 
     /** Null if this process does not use TCP. */
     private TcpTransport tcp;
@@ -58,13 +58,13 @@ final class FrameReceiver {
             DataPlaneCounters counters,
             int partialItems,
             SharedReader sharedReader,
-            FrameCipher seal) {
+            FrameCipher cipher) {
         this.inbox = inbox;
         this.sink = sink;
         this.counters = counters;
         this.assembly = new FrameAssembly(partialItems);
         this.sharedReader = sharedReader;
-        this.seal = seal;
+        this.cipher = cipher;
     }
 
     /** Starts to receive over TCP too. The caller closes the transport. */
@@ -75,14 +75,14 @@ final class FrameReceiver {
 
     /** Starts accepting this run's frames of {@code generation} or later, and abandons older partial items. */
     void accept(long runTag, long generation) {
-        oldestGeneration.put(runTag, generation);
+        minGenerationByRun.put(runTag, generation);
         sharedReader.unmapAll();
         abandon(key -> key.runTag() == runTag && key.generation() < generation);
     }
 
     /** Stops accepting this run's frames and abandons its partial items. */
     void leave(long runTag) {
-        oldestGeneration.remove(runTag);
+        minGenerationByRun.remove(runTag);
         sharedReader.unmapAll();
         abandon(key -> key.runTag() == runTag);
     }
@@ -98,7 +98,7 @@ final class FrameReceiver {
     }
 
     /** Returns the number of sender streams connected to this inbox. */
-    int senders() {
+    int senderCount() {
         return inbox.stream().mapToInt(Subscription::imageCount).sum();
     }
 
@@ -110,20 +110,20 @@ final class FrameReceiver {
     int doWork() {
         int frames = 0;
         for (int i = 0; i < inbox.size(); i++) {
-            frames += inbox.get(i).controlledPoll(i == 0 || seal == null ? handler : decryptingHandler, BURST);
+            frames += inbox.get(i).controlledPoll(i == 0 || cipher == null ? handler : decryptingHandler, MAX_FRAMES_PER_POLL);
             rethrow();
         }
         if (tcp != null) {
             frames += tcp.doWork();
-            counters.add(Counter.PARTS_IN, tcp.takeReads());
-            counters.add(Counter.REFUSED_CONNECTIONS, tcp.takeRefusals());
+            counters.add(Counter.PARTS_IN, tcp.takeReadCount());
+            counters.add(Counter.REFUSED_CONNECTIONS, tcp.takeRejectionCount());
         }
         return frames;
     }
 
     /** Handles an encrypted frame from another machine. */
-    private ControlledFragmentHandler.Action onSealed(DirectBuffer buffer, int offset, int length) {
-        UnsafeBuffer frame = seal.open(buffer, offset, length);
+    private ControlledFragmentHandler.Action onEncryptedFrame(DirectBuffer buffer, int offset, int length) {
+        UnsafeBuffer frame = cipher.open(buffer, offset, length);
         if (frame == null) {
             counters.refuse(FrameRefusal.SEAL);
             return ControlledFragmentHandler.Action.CONTINUE;
@@ -170,7 +170,7 @@ final class FrameReceiver {
         }
         boolean isLocation = refusal == FrameRefusal.NONE && decoder.isPlace();
         if (isLocation) {
-            refusal = fetch(decoder.key(), buffer, offset + FrameEncoder.HEADER_LENGTH);
+            refusal = readFromSharedMemory(decoder.key(), buffer, offset + FrameEncoder.HEADER_LENGTH);
         } else if (refusal == FrameRefusal.NONE) {
             refusal = storeChunk(decoder.key(), buffer, offset + FrameEncoder.HEADER_LENGTH);
         }
@@ -181,11 +181,11 @@ final class FrameReceiver {
     }
 
     private FrameRefusal checkGeneration(FrameKey key) {
-        long oldest = oldestGeneration.get(key.runTag());
-        if (oldest == UNKNOWN_RUN) {
+        long minGeneration = minGenerationByRun.get(key.runTag());
+        if (minGeneration == UNKNOWN_RUN) {
             return FrameRefusal.OTHER_RUN;
         }
-        return key.generation() < oldest ? FrameRefusal.STALE : FrameRefusal.NONE;
+        return key.generation() < minGeneration ? FrameRefusal.STALE : FrameRefusal.NONE;
     }
 
     private FrameRefusal storeChunk(FrameKey key, DirectBuffer buffer, int chunkOffset) {
@@ -223,7 +223,7 @@ final class FrameReceiver {
         assembly.remove(item.key());
         abandonFrames(item.key());
         counters.add(Counter.ITEMS_IN, 1);
-        sink.onComplete(item.key(), item.memory());
+        sink.onComplete(item.key(), item.destination());
     }
 
     /** Abandons any partial copy of a bulk item that arrived in frames, from any sender. */
@@ -235,7 +235,7 @@ final class FrameReceiver {
     }
 
     /** Reads an item from the shared-memory location in a frame. This overwrites any chunks of it received earlier. */
-    private FrameRefusal fetch(FrameKey key, DirectBuffer buffer, int offset) {
+    private FrameRefusal readFromSharedMemory(FrameKey key, DirectBuffer buffer, int offset) {
         ByteBuffer chunk = ByteBuffer.allocate(decoder.chunkLength());
         buffer.getBytes(offset, chunk, 0, chunk.capacity());
         LocationFrame location = LocationFrame.decode(chunk).orElse(null);
@@ -261,7 +261,7 @@ final class FrameReceiver {
         } else if (item.totalLength() != decoder.totalLength()) {
             return FrameRefusal.CONFLICT;
         }
-        ByteBuffer memory = item.memory().duplicate();
+        ByteBuffer memory = item.destination().duplicate();
         if (sharedReader.copy(location, memory.limit(memory.position() + item.totalLength()))) {
             complete(item);
             return FrameRefusal.NONE;
@@ -287,7 +287,7 @@ final class FrameReceiver {
 
     private void reportAbandoned(PartialItem item) {
         counters.add(Counter.ABANDONED_ITEMS, 1);
-        sink.onAbandoned(item.key(), item.memory());
+        sink.onAbandoned(item.key(), item.destination());
     }
 
     private final class TcpItems implements TcpSink {

@@ -16,22 +16,22 @@ import org.steelworks.core.tcp.TcpTransport;
  */
 final class FrameSender {
     /** The maximum number of chunks sent to one peer per round. */
-    private static final int BURST = 16;
+    private static final int MAX_CHUNKS_PER_ROUND = 16;
 
-    private static final PeerRoute[] NO_LINKS = {};
+    private static final PeerRoute[] NO_ROUTES = {};
 
     private final SenderContext context;
     private final Endpoint localEndpoint;
     private final NanoClock clock;
-    private final boolean worker;
+    private final boolean isWorker;
     private final TcpTransport tcp;
-    private final Map<PeerId, PeerRoute> links = new LinkedHashMap<>();
-    private PeerRoute[] routes = NO_LINKS;
+    private final Map<PeerId, PeerRoute> routesByPeer = new LinkedHashMap<>();
+    private PeerRoute[] routes = NO_ROUTES;
     private int firstRoute;
 
     /** @param tcp null if this process does not use TCP */
-    FrameSender(SenderContext context, Endpoint localEndpoint, NanoClock clock, boolean worker, TcpTransport tcp) {
-        this.worker = worker;
+    FrameSender(SenderContext context, Endpoint localEndpoint, NanoClock clock, boolean isWorker, TcpTransport tcp) {
+        this.isWorker = isWorker;
         this.tcp = tcp;
         this.context = context;
         this.localEndpoint = localEndpoint;
@@ -40,52 +40,52 @@ final class FrameSender {
 
     /** Starts opening a stream to a peer. If the peer's endpoint has changed, the old stream is revoked first. */
     void connect(PeerId peer, Endpoint endpoint) {
-        PeerRoute existing = links.get(peer);
+        PeerRoute existing = routesByPeer.get(peer);
         if (existing != null && existing.stream().endpoint().equals(endpoint)) {
             return;
         }
         StreamPlan.Route route = StreamPlan.route(localEndpoint, endpoint, context.settings());
         disconnect(peer, true);
-        links.put(peer, new PeerRoute(peer, endpoint, route, context, worker, tcp, clock.nanoTime()));
-        routes = links.values().toArray(NO_LINKS);
+        routesByPeer.put(peer, new PeerRoute(peer, endpoint, route, context, isWorker, tcp, clock.nanoTime()));
+        routes = routesByPeer.values().toArray(NO_ROUTES);
     }
 
     void disconnect(PeerId peer, boolean revoke) {
-        PeerRoute link = links.remove(peer);
-        if (link != null) {
-            routes = links.values().toArray(NO_LINKS);
-            link.close(revoke, clock.nanoTime());
+        PeerRoute peerRoute = routesByPeer.remove(peer);
+        if (peerRoute != null) {
+            routes = routesByPeer.values().toArray(NO_ROUTES);
+            peerRoute.close(revoke, clock.nanoTime());
         }
     }
 
     boolean connected(PeerId peer) {
-        PeerRoute link = links.get(peer);
-        return link != null && link.stream().connected();
+        PeerRoute peerRoute = routesByPeer.get(peer);
+        return peerRoute != null && peerRoute.stream().connected();
     }
 
     void expectBulk(Set<PeerId> peers) {
         long nowNs = clock.nanoTime();
         long remotePeers = peers.stream()
                 .filter(peer ->
-                        links.containsKey(peer) && !links.get(peer).stream().sharesMemory())
+                        routesByPeer.containsKey(peer) && !routesByPeer.get(peer).stream().sharesMemory())
                 .count();
-        links.forEach((peer, link) -> {
+        routesByPeer.forEach((peer, peerRoute) -> {
             if (peers.contains(peer)) {
-                link.openBulk((int) remotePeers, nowNs);
+                peerRoute.openBulk((int) remotePeers, nowNs);
             } else {
-                link.closeBulk(false, nowNs);
+                peerRoute.closeBulk(false, nowNs);
             }
         });
     }
 
     /** Null if the peer is unknown. */
     PeerRoute route(PeerId peer) {
-        return links.get(peer);
+        return routesByPeer.get(peer);
     }
 
     int queued(PeerId peer) {
-        PeerRoute link = links.get(peer);
-        return link == null ? 0 : link.queued();
+        PeerRoute peerRoute = routesByPeer.get(peer);
+        return peerRoute == null ? 0 : peerRoute.queued();
     }
 
     SendResult send(PeerId peer, FrameKey key, ByteBuffer payload, int offset, int length, SendListener listener) {
@@ -93,20 +93,20 @@ final class FrameSender {
             throw new IllegalArgumentException("bytes [" + offset + ", " + ((long) offset + length) + ") of " + key
                     + " lie outside of its buffer of " + payload.capacity());
         }
-        PeerRoute link = links.get(peer);
-        if (link == null) {
+        PeerRoute peerRoute = routesByPeer.get(peer);
+        if (peerRoute == null) {
             return SendResult.CLOSED;
         }
-        LocationFrame location = link.stream().sharesMemory() ? context.memory().find(payload, offset, length) : null;
+        LocationFrame location = peerRoute.stream().sharesMemory() ? context.memory().find(payload, offset, length) : null;
         PendingSend item = location == null
                 ? new PendingSend(key, payload, offset, length, listener)
                 : PendingSend.ofLocation(key, location, length, listener);
-        return link.send(item, BURST, clock.nanoTime());
+        return peerRoute.send(item, MAX_CHUNKS_PER_ROUND, clock.nanoTime());
     }
 
     void cancel(Predicate<FrameKey> filter) {
-        for (PeerRoute link : routes) {
-            link.cancel(filter);
+        for (PeerRoute peerRoute : routes) {
+            peerRoute.cancel(filter);
         }
     }
 
@@ -120,7 +120,7 @@ final class FrameSender {
         int workCount = 0;
         firstRoute = (firstRoute + 1) % snapshot.length;
         for (int i = 0; i < snapshot.length; i++) {
-            workCount += snapshot[(firstRoute + i) % snapshot.length].doWork(BURST, nowNs);
+            workCount += snapshot[(firstRoute + i) % snapshot.length].doWork(MAX_CHUNKS_PER_ROUND, nowNs);
         }
         return workCount;
     }
@@ -128,10 +128,10 @@ final class FrameSender {
     void close() {
         long nowNs = clock.nanoTime();
         PeerRoute[] snapshot = routes;
-        links.clear();
-        routes = NO_LINKS;
-        for (PeerRoute link : snapshot) {
-            link.close(false, nowNs);
+        routesByPeer.clear();
+        routes = NO_ROUTES;
+        for (PeerRoute peerRoute : snapshot) {
+            peerRoute.close(false, nowNs);
         }
     }
 }

@@ -20,7 +20,7 @@ public interface LinkFaults {
         CORRUPT
     }
 
-    Fate fate(PeerId peer, FrameKey key, long payloadOffset);
+    Fate faultFor(PeerId peer, FrameKey key, long payloadOffset);
 
     /** How long a delayed chunk is held, nanoseconds. */
     default long delayNs() {

@@ -26,7 +26,7 @@ public final class MediaDriverOwner implements AutoCloseable {
      * Aeron term buffers of at least this size use sparse files. Smaller ones are preallocated, so that a full tmpfs
      * cannot kill the process.
      */
-    private static final int SPARSE_FROM_BYTES = 64 << 20;
+    private static final int MIN_SPARSE_TERM_BYTES = 64 << 20;
 
     private static final long MIB = 1L << 20;
 
@@ -122,18 +122,18 @@ public final class MediaDriverOwner implements AutoCloseable {
     }
 
     private static MediaDriver.Context context(AeronSettings settings, Path driverFolder, DriverClock clock) {
-        int socketBuffer = grantedBuffer(settings.socketBufferBytes());
+        int socketBuffer = grantedSocketBufferBytes(settings.socketBufferBytes());
         int window = Math.min(
                 settings.receiverWindowBytes(),
                 Math.min(socketBuffer / CONCURRENT_SENDERS, settings.udpTermBytes() / 2));
         int largestTerm = Math.max(settings.ipcTermBytes(), settings.udpTermBytes());
-        boolean shared = settings.threading() == AeronSettings.Threading.SHARED;
+        boolean sharedThreading = settings.threading() == AeronSettings.Threading.SHARED;
         return new MediaDriver.Context()
                 .aeronDirectoryName(driverFolder.toString())
                 .epochClock(clock)
                 .dirDeleteOnStart(true)
                 .dirDeleteOnShutdown(true)
-                .threadingMode(shared ? ThreadingMode.SHARED : ThreadingMode.DEDICATED)
+                .threadingMode(sharedThreading ? ThreadingMode.SHARED : ThreadingMode.DEDICATED)
                 .sharedIdleStrategy(settings.idleStrategy())
                 .conductorIdleStrategy(settings.idleStrategy())
                 .senderIdleStrategy(settings.idleStrategy())
@@ -149,8 +149,8 @@ public final class MediaDriverOwner implements AutoCloseable {
                 .publicationLingerTimeoutNs(settings.lingerNs())
                 .clientLivenessTimeoutNs(settings.clientTimeoutNs())
                 .publicationUnblockTimeoutNs(unblockTimeoutNs(settings.clientTimeoutNs()))
-                .termBufferSparseFile(largestTerm >= SPARSE_FROM_BYTES)
-                .streamSessionLimit(settings.streamSessions())
+                .termBufferSparseFile(largestTerm >= MIN_SPARSE_TERM_BYTES)
+                .streamSessionLimit(settings.maxStreamSessions())
                 .performStorageChecks(true)
                 .errorHandler(e -> LOG.warn("media driver in {}: {}", driverFolder, e.toString()));
     }
@@ -164,7 +164,7 @@ public final class MediaDriverOwner implements AutoCloseable {
     }
 
     /** Returns the socket buffer size that the kernel grants. The driver rejects a larger window. */
-    private static int grantedBuffer(int requestedBytes) {
+    private static int grantedSocketBufferBytes(int requestedBytes) {
         try (DatagramChannel probe = DatagramChannel.open()) {
             probe.setOption(StandardSocketOptions.SO_RCVBUF, requestedBytes);
             probe.setOption(StandardSocketOptions.SO_SNDBUF, requestedBytes);

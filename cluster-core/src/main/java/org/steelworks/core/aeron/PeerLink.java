@@ -42,10 +42,10 @@ final class PeerLink {
 
     private State state = State.WAITING;
     private ExclusivePublication publication;
-    private long registration;
+    private long registrationId;
     private boolean connected;
     private boolean sending;
-    private long dueNs;
+    private long retryAtNs;
     private long backoffNs;
 
     PeerLink(PeerId peer, Endpoint endpoint, StreamPlan.Route route, SenderContext context, long nowNs) {
@@ -55,10 +55,10 @@ final class PeerLink {
         this.client = context.client();
         this.settings = context.settings();
         this.counters = context.counters();
-        this.queue = new SendQueue(settings.queuedItems());
-        this.writer = new ChunkWriter(peer, context.faults(), counters, route.shared() ? null : context.seal());
-        this.backoffNs = settings.reopenFirstNs();
-        this.dueNs = nowNs;
+        this.queue = new SendQueue(settings.maxQueuedItems());
+        this.writer = new ChunkWriter(peer, context.faults(), counters, route.shared() ? null : context.cipher());
+        this.backoffNs = settings.initialReopenBackoffNs();
+        this.retryAtNs = nowNs;
     }
 
     Endpoint endpoint() {
@@ -78,14 +78,14 @@ final class PeerLink {
         return queue.size();
     }
 
-    SendResult send(PendingSend item, int burst, long nowNs) {
+    SendResult send(PendingSend item, int maxChunks, long nowNs) {
         if (state == State.CLOSED) {
             return SendResult.CLOSED;
         }
         if (!connected()) {
             return SendResult.NOT_CONNECTED;
         }
-        if (queue.has(item.key())) {
+        if (queue.contains(item.key())) {
             // The receiver requested an item again that is still queued on a slow link.
             item.finish(SendListener.Outcome.DROPPED);
             return SendResult.SENT;
@@ -94,16 +94,16 @@ final class PeerLink {
             counters.add(Counter.BACK_PRESSURED, 1);
             return SendResult.BACK_PRESSURED;
         }
-        sendQueued(burst, nowNs);
+        sendQueued(maxChunks, nowNs);
         return SendResult.SENT;
     }
 
-    /** Advances the state machine and sends at most {@code burst} chunks. Returns the work count. */
-    int doWork(int burst, long nowNs) {
+    /** Advances the state machine and sends at most {@code maxChunks} chunks. Returns the work count. */
+    int doWork(int maxChunks, long nowNs) {
         return switch (state) {
             case WAITING -> whileWaiting(nowNs);
             case OPENING -> whileOpening(nowNs);
-            case OPEN -> whileOpen(burst, nowNs);
+            case OPEN -> whileOpen(maxChunks, nowNs);
             case CLOSED -> 0;
         };
     }
@@ -112,36 +112,36 @@ final class PeerLink {
         drop(queue.removeAll(item -> filter.test(item.key())));
     }
 
-    boolean has(FrameKey key) {
-        return queue.has(key);
+    boolean isQueued(FrameKey key) {
+        return queue.contains(key);
     }
 
     /** Removes and returns the bulk items that have not started sending. Their listeners are not called. */
     List<PendingSend> withdrawBulk() {
-        return queue.removeAll(item -> item.key().kind().bulk() && item.sent() == 0);
+        return queue.removeAll(item -> item.key().kind().bulk() && item.bytesSent() == 0);
     }
 
     /** @param revoke whether to discard unread data instead of letting it linger */
     void close(boolean revoke, long nowNs) {
         if (state != State.CLOSED) {
-            release(revoke);
+            closePublication(revoke);
             transition(State.CLOSED, nowNs, "disconnected");
             cancel(key -> true);
         }
     }
 
     private int whileWaiting(long nowNs) {
-        if (dueNs - nowNs > 0) {
+        if (retryAtNs - nowNs > 0) {
             return 0;
         }
-        registration = client.asyncAddExclusivePublication(route.channel(), route.stream());
+        registrationId = client.asyncAddExclusivePublication(route.channel(), route.stream());
         transition(State.OPENING, nowNs, route.reason());
         return 1;
     }
 
     private int whileOpening(long nowNs) {
         try {
-            publication = client.getExclusivePublication(registration);
+            publication = client.getExclusivePublication(registrationId);
         } catch (RegistrationException e) {
             LOG.warn("the media driver refused a stream to {} on {}: {}", peer, route.channel(), e.getMessage());
             retryLater(nowNs, "refused by the driver");
@@ -151,12 +151,12 @@ final class PeerLink {
             return 0;
         }
         connected = false;
-        dueNs = nowNs + backoffNs;
+        retryAtNs = nowNs + backoffNs;
         transition(State.OPEN, nowNs, "opened by the driver");
         return 1;
     }
 
-    private int whileOpen(int burst, long nowNs) {
+    private int whileOpen(int maxChunks, long nowNs) {
         if (publication.isClosed()) {
             reopen(nowNs, "closed by the driver");
             return 1;
@@ -164,32 +164,32 @@ final class PeerLink {
         if (publication.isConnected()) {
             if (!connected) {
                 connected = true;
-                backoffNs = settings.reopenFirstNs();
+                backoffNs = settings.initialReopenBackoffNs();
                 LOG.debug("stream to {} has its reader", peer);
             }
-            return sendQueued(burst, nowNs);
+            return sendQueued(maxChunks, nowNs);
         }
         if (connected) {
             connected = false;
-            dueNs = nowNs + backoffNs;
+            retryAtNs = nowNs + backoffNs;
             LOG.debug("stream to {} lost its reader, {} items dropped", peer, queue.size());
             writer.clear();
             cancel(key -> true);
-        } else if (dueNs - nowNs <= 0) {
+        } else if (retryAtNs - nowNs <= 0) {
             reopen(nowNs, "no reader");
         }
         return 0;
     }
 
-    private int sendQueued(int burst, long nowNs) {
+    private int sendQueued(int maxChunks, long nowNs) {
         if (sending) {
             // Reentrant call from a listener. The outer call's loop will send the newly queued item.
             return 0;
         }
         sending = true;
         try {
-            int workCount = writer.release(publication, nowNs);
-            while (workCount < burst && state == State.OPEN && sendChunk(nowNs)) {
+            int workCount = writer.sendDueFrames(publication, nowNs);
+            while (workCount < maxChunks && state == State.OPEN && sendChunk(nowNs)) {
                 workCount++;
             }
             return workCount;
@@ -200,18 +200,18 @@ final class PeerLink {
 
     /** Sends one chunk. Returns false if the queue is empty or the Aeron log buffer is full. */
     private boolean sendChunk(long nowNs) {
-        PendingSend item = queue.next();
+        PendingSend item = queue.peek();
         if (item == null) {
             return false;
         }
-        int chunk = writer.write(publication, item, nowNs);
-        if (chunk == ChunkWriter.FULL) {
+        int chunkBytes = writer.write(publication, item, nowNs);
+        if (chunkBytes == ChunkWriter.FULL) {
             rollOver(nowNs);
         }
-        if (chunk < 0) {
+        if (chunkBytes < 0) {
             return false;
         }
-        if (item.advance(chunk)) {
+        if (item.advance(chunkBytes)) {
             queue.removeNext(item);
             counters.add(Counter.ITEMS_OUT, 1);
             item.finish(SendListener.Outcome.LOGGED);
@@ -221,15 +221,15 @@ final class PeerLink {
 
     /** Replaces an exhausted stream immediately. Its data stays readable, and queued items use the new stream. */
     private void rollOver(long nowNs) {
-        release(false);
+        closePublication(false);
         writer.clear();
         counters.add(Counter.REOPENED, 1);
-        dueNs = nowNs;
+        retryAtNs = nowNs;
         transition(State.WAITING, nowNs, "the stream has reached its last position");
     }
 
     private void reopen(long nowNs, String reason) {
-        release(true);
+        closePublication(true);
         writer.clear();
         counters.add(Counter.REOPENED, 1);
         retryLater(nowNs, reason);
@@ -237,17 +237,17 @@ final class PeerLink {
     }
 
     private void retryLater(long nowNs, String reason) {
-        dueNs = nowNs + backoffNs;
-        backoffNs = Math.min(2 * backoffNs, settings.reopenLastNs());
+        retryAtNs = nowNs + backoffNs;
+        backoffNs = Math.min(2 * backoffNs, settings.maxReopenBackoffNs());
         transition(State.WAITING, nowNs, reason);
     }
 
-    private void release(boolean revoke) {
+    private void closePublication(boolean revoke) {
         if (client.isClosed()) {
             return;
         }
         if (state == State.OPENING) {
-            client.asyncRemovePublication(registration);
+            client.asyncRemovePublication(registrationId);
         } else if (state == State.OPEN) {
             if (revoke) {
                 publication.revoke();

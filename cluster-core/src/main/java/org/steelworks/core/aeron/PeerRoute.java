@@ -26,10 +26,10 @@ final class PeerRoute {
     /** Null until bulk items are expected or sent. */
     private TcpLink tcp;
 
-    private PeerLink large;
+    private PeerLink largeStream;
 
     /**
-     * @param worker whether this process is a worker, as opposed to the data feed, whose token blocks always need a
+     * @param isWorker whether this process is a worker, as opposed to the data feed, whose token blocks always need a
      *     large stream
      */
     PeerRoute(
@@ -37,35 +37,35 @@ final class PeerRoute {
             Endpoint endpoint,
             StreamPlan.Route route,
             SenderContext context,
-            boolean worker,
+            boolean isWorker,
             TcpTransport transport,
             long nowNs) {
-        boolean small = worker && !route.shared();
+        boolean useSmallStream = isWorker && !route.shared();
         this.peer = peer;
         this.endpoint = endpoint;
         this.context = context;
         this.transport = transport;
-        this.largeRoute = small ? route : null;
+        this.largeRoute = useSmallStream ? route : null;
         this.stream = new PeerLink(
-                peer, endpoint, small ? StreamPlan.small(endpoint, context.settings()) : route, context, nowNs);
+                peer, endpoint, useSmallStream ? StreamPlan.smallRoute(endpoint, context.settings()) : route, context, nowNs);
     }
 
     PeerLink stream() {
         return stream;
     }
 
-    /** @param peers the number of remote peers that receive bulk items from this process */
-    void openBulk(int peers, long nowNs) {
+    /** @param remotePeerCount the number of remote peers that receive bulk items from this process */
+    void openBulk(int remotePeerCount, long nowNs) {
         if (largeRoute != null && transport == null) {
             openLarge(nowNs);
         } else if (largeRoute != null && tcp == null) {
-            tcp = transport.link(endpoint.udp(), endpoint.stream(), peers);
+            tcp = transport.link(endpoint.udp(), endpoint.stream(), remotePeerCount);
         }
     }
 
     private void openLarge(long nowNs) {
-        if (large == null) {
-            large = new PeerLink(peer, endpoint, largeRoute, context, nowNs);
+        if (largeStream == null) {
+            largeStream = new PeerLink(peer, endpoint, largeRoute, context, nowNs);
         }
     }
 
@@ -79,8 +79,8 @@ final class PeerRoute {
     }
 
     private void closeLarge(boolean revoke, long nowNs) {
-        PeerLink closing = large;
-        large = null;
+        PeerLink closing = largeStream;
+        largeStream = null;
         if (closing != null) {
             closing.close(revoke, nowNs);
         }
@@ -90,24 +90,24 @@ final class PeerRoute {
         return tcp != null && tcp.isOpen();
     }
 
-    /** See {@link TcpLink#outage}. */
+    /** See {@link TcpLink#outageReason}. */
     String tcpOutage() {
-        return tcp == null ? "" : tcp.outage();
+        return tcp == null ? "" : tcp.outageReason();
     }
 
-    boolean has(FrameKey key) {
-        return stream.has(key) || (large != null && large.has(key)) || (tcp != null && tcp.has(key));
+    boolean isQueued(FrameKey key) {
+        return stream.isQueued(key) || (largeStream != null && largeStream.isQueued(key)) || (tcp != null && tcp.has(key));
     }
 
     int queued() {
-        return stream.queued() + (large == null ? 0 : large.queued()) + (tcp == null ? 0 : tcp.queued());
+        return stream.queued() + (largeStream == null ? 0 : largeStream.queued()) + (tcp == null ? 0 : tcp.queued());
     }
 
-    SendResult send(PendingSend item, int burst, long nowNs) {
+    SendResult send(PendingSend item, int maxChunks, long nowNs) {
         if (largeRoute == null || !item.key().kind().bulk()) {
-            return stream.send(item, burst, nowNs);
+            return stream.send(item, maxChunks, nowNs);
         }
-        if (has(item.key())) {
+        if (isQueued(item.key())) {
             item.finish(SendListener.Outcome.DROPPED);
             return SendResult.SENT;
         }
@@ -118,12 +118,12 @@ final class PeerRoute {
         if (!tcpOutage().isEmpty()) {
             openLarge(nowNs);
         }
-        return (large != null && large.connected() ? large : stream).send(item, burst, nowNs);
+        return (largeStream != null && largeStream.connected() ? largeStream : stream).send(item, maxChunks, nowNs);
     }
 
     private SendResult sendOverTcp(PendingSend item) {
         DataPlaneCounters counters = context.counters();
-        if (tcp.queued() >= context.settings().queuedItems()) {
+        if (tcp.queued() >= context.settings().maxQueuedItems()) {
             counters.add(Counter.BACK_PRESSURED, 1);
             return SendResult.BACK_PRESSURED;
         }
@@ -135,20 +135,20 @@ final class PeerRoute {
         return SendResult.SENT;
     }
 
-    int doWork(int burst, long nowNs) {
+    int doWork(int maxChunks, long nowNs) {
         if (tcp != null) {
             tcp.doWork(nowNs);
         }
         if (usesTcp()) {
             moveToTcp(stream);
         }
-        if (usesTcp() && large != null) {
-            moveToTcp(large);
-            if (large.queued() == 0) {
+        if (usesTcp() && largeStream != null) {
+            moveToTcp(largeStream);
+            if (largeStream.queued() == 0) {
                 closeLarge(false, nowNs);
             }
         }
-        return stream.doWork(burst, nowNs) + (large == null ? 0 : large.doWork(burst, nowNs));
+        return stream.doWork(maxChunks, nowNs) + (largeStream == null ? 0 : largeStream.doWork(maxChunks, nowNs));
     }
 
     private void moveToTcp(PeerLink link) {
@@ -164,8 +164,8 @@ final class PeerRoute {
 
     void cancel(Predicate<FrameKey> filter) {
         stream.cancel(filter);
-        if (large != null) {
-            large.cancel(filter);
+        if (largeStream != null) {
+            largeStream.cancel(filter);
         }
         if (tcp != null) {
             tcp.cancel(filter);

@@ -17,8 +17,8 @@ final class PendingSend {
     /** The item's size in bytes if only its location is sent, otherwise -1. */
     private final int sharedLength;
 
-    private int sent;
-    private LinkFaults.Fate fate;
+    private int bytesSent;
+    private LinkFaults.Fate injectedFault;
 
     PendingSend(FrameKey key, ByteBuffer payload, int offset, int length, SendListener listener) {
         this(key, payload, offset, length, listener, -1);
@@ -64,32 +64,32 @@ final class PendingSend {
     }
 
     /** Returns the bytes sent so far. */
-    int sent() {
-        return sent;
+    int bytesSent() {
+        return bytesSent;
     }
 
     /** Returns the offset of the next chunk in {@link #payload()}. */
-    int nextByte() {
-        return offset + sent;
+    int nextChunkOffset() {
+        return offset + bytesSent;
     }
 
-    int nextChunk(int maxBytes) {
-        return Math.min(maxBytes, length - sent);
+    int nextChunkLength(int maxBytes) {
+        return Math.min(maxBytes, length - bytesSent);
     }
 
     /** Returns the injected fault for the next chunk. It is drawn once, and reused for retries. */
-    LinkFaults.Fate fate(LinkFaults faults, PeerId peer) {
-        if (fate == null) {
-            fate = faults.fate(peer, key, sent);
+    LinkFaults.Fate injectedFault(LinkFaults faults, PeerId peer) {
+        if (injectedFault == null) {
+            injectedFault = faults.faultFor(peer, key, bytesSent);
         }
-        return fate;
+        return injectedFault;
     }
 
     /** Records that a chunk was sent, and returns whether it was the last. */
-    boolean advance(int chunk) {
-        sent += chunk;
-        fate = null;
-        return sent == length;
+    boolean advance(int chunkBytes) {
+        bytesSent += chunkBytes;
+        injectedFault = null;
+        return bytesSent == length;
     }
 
     void finish(SendListener.Outcome outcome) {

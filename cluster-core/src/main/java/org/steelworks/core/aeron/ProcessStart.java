@@ -13,7 +13,7 @@ import java.util.OptionalLong;
  */
 final class ProcessStart {
     /** The index of field 22 of {@code /proc/PID/stat} among the fields after the command name. See proc(5). */
-    private static final int FIELD = 22 - 3;
+    private static final int START_TIME_FIELD = 22 - 3;
 
     private ProcessStart() {}
 
@@ -27,6 +27,6 @@ final class ProcessStart {
         }
         // The command name may contain spaces and parentheses.
         String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
-        return OptionalLong.of(Long.parseLong(fields[FIELD]));
+        return OptionalLong.of(Long.parseLong(fields[START_TIME_FIELD]));
     }
 }

@@ -26,7 +26,7 @@ final class SendQueue {
         this.maxItems = maxItems;
     }
 
-    boolean has(FrameKey key) {
+    boolean contains(FrameKey key) {
         return keys.contains(key);
     }
 
@@ -42,12 +42,12 @@ final class SendQueue {
     }
 
     /** Returns the item to send next, or null if the queue is empty. */
-    PendingSend next() {
+    PendingSend peek() {
         Deque<PendingSend> queue = !urgent.isEmpty() ? urgent : !bulk.isEmpty() ? bulk : background;
         return queue.peekFirst();
     }
 
-    /** Removes the item that {@link #next()} returned. */
+    /** Removes the item that {@link #peek()} returned. */
     void removeNext(PendingSend item) {
         queueOf(item.key()).removeFirst();
         keys.remove(item.key());

@@ -5,7 +5,7 @@ import io.aeron.Aeron;
 /**
  * The dependencies shared by all links of one sender.
  *
- * @param seal the cipher for frames to other machines, or null
+ * @param cipher the cipher for frames to other machines, or null
  */
 record SenderContext(
         Aeron client,
@@ -13,4 +13,4 @@ record SenderContext(
         LinkFaults faults,
         DataPlaneCounters counters,
         SharedMemory memory,
-        FrameCipher seal) {}
+        FrameCipher cipher) {}

@@ -14,11 +14,11 @@ import org.slf4j.LoggerFactory;
  * Names the files through which the processes of one node share memory. They are stored next to the driver's directory,
  * in a folder that is private to the node's user and is deleted when the node stops.
  *
- * <p>A file holds a version counter (u64, little-endian), zeros up to {@link #HEADER}, and then the buffer.
+ * <p>A file holds a version counter (u64, little-endian), zeros up to {@link #HEADER_BYTES}, and then the buffer.
  */
 final class SharedFiles {
     /** The header size in bytes. It is one page, so that the buffer is page-aligned. */
-    static final int HEADER = 4096;
+    static final int HEADER_BYTES = 4096;
 
     private static final Logger LOG = LoggerFactory.getLogger(SharedFiles.class);
     private static final Pattern NAME = Pattern.compile("memory-(\\d{1,10})-(\\d{1,19})-\\d{1,10}");
@@ -33,8 +33,8 @@ final class SharedFiles {
         return folder;
     }
 
-    Path file(long pid, long start, int number) {
-        return folder.resolve("memory-" + pid + "-" + start + "-" + number);
+    Path file(long pid, long processStartTime, int fileNumber) {
+        return folder.resolve("memory-" + pid + "-" + processStartTime + "-" + fileNumber);
     }
 
     /** Removes the files left by killed processes. Files that cannot be removed now are deleted with the folder. */
@@ -58,8 +58,8 @@ final class SharedFiles {
         }
     }
 
-    private static boolean isDead(long pid, long start) throws IOException {
+    private static boolean isDead(long pid, long processStartTime) throws IOException {
         OptionalLong actualStart = ProcessStart.of(pid);
-        return actualStart.isEmpty() || actualStart.getAsLong() != start;
+        return actualStart.isEmpty() || actualStart.getAsLong() != processStartTime;
     }
 }

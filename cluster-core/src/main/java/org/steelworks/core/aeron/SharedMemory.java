@@ -44,10 +44,10 @@ final class SharedMemory implements BufferSource, AutoCloseable {
     /** Numbers the files of all instances in this process. */
     private static final AtomicInteger FILES = new AtomicInteger();
 
-    private final boolean sharing;
+    private final boolean sharingEnabled;
     private final SharedFiles files;
     private final long pid = ProcessHandle.current().pid();
-    private final long start;
+    private final long processStartTime;
     /** Keyed by the address of the first byte after the header. */
     private final NavigableMap<Long, Region> regions = new ConcurrentSkipListMap<>();
 
@@ -57,11 +57,11 @@ final class SharedMemory implements BufferSource, AutoCloseable {
     /** @param mapped the mapping of the whole file, which lives as long as the buffer is referenced */
     private record Region(int file, long address, long bytes, WeakReference<MappedByteBuffer> mapped) {}
 
-    SharedMemory(boolean sharing, SharedFiles files) {
-        this.sharing = sharing;
+    SharedMemory(boolean sharingEnabled, SharedFiles files) {
+        this.sharingEnabled = sharingEnabled;
         this.files = files;
         try {
-            this.start = ProcessStart.of(pid).orElseThrow();
+            this.processStartTime = ProcessStart.of(pid).orElseThrow();
             files.removeStale();
             new CommonFiles(files.folder()).removeUnused();
         } catch (IOException e) {
@@ -71,13 +71,13 @@ final class SharedMemory implements BufferSource, AutoCloseable {
 
     @Override
     public ByteBuffer allocate(long bytes) {
-        if (bytes < 1 || bytes > Integer.MAX_VALUE - SharedFiles.HEADER) {
+        if (bytes < 1 || bytes > Integer.MAX_VALUE - SharedFiles.HEADER_BYTES) {
             return AlignedBuffers.allocate(bytes);
         }
         try {
             SharedSpaceRule.Decision decision = decide(bytes);
             if (decision.share()) {
-                return share((int) bytes);
+                return allocateShared((int) bytes);
             }
             logFallbackOnce(decision.reason());
         } catch (IOException e) {
@@ -87,7 +87,7 @@ final class SharedMemory implements BufferSource, AutoCloseable {
     }
 
     @Override
-    public CommonBuffer common(String name, long bytes, CommonBuffer.Filler filler) throws IOException {
+    public CommonBuffer sharedReadOnly(String name, long bytes, CommonBuffer.Filler filler) throws IOException {
         SharedSpaceRule.Decision decision = decide(bytes);
         if (!decision.share()) {
             LOG.info("{} is in this process's private memory: {}", name, decision.reason());
@@ -103,7 +103,7 @@ final class SharedMemory implements BufferSource, AutoCloseable {
 
     private SharedSpaceRule.Decision decide(long bytes) throws IOException {
         long free = Files.getFileStore(files.folder()).getUsableSpace();
-        return SharedSpaceRule.decide(sharing && !closed, bytes, free);
+        return SharedSpaceRule.decide(sharingEnabled && !closed, bytes, free);
     }
 
     @Override
@@ -121,30 +121,30 @@ final class SharedMemory implements BufferSource, AutoCloseable {
         }
     }
 
-    private ByteBuffer share(int bytes) throws IOException {
-        int number = FILES.incrementAndGet();
-        Path file = files.file(pid, start, number);
+    private ByteBuffer allocateShared(int bytes) throws IOException {
+        int fileNumber = FILES.incrementAndGet();
+        Path file = files.file(pid, processStartTime, fileNumber);
         MappedByteBuffer mapped;
         try (FileChannel channel = FileChannel.open(
                 file, StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
-            fill(channel, SharedFiles.HEADER + (long) bytes);
-            mapped = channel.map(FileChannel.MapMode.READ_WRITE, 0, SharedFiles.HEADER + (long) bytes);
+            preallocate(channel, SharedFiles.HEADER_BYTES + (long) bytes);
+            mapped = channel.map(FileChannel.MapMode.READ_WRITE, 0, SharedFiles.HEADER_BYTES + (long) bytes);
         } catch (IOException e) {
             Files.deleteIfExists(file);
             throw e;
         }
-        long address = BufferUtil.address(mapped) + SharedFiles.HEADER;
-        Region region = new Region(number, address, bytes, new WeakReference<>(mapped));
+        long address = BufferUtil.address(mapped) + SharedFiles.HEADER_BYTES;
+        Region region = new Region(fileNumber, address, bytes, new WeakReference<>(mapped));
         regions.put(address, region);
         CLEANER.register(mapped, () -> release(region));
-        return mapped.slice(SharedFiles.HEADER, bytes).order(ByteOrder.LITTLE_ENDIAN);
+        return mapped.slice(SharedFiles.HEADER_BYTES, bytes).order(ByteOrder.LITTLE_ENDIAN);
     }
 
     /**
      * Writes zeros to allocate every page now. A store to an unallocated page would crash the process if the file
      * system were full.
      */
-    static void fill(FileChannel channel, long bytes) throws IOException {
+    static void preallocate(FileChannel channel, long bytes) throws IOException {
         ByteBuffer zeros = ByteBuffer.allocateDirect(ZERO_CHUNK_BYTES);
         for (long fileOffset = 0; fileOffset < bytes; fileOffset += zeros.limit()) {
             zeros.clear().limit((int) Math.min(ZERO_CHUNK_BYTES, bytes - fileOffset));
@@ -167,7 +167,7 @@ final class SharedMemory implements BufferSource, AutoCloseable {
     }
 
     private void delete(Region region) {
-        Path file = files.file(pid, start, region.file);
+        Path file = files.file(pid, processStartTime, region.file);
         try {
             Files.deleteIfExists(file);
         } catch (IOException e) {
@@ -210,8 +210,8 @@ final class SharedMemory implements BufferSource, AutoCloseable {
             // The bytes are not shared, or the mapping was freed and its addresses were reused.
             return null;
         }
-        long fileOffset = SharedFiles.HEADER + BufferUtil.address(payload) + offset - region.address;
-        return new LocationFrame(pid, start, region.file, fileOffset, (long) LONGS.getVolatile(mapped, 0));
+        long fileOffset = SharedFiles.HEADER_BYTES + BufferUtil.address(payload) + offset - region.address;
+        return new LocationFrame(pid, processStartTime, region.file, fileOffset, (long) LONGS.getVolatile(mapped, 0));
     }
 
     /**

@@ -25,7 +25,7 @@ final class SharedReader {
     private static final VarHandle LONGS = MethodHandles.byteBufferViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
     private final SharedFiles files;
-    private final Map<Source, MappedFile> mapped = new HashMap<>();
+    private final Map<Source, MappedFile> mappedFiles = new HashMap<>();
 
     /** Identifies a shared file by its process and number. */
     private record Source(long pid, long start, int file) {}
@@ -36,12 +36,12 @@ final class SharedReader {
 
     /** See {@link RemoteItem#open}. */
     synchronized RemoteItem.View open(LocationFrame location, int length) {
-        Source source = new Source(location.pid(), location.start(), location.file());
+        Source fileId = new Source(location.pid(), location.processStartTicks(), location.fileNumber());
         try {
-            MappedFile file = mapped.get(source);
+            MappedFile file = mappedFiles.get(fileId);
             if (file == null) {
-                file = map(source);
-                mapped.put(source, file);
+                file = map(fileId);
+                mappedFiles.put(fileId, file);
             }
             return file.item(location, length);
         } catch (IOException e) {
@@ -51,9 +51,9 @@ final class SharedReader {
         }
     }
 
-    private MappedFile map(Source source) throws IOException {
+    private MappedFile map(Source fileId) throws IOException {
         try (FileChannel file =
-                FileChannel.open(files.file(source.pid, source.start, source.file), StandardOpenOption.READ)) {
+                FileChannel.open(files.file(fileId.pid, fileId.start, fileId.file), StandardOpenOption.READ)) {
             return new MappedFile(file.map(FileChannel.MapMode.READ_ONLY, 0, file.size()));
         }
     }
@@ -78,8 +78,8 @@ final class SharedReader {
      * dead peers.
      */
     synchronized void unmapAll() {
-        mapped.values().forEach(MappedFile::drop);
-        mapped.clear();
+        mappedFiles.values().forEach(MappedFile::drop);
+        mappedFiles.clear();
     }
 
     /** A reference-counted mapping. It is unmapped once it is dropped and has no readers. */
@@ -98,7 +98,7 @@ final class SharedReader {
                         + " bytes at offset " + location.offset());
             }
             readers++;
-            return new MappedItem(this, bytes.slice((int) location.offset(), length), location.edition());
+            return new MappedItem(this, bytes.slice((int) location.offset(), length), location.fileVersion());
         }
 
         void drop() {
@@ -123,13 +123,13 @@ final class SharedReader {
     private static final class MappedItem implements RemoteItem.View {
         private final MappedFile file;
         private final ByteBuffer bytes;
-        private final long edition;
+        private final long version;
         private boolean closed;
 
-        MappedItem(MappedFile file, ByteBuffer bytes, long edition) {
+        MappedItem(MappedFile file, ByteBuffer bytes, long version) {
             this.file = file;
             this.bytes = bytes;
-            this.edition = edition;
+            this.version = version;
         }
 
         @Override
@@ -141,7 +141,7 @@ final class SharedReader {
         public boolean intact() {
             // Read the version after the data, because the writer changes it before the data.
             VarHandle.fullFence();
-            return (long) LONGS.getVolatile(file.bytes, 0) == edition;
+            return (long) LONGS.getVolatile(file.bytes, 0) == version;
         }
 
         @Override

@@ -16,20 +16,20 @@ final class SharedSpaceRule {
     record Decision(boolean share, String reason) {}
 
     /**
-     * @param sharing the value of {@code steel.aeron.share-memory}
+     * @param sharingEnabled the value of {@code steel.aeron.share-memory}
      * @param bytes the buffer size
-     * @param free the usable bytes of the shared-memory file system
+     * @param freeBytes the usable bytes of the shared-memory file system
      */
-    static Decision decide(boolean sharing, long bytes, long free) {
-        if (!sharing) {
+    static Decision decide(boolean sharingEnabled, long bytes, long freeBytes) {
+        if (!sharingEnabled) {
             return new Decision(false, "steel.aeron.share-memory is off");
         }
-        if (free / HEADROOM_FACTOR < bytes) {
+        if (freeBytes / HEADROOM_FACTOR < bytes) {
             return new Decision(
                     false,
-                    free / MIB + " MiB are free, less than " + HEADROOM_FACTOR + " buffers of " + bytes / MIB
+                    freeBytes / MIB + " MiB are free, less than " + HEADROOM_FACTOR + " buffers of " + bytes / MIB
                             + " MiB: enlarge the folder of steel.aeron.folder (containers: --shm-size)");
         }
-        return new Decision(true, free / MIB + " MiB are free for a buffer of " + bytes / MIB + " MiB");
+        return new Decision(true, freeBytes / MIB + " MiB are free for a buffer of " + bytes / MIB + " MiB");
     }
 }

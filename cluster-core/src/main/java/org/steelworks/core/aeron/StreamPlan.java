@@ -10,11 +10,11 @@ public final class StreamPlan {
 
     private static final int TERMS_PER_LOG = 3;
     /** Aeron's minimum term buffer size in bytes. A frame may be at most an eighth of a term. */
-    private static final int SMALL_TERM = 64 << 10;
+    private static final int SMALL_TERM_BYTES = 64 << 10;
 
-    private static final int SMALL_MTU = SMALL_TERM / 8;
+    private static final int SMALL_MTU = SMALL_TERM_BYTES / 8;
     /** The log size of a small stream, including its metadata page. */
-    private static final long SMALL_LOG_BYTES = (long) TERMS_PER_LOG * SMALL_TERM + 4096;
+    private static final long SMALL_LOG_BYTES = (long) TERMS_PER_LOG * SMALL_TERM_BYTES + 4096;
 
     private static final int SLOTS = 1024;
 
@@ -41,7 +41,7 @@ public final class StreamPlan {
             throw new IllegalArgumentException("stream " + peer.stream() + " on machine " + peer.machine()
                     + " cannot be reached from machine " + local.machine() + ": it has no udp address");
         }
-        String channel = udp(peer, settings.udpTermBytes(), settings.udpMtuBytes());
+        String channel = udpChannel(peer, settings.udpTermBytes(), settings.udpMtuBytes());
         String reason = sameMachine
                 ? "steel.aeron.force-udp is on"
                 : "machine " + peer.machine() + " is not machine " + local.machine();
@@ -51,12 +51,12 @@ public final class StreamPlan {
     /**
      * Returns the small-buffer route that a worker uses for {@code Prepared} messages and requests to another machine.
      */
-    static Route small(Endpoint peer, AeronSettings settings) {
-        String channel = udp(peer, SMALL_TERM, Math.min(SMALL_MTU, settings.udpMtuBytes()));
+    static Route smallRoute(Endpoint peer, AeronSettings settings) {
+        String channel = udpChannel(peer, SMALL_TERM_BYTES, Math.min(SMALL_MTU, settings.udpMtuBytes()));
         return new Route(channel, peer.stream(), false, "bulk items take another link");
     }
 
-    private static String udp(Endpoint peer, int termBytes, int mtuBytes) {
+    private static String udpChannel(Endpoint peer, int termBytes, int mtuBytes) {
         return "aeron:udp?endpoint=" + peer.udp() + "|term-length=" + termBytes + "|mtu=" + mtuBytes;
     }
 
@@ -85,19 +85,19 @@ public final class StreamPlan {
      * small streams. The feed has a large stream to each worker. Without TCP, any pair of workers may also need large
      * streams for gradients.
      *
-     * @param local the number of data planes on this machine
-     * @param remote the number of data planes on other machines
+     * @param localProcesses the number of data planes on this machine
+     * @param remoteProcesses the number of data planes on other machines
      */
-    public static long sharedMemoryBytes(int local, int remote, AeronSettings settings) {
-        long pairs = (long) local * (local - 1);
-        long sameMachine = settings.forceUdp()
+    public static long sharedMemoryBytes(int localProcesses, int remoteProcesses, AeronSettings settings) {
+        long pairs = (long) localProcesses * (localProcesses - 1);
+        long sameMachineBytes = settings.forceUdp()
                 ? 2 * pairs * TERMS_PER_LOG * settings.udpTermBytes()
                 : pairs * TERMS_PER_LOG * settings.ipcTermBytes();
         long largeLog = (long) TERMS_PER_LOG * settings.udpTermBytes();
-        long crossMachineStreams = 2L * local * remote;
+        long crossMachineStreams = 2L * localProcesses * remoteProcesses;
         // The data feed is either local and sends to the remote workers, or remote and sends to the local workers.
-        long feedStreams = remote == 0 ? 0 : Math.max(local, remote);
+        long feedStreams = remoteProcesses == 0 ? 0 : Math.max(localProcesses, remoteProcesses);
         long largeStreams = settings.tcp() ? feedStreams : crossMachineStreams;
-        return DRIVER_BYTES + sameMachine + crossMachineStreams * SMALL_LOG_BYTES + largeStreams * largeLog;
+        return DRIVER_BYTES + sameMachineBytes + crossMachineStreams * SMALL_LOG_BYTES + largeStreams * largeLog;
     }
 }

@@ -12,7 +12,7 @@ import java.util.function.Predicate;
 public final class FrameAssembly {
     private final int maxItems;
     private final Map<FrameKey, PartialItem> items = new LinkedHashMap<>(16, 0.75f, true);
-    private PartialItem last;
+    private PartialItem lastUsed;
 
     /** @param maxItems items that may be partly received at once */
     public FrameAssembly(int maxItems) {
@@ -24,13 +24,13 @@ public final class FrameAssembly {
 
     /** Returns the partial item for {@code key}, or null if there is none. */
     public PartialItem find(FrameKey key) {
-        if (last != null && last.key().equals(key)) {
-            return last;
+        if (lastUsed != null && lastUsed.key().equals(key)) {
+            return lastUsed;
         }
         touchLast();
         PartialItem found = items.get(key);
         if (found != null) {
-            last = found;
+            lastUsed = found;
         }
         return found;
     }
@@ -38,17 +38,17 @@ public final class FrameAssembly {
     /**
      * Starts assembling an item.
      *
-     * @param memory the destination, filled from its position; it needs {@code totalLength} bytes remaining
+     * @param destination the destination, filled from its position; it needs {@code totalLength} bytes remaining
      */
-    public PartialItem begin(FrameKey key, int totalLength, ByteBuffer memory) {
-        if (memory.remaining() < totalLength) {
+    public PartialItem begin(FrameKey key, int totalLength, ByteBuffer destination) {
+        if (destination.remaining() < totalLength) {
             throw new IllegalArgumentException(
-                    "memory of " + memory.remaining() + " bytes given for " + totalLength + " bytes of " + key);
+                    "memory of " + destination.remaining() + " bytes given for " + totalLength + " bytes of " + key);
         }
         touchLast();
-        last = new PartialItem(key, totalLength, memory);
-        items.put(key, last);
-        return last;
+        lastUsed = new PartialItem(key, totalLength, destination);
+        items.put(key, lastUsed);
+        return lastUsed;
     }
 
     /** Removes and returns the least recently used item if the table is over capacity. Otherwise returns null. */
@@ -59,23 +59,23 @@ public final class FrameAssembly {
         Iterator<PartialItem> oldest = items.values().iterator();
         PartialItem evicted = oldest.next();
         oldest.remove();
-        if (evicted == last) {
-            last = null;
+        if (evicted == lastUsed) {
+            lastUsed = null;
         }
         return evicted;
     }
 
     /** Updates the LRU order for the cached item before it is replaced, since hits on it bypass the map. */
     private void touchLast() {
-        if (last != null) {
-            items.get(last.key());
+        if (lastUsed != null) {
+            items.get(lastUsed.key());
         }
     }
 
     public void remove(FrameKey key) {
         items.remove(key);
-        if (last != null && last.key().equals(key)) {
-            last = null;
+        if (lastUsed != null && lastUsed.key().equals(key)) {
+            lastUsed = null;
         }
     }
 

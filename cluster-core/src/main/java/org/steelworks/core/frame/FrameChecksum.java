@@ -11,7 +11,7 @@ final class FrameChecksum {
     private ByteBuffer lastView;
 
     /** Returns the frame's unsigned 32-bit checksum, excluding bytes {@code [skipFrom, skipTo)}. */
-    long of(DirectBuffer frame, int offset, int length, int skipFrom, int skipTo) {
+    long compute(DirectBuffer frame, int offset, int length, int skipFrom, int skipTo) {
         crc.reset();
         if (frame.byteArray() != null) {
             int base = frame.wrapAdjustment() + offset;

@@ -26,7 +26,7 @@ public final class FrameDecoder {
             return refusal;
         }
         long actualChecksum =
-                checksum.of(buffer, offset, length, FrameEncoder.CHECKSUM_OFFSET, FrameEncoder.CHECKSUM_END);
+                checksum.compute(buffer, offset, length, FrameEncoder.CHECKSUM_OFFSET, FrameEncoder.CHECKSUM_END);
         if (actualChecksum != frame.checksum()) {
             return FrameRefusal.CHECKSUM;
         }

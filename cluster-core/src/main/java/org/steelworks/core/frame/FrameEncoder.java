@@ -69,7 +69,7 @@ public final class FrameEncoder {
             int chunkLength) {
         buffer.setMemory(offset, HEADER_LENGTH, (byte) 0);
         frame.wrapAndApplyHeader(buffer, offset, messageHeader)
-                .kind(key.kind().wire())
+                .kind(key.kind().wireKind())
                 .form(form)
                 .runTag(key.runTag())
                 .generation(key.generation())
@@ -82,6 +82,6 @@ public final class FrameEncoder {
                 .nodeLevel(key.nodeLevel())
                 .nodeIndex(key.nodeIndex())
                 .leaf(key.leaf());
-        frame.checksum(checksum.of(buffer, offset, HEADER_LENGTH + chunkLength, CHECKSUM_OFFSET, CHECKSUM_END));
+        frame.checksum(checksum.compute(buffer, offset, HEADER_LENGTH + chunkLength, CHECKSUM_OFFSET, CHECKSUM_END));
     }
 }

@@ -23,16 +23,16 @@ public enum FrameKind {
 
     private static final FrameKind[] BY_CODE = byCode();
 
-    private final Kind wire;
+    private final Kind wireKind;
     private final boolean urgent;
     private final int maxLength;
 
-    FrameKind(Kind wire, boolean urgent) {
-        this(wire, urgent, Integer.MAX_VALUE);
+    FrameKind(Kind wireKind, boolean urgent) {
+        this(wireKind, urgent, Integer.MAX_VALUE);
     }
 
-    FrameKind(Kind wire, boolean urgent, int maxLength) {
-        this.wire = wire;
+    FrameKind(Kind wireKind, boolean urgent, int maxLength) {
+        this.wireKind = wireKind;
         this.urgent = urgent;
         this.maxLength = maxLength;
     }
@@ -49,7 +49,7 @@ public enum FrameKind {
 
     /** The code on the wire. */
     public int code() {
-        return wire.value();
+        return wireKind.value();
     }
 
     /** Returns the maximum item size in bytes. For bulk items, the receiver checks the exact size. */
@@ -57,8 +57,8 @@ public enum FrameKind {
         return maxLength;
     }
 
-    Kind wire() {
-        return wire;
+    Kind wireKind() {
+        return wireKind;
     }
 
     /** The kind with this code on the wire, null if there is none. */
@@ -69,11 +69,11 @@ public enum FrameKind {
     private static FrameKind[] byCode() {
         int highest = 0;
         for (FrameKind kind : values()) {
-            highest = Math.max(highest, kind.wire.value());
+            highest = Math.max(highest, kind.wireKind.value());
         }
         FrameKind[] kinds = new FrameKind[highest + 1];
         for (FrameKind kind : values()) {
-            kinds[kind.wire.value()] = kind;
+            kinds[kind.wireKind.value()] = kind;
         }
         return kinds;
     }

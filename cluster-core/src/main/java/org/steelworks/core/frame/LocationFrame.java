@@ -12,18 +12,18 @@ import org.steelworks.core.frame.sbe.PlaceEncoder;
  * The location of an item in the shared memory of another local process.
  *
  * @param pid the owning process
- * @param start that process's start time, in clock ticks since boot
- * @param file the file's number within that process
+ * @param processStartTicks that process's start time, in clock ticks since boot
+ * @param fileNumber the file's number within that process
  * @param offset the item's byte offset in the file
- * @param edition the file's version; the item is valid until it changes
+ * @param fileVersion the file's version; the item is valid until it changes
  */
-public record LocationFrame(long pid, long start, int file, long offset, long edition) {
+public record LocationFrame(long pid, long processStartTicks, int fileNumber, long offset, long fileVersion) {
     /** The encoded size in bytes. */
     public static final int LENGTH = MessageHeaderEncoder.ENCODED_LENGTH + PlaceEncoder.BLOCK_LENGTH;
 
     public LocationFrame {
-        if (pid < 0 || start < 0 || file < 0 || offset < 0) {
-            throw new IllegalArgumentException("process " + pid + " started at " + start + ", file " + file + ", byte "
+        if (pid < 0 || processStartTicks < 0 || fileNumber < 0 || offset < 0) {
+            throw new IllegalArgumentException("process " + pid + " started at " + processStartTicks + ", file " + fileNumber + ", byte "
                     + offset + " is not a valid location");
         }
     }
@@ -34,10 +34,10 @@ public record LocationFrame(long pid, long start, int file, long offset, long ed
         new PlaceEncoder()
                 .wrapAndApplyHeader(new UnsafeBuffer(bytes), 0, new MessageHeaderEncoder())
                 .pid(pid)
-                .start(start)
+                .start(processStartTicks)
                 .firstByte(offset)
-                .edition(edition)
-                .file(file);
+                .edition(fileVersion)
+                .file(fileNumber);
         return bytes;
     }
 

@@ -18,14 +18,14 @@ import org.steelworks.core.frame.sbe.MissingEncoder;
  */
 public record MissingFrame(List<FrameKey> items) {
     /** The maximum number of items in one request. Further items need another request. */
-    public static final int MAX_ITEMS = PayloadBytes.MAX_GROUP;
+    public static final int MAX_ITEMS = PayloadBytes.MAX_GROUP_ENTRIES;
 
     /** The maximum encoded size in bytes. */
     static final int MAX_LENGTH = length(MAX_ITEMS);
 
     public MissingFrame {
         items = List.copyOf(items);
-        PayloadBytes.requireGroup("items", items.size());
+        PayloadBytes.checkGroupSize("items", items.size());
     }
 
     private static int length(int items) {
@@ -51,7 +51,7 @@ public record MissingFrame(List<FrameKey> items) {
                     .nodeLevel(key.nodeLevel())
                     .nodeIndex(key.nodeIndex())
                     .leaf(key.leaf())
-                    .kind(key.kind().wire());
+                    .kind(key.kind().wireKind());
         }
         return bytes;
     }

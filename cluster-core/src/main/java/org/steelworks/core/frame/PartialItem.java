@@ -7,15 +7,15 @@ import org.agrona.DirectBuffer;
 public final class PartialItem {
     private final FrameKey key;
     private final int totalLength;
-    private final ByteBuffer memory;
-    private final int base;
+    private final ByteBuffer destination;
+    private final int baseOffset;
     private final ReceivedRanges received = new ReceivedRanges();
 
-    PartialItem(FrameKey key, int totalLength, ByteBuffer memory) {
+    PartialItem(FrameKey key, int totalLength, ByteBuffer destination) {
         this.key = key;
         this.totalLength = totalLength;
-        this.memory = memory;
-        this.base = memory.position();
+        this.destination = destination;
+        this.baseOffset = destination.position();
     }
 
     /** The result of adding a chunk. */
@@ -40,8 +40,8 @@ public final class PartialItem {
     }
 
     /** Returns the destination buffer. The item starts at its position. */
-    public ByteBuffer memory() {
-        return memory;
+    public ByteBuffer destination() {
+        return destination;
     }
 
     public long receivedBytes() {
@@ -56,7 +56,7 @@ public final class PartialItem {
         if (!received.add(payloadOffset, payloadOffset + chunkLength)) {
             return Progress.SCATTERED;
         }
-        source.getBytes(sourceOffset, memory, base + (int) payloadOffset, chunkLength);
+        source.getBytes(sourceOffset, destination, baseOffset + (int) payloadOffset, chunkLength);
         return received.bytes() == totalLength ? Progress.COMPLETE : Progress.PARTIAL;
     }
 }

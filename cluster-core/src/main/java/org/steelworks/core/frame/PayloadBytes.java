@@ -9,7 +9,7 @@ import org.steelworks.core.frame.sbe.MessageHeaderDecoder;
 /** Checks the lengths in an untrusted SBE payload against its actual size, before it is decoded. */
 final class PayloadBytes {
     /** The maximum number of entries in a repeating group, whose count is a u16. */
-    static final int MAX_GROUP = GroupSizeEncodingDecoder.numInGroupMaxValue();
+    static final int MAX_GROUP_ENTRIES = GroupSizeEncodingDecoder.numInGroupMaxValue();
 
     private final UnsafeBuffer buffer;
     private final int length;
@@ -45,13 +45,13 @@ final class PayloadBytes {
      * if it is malformed.
      */
     int groupEnd(int offset, int blockLength) {
-        int entries = offset + GroupSizeEncodingDecoder.ENCODED_LENGTH;
-        if (offset < 0 || entries > length) {
+        int entriesOffset = offset + GroupSizeEncodingDecoder.ENCODED_LENGTH;
+        if (offset < 0 || entriesOffset > length) {
             return -1;
         }
         GroupSizeEncodingDecoder size = new GroupSizeEncodingDecoder().wrap(buffer, offset);
-        int end = entries + size.numInGroup() * blockLength;
-        return size.blockLength() != blockLength || size.numInGroup() > MAX_GROUP || end > length ? -1 : end;
+        int end = entriesOffset + size.numInGroup() * blockLength;
+        return size.blockLength() != blockLength || size.numInGroup() > MAX_GROUP_ENTRIES || end > length ? -1 : end;
     }
 
     boolean endsAt(int end) {
@@ -59,10 +59,10 @@ final class PayloadBytes {
     }
 
     /** @throws IllegalArgumentException if a group of {@code entries} cannot be written */
-    static void requireGroup(String label, int entries) {
-        if (entries > MAX_GROUP) {
+    static void checkGroupSize(String label, int entries) {
+        if (entries > MAX_GROUP_ENTRIES) {
             throw new IllegalArgumentException(
-                    entries + " " + label + " in one payload, at most " + MAX_GROUP + " fit");
+                    entries + " " + label + " in one payload, at most " + MAX_GROUP_ENTRIES + " fit");
         }
     }
 }

@@ -18,13 +18,13 @@ import org.steelworks.core.frame.sbe.PreparedEncoder;
  * @param digests the 128-bit digest of each bucket's reduced gradient, as two longs, high half first
  * @param firstLeaf the sender's first leaf
  * @param losses the loss of each of the sender's leaves, in order
- * @param targets the number of target tokens in each leaf
+ * @param targetCounts the number of target tokens in each leaf
  * @param finite whether each leaf's loss and gradient were finite
  * @param weightsDigests the digests of the weights before this step, laid out like {@code digests}; empty if the
  *     previous step has no weights digest
- * @param firstBatch the sender's first validation batch
- * @param validation the loss of each validation batch; empty if the weights before this step were not validated
- * @param figures the objective's extra metrics, concatenated leaf by leaf; may be empty
+ * @param firstValidationBatch the sender's first validation batch
+ * @param validationLosses the loss of each validation batch; empty if the weights before this step were not validated
+ * @param metrics the objective's extra metrics, concatenated leaf by leaf; may be empty
  */
 public record PreparedFrame(
         int[] buckets,
@@ -32,58 +32,58 @@ public record PreparedFrame(
         long[] digests,
         int firstLeaf,
         double[] losses,
-        long[] targets,
+        long[] targetCounts,
         boolean[] finite,
         long[] weightsDigests,
-        int firstBatch,
-        double[] validation,
-        double[] figures) {
+        int firstValidationBatch,
+        double[] validationLosses,
+        double[] metrics) {
     /** The maximum encoded size in bytes. */
     static final int MAX_LENGTH = length(
-            PayloadBytes.MAX_GROUP,
-            PayloadBytes.MAX_GROUP,
-            PayloadBytes.MAX_GROUP,
-            PayloadBytes.MAX_GROUP,
-            PayloadBytes.MAX_GROUP);
+            PayloadBytes.MAX_GROUP_ENTRIES,
+            PayloadBytes.MAX_GROUP_ENTRIES,
+            PayloadBytes.MAX_GROUP_ENTRIES,
+            PayloadBytes.MAX_GROUP_ENTRIES,
+            PayloadBytes.MAX_GROUP_ENTRIES);
 
     public PreparedFrame {
         if (sumsOfSquares.length != buckets.length || digests.length != 2 * buckets.length) {
             throw new IllegalArgumentException(buckets.length + " buckets need as many sums and twice as many digest"
                     + " halves, not " + sumsOfSquares.length + " and " + digests.length);
         }
-        if (finite.length != losses.length || targets.length != losses.length) {
+        if (finite.length != losses.length || targetCounts.length != losses.length) {
             throw new IllegalArgumentException(losses.length + " losses need as many counts and flags, not "
-                    + targets.length + " and " + finite.length);
+                    + targetCounts.length + " and " + finite.length);
         }
         if (weightsDigests.length != 0 && weightsDigests.length != digests.length) {
             throw new IllegalArgumentException(buckets.length + " buckets need no or twice as many weights digest"
                     + " halves, not " + weightsDigests.length);
         }
-        PayloadBytes.requireGroup("buckets", buckets.length);
-        PayloadBytes.requireGroup("leaves", losses.length);
-        PayloadBytes.requireGroup("batches of validation", validation.length);
-        PayloadBytes.requireGroup("figures", figures.length);
+        PayloadBytes.checkGroupSize("buckets", buckets.length);
+        PayloadBytes.checkGroupSize("leaves", losses.length);
+        PayloadBytes.checkGroupSize("batches of validation", validationLosses.length);
+        PayloadBytes.checkGroupSize("figures", metrics.length);
     }
 
-    private static int length(int buckets, int leaves, int weights, int validation, int figures) {
+    private static int length(int buckets, int leaves, int weights, int validationLosses, int metrics) {
         return MessageHeaderEncoder.ENCODED_LENGTH
                 + PreparedEncoder.BLOCK_LENGTH
                 + 5 * GroupSizeEncodingDecoder.ENCODED_LENGTH
                 + buckets * PreparedDecoder.BucketsDecoder.sbeBlockLength()
                 + leaves * PreparedDecoder.LeavesDecoder.sbeBlockLength()
                 + weights * PreparedDecoder.WeightsDecoder.sbeBlockLength()
-                + validation * PreparedDecoder.ValidationDecoder.sbeBlockLength()
-                + figures * PreparedDecoder.FiguresDecoder.sbeBlockLength();
+                + validationLosses * PreparedDecoder.ValidationDecoder.sbeBlockLength()
+                + metrics * PreparedDecoder.FiguresDecoder.sbeBlockLength();
     }
 
     /** Encodes this payload into a new buffer, ready for reading. */
     public ByteBuffer encode() {
         ByteBuffer bytes = ByteBuffer.allocate(
-                length(buckets.length, losses.length, weightsDigests.length / 2, validation.length, figures.length));
+                length(buckets.length, losses.length, weightsDigests.length / 2, validationLosses.length, metrics.length));
         PreparedEncoder prepared = new PreparedEncoder()
                 .wrapAndApplyHeader(new UnsafeBuffer(bytes), 0, new MessageHeaderEncoder())
                 .firstLeaf(firstLeaf)
-                .firstBatch(firstBatch);
+                .firstBatch(firstValidationBatch);
         PreparedEncoder.BucketsEncoder bucket = prepared.bucketsCount(buckets.length);
         for (int i = 0; i < buckets.length; i++) {
             bucket.next()
@@ -94,19 +94,19 @@ public record PreparedFrame(
         }
         PreparedEncoder.LeavesEncoder leaf = prepared.leavesCount(losses.length);
         for (int i = 0; i < losses.length; i++) {
-            leaf.next().loss(losses[i]).targets(targets[i]).finite((short) (finite[i] ? 1 : 0));
+            leaf.next().loss(losses[i]).targets(targetCounts[i]).finite((short) (finite[i] ? 1 : 0));
         }
         PreparedEncoder.WeightsEncoder weight = prepared.weightsCount(weightsDigests.length / 2);
         for (int i = 0; i < weightsDigests.length; i += 2) {
             weight.next().digestHigh(weightsDigests[i]).digestLow(weightsDigests[i + 1]);
         }
-        PreparedEncoder.ValidationEncoder batch = prepared.validationCount(validation.length);
-        for (double loss : validation) {
+        PreparedEncoder.ValidationEncoder batch = prepared.validationCount(validationLosses.length);
+        for (double loss : validationLosses) {
             batch.next().loss(loss);
         }
-        PreparedEncoder.FiguresEncoder figure = prepared.figuresCount(figures.length);
-        for (double value : figures) {
-            figure.next().value(value);
+        PreparedEncoder.FiguresEncoder metric = prepared.figuresCount(metrics.length);
+        for (double value : metrics) {
+            metric.next().value(value);
         }
         return bytes;
     }
@@ -131,7 +131,7 @@ public record PreparedFrame(
 
     private static Optional<PreparedFrame> read(PreparedDecoder prepared) {
         int firstLeaf = prepared.firstLeaf();
-        int firstBatch = prepared.firstBatch();
+        int firstValidationBatch = prepared.firstBatch();
         PreparedDecoder.BucketsDecoder bucket = prepared.buckets();
         int[] buckets = new int[bucket.count()];
         double[] sums = new double[buckets.length];
@@ -145,12 +145,12 @@ public record PreparedFrame(
         }
         PreparedDecoder.LeavesDecoder leaf = prepared.leaves();
         double[] losses = new double[leaf.count()];
-        long[] targets = new long[losses.length];
+        long[] targetCounts = new long[losses.length];
         boolean[] finite = new boolean[losses.length];
         for (int i = 0; i < losses.length; i++) {
             leaf.next();
             losses[i] = leaf.loss();
-            targets[i] = leaf.targets();
+            targetCounts[i] = leaf.targets();
             finite[i] = leaf.finite() == 1;
         }
         PreparedDecoder.WeightsDecoder weight = prepared.weights();
@@ -161,14 +161,14 @@ public record PreparedFrame(
             weightsDigests[i + 1] = weight.digestLow();
         }
         PreparedDecoder.ValidationDecoder batch = prepared.validation();
-        double[] validation = new double[batch.count()];
-        for (int i = 0; i < validation.length; i++) {
-            validation[i] = batch.next().loss();
+        double[] validationLosses = new double[batch.count()];
+        for (int i = 0; i < validationLosses.length; i++) {
+            validationLosses[i] = batch.next().loss();
         }
-        PreparedDecoder.FiguresDecoder figure = prepared.figures();
-        double[] figures = new double[figure.count()];
-        for (int i = 0; i < figures.length; i++) {
-            figures[i] = figure.next().value();
+        PreparedDecoder.FiguresDecoder metric = prepared.figures();
+        double[] metrics = new double[metric.count()];
+        for (int i = 0; i < metrics.length; i++) {
+            metrics[i] = metric.next().value();
         }
         if (weightsDigests.length != 0 && weightsDigests.length != digests.length) {
             return Optional.empty();
@@ -179,12 +179,12 @@ public record PreparedFrame(
                 digests,
                 firstLeaf,
                 losses,
-                targets,
+                targetCounts,
                 finite,
                 weightsDigests,
-                firstBatch,
-                validation,
-                figures));
+                firstValidationBatch,
+                validationLosses,
+                metrics));
     }
 
     @Override
@@ -195,12 +195,12 @@ public record PreparedFrame(
                 && Arrays.equals(sumsOfSquares, that.sumsOfSquares)
                 && Arrays.equals(digests, that.digests)
                 && Arrays.equals(losses, that.losses)
-                && Arrays.equals(targets, that.targets)
+                && Arrays.equals(targetCounts, that.targetCounts)
                 && Arrays.equals(finite, that.finite)
                 && Arrays.equals(weightsDigests, that.weightsDigests)
-                && firstBatch == that.firstBatch
-                && Arrays.equals(validation, that.validation)
-                && Arrays.equals(figures, that.figures);
+                && firstValidationBatch == that.firstValidationBatch
+                && Arrays.equals(validationLosses, that.validationLosses)
+                && Arrays.equals(metrics, that.metrics);
     }
 
     @Override

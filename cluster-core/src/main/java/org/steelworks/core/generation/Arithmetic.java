@@ -26,14 +26,14 @@ public enum Arithmetic {
     /** The version used for inference. New runs start with its {@link #forRun} equivalent. */
     public static final Arithmetic NEWEST = V3;
 
-    static final String ITEM = "arithmetic";
+    static final String FINGERPRINT_KEY = "arithmetic";
 
     /**
      * Returns the version recorded in a fingerprint. An unknown version from a later release maps to the newest, so the
      * fingerprints will differ.
      */
     public static Arithmetic of(Fingerprint fingerprint) {
-        String recorded = fingerprint.items().getOrDefault(ITEM, V1.number());
+        String recorded = fingerprint.items().getOrDefault(FINGERPRINT_KEY, V1.number());
         return Arrays.stream(values())
                 .filter(version -> version.number().equals(recorded))
                 .findFirst()
@@ -42,7 +42,7 @@ public enum Arithmetic {
 
     /** Whether a DPO pair or a GRPO group computes its prompt once, and logits only for its answers. */
     public boolean sharesPrompts() {
-        return since(V2);
+        return isAtLeast(V2);
     }
 
     /**
@@ -50,27 +50,27 @@ public enum Arithmetic {
      * did.
      */
     public boolean repeatsReferencePasses() {
-        return since(V2);
+        return isAtLeast(V2);
     }
 
     /** Whether GRPO generates several groups in one batch, with the CPU decoder where that applies. */
     public boolean batchesRollouts() {
-        return since(V2);
+        return isAtLeast(V2);
     }
 
     /** Whether GRPO shortens the pass of a group whose gradient is zero. */
     public boolean skipsZeroGradientGroups() {
-        return since(V2);
+        return isAtLeast(V2);
     }
 
     /** Whether single-token decoding reads the KV cache without copying it. */
     public boolean readsCacheInPlace() {
-        return since(V2);
+        return isAtLeast(V2);
     }
 
     /** Whether a training pass with the cross-entropy loss computes no logits for prompts and padding. */
     public boolean skipsMaskedLogits(ModelSpec model) {
-        return since(V3) || skippedBeforeV3(model);
+        return isAtLeast(V3) || skippedBeforeV3(model);
     }
 
     /**
@@ -104,19 +104,19 @@ public enum Arithmetic {
      * bit-identical on the same machine.
      */
     public Arithmetic inRequestedChapter() {
-        return since(V2) ? this : V2;
+        return isAtLeast(V2) ? this : V2;
     }
 
-    private boolean since(Arithmetic version) {
+    private boolean isAtLeast(Arithmetic version) {
         return compareTo(version) >= 0;
     }
 
     /** Records this version in a fingerprint's items. */
     public void recordIn(Map<String, String> items) {
         if (this == V1) {
-            items.remove(ITEM);
+            items.remove(FINGERPRINT_KEY);
         } else {
-            items.put(ITEM, number());
+            items.put(FINGERPRINT_KEY, number());
         }
     }
 

@@ -32,22 +32,22 @@ public record BlameRule(Optional<Integer> excluded, Reason reason) {
     }
 
     /**
-     * @param members the number of members
-     * @param complaints this generation's timeout reports
+     * @param memberCount the number of members
+     * @param timeoutReports this generation's timeout reports
      * @param failedRounds the number of consecutive generations that timed out at the same step
      */
-    public static BlameRule decide(int members, List<Complaint> complaints, int failedRounds) {
-        Optional<Integer> silent = missedByAll(members, complaints);
-        if (silent.isPresent()) {
-            return new BlameRule(silent, ReasonCode.BLAMED_BY_ALL.of(silent.get()));
+    public static BlameRule decide(int memberCount, List<Complaint> timeoutReports, int failedRounds) {
+        Optional<Integer> unreachableMember = missedByAll(memberCount, timeoutReports);
+        if (unreachableMember.isPresent()) {
+            return new BlameRule(unreachableMember, ReasonCode.BLAMED_BY_ALL.of(unreachableMember.get()));
         }
-        Map<Integer, Integer> blamedBy = blamedBy(complaints);
-        if (failedRounds >= REPAIR_ROUNDS && !blamedBy.isEmpty()) {
-            int worst = blamedBy.entrySet().stream()
+        Map<Integer, Integer> blameCounts = blameCounts(timeoutReports);
+        if (failedRounds >= REPAIR_ROUNDS && !blameCounts.isEmpty()) {
+            int mostBlamed = blameCounts.entrySet().stream()
                     .max(Map.Entry.<Integer, Integer>comparingByValue().thenComparing(Map.Entry.comparingByKey()))
                     .orElseThrow()
                     .getKey();
-            return new BlameRule(Optional.of(worst), ReasonCode.LINK_BROKEN.of(failedRounds, worst));
+            return new BlameRule(Optional.of(mostBlamed), ReasonCode.LINK_BROKEN.of(failedRounds, mostBlamed));
         }
         return new BlameRule(Optional.empty(), ReasonCode.NOBODY_BLAMED.of());
     }
@@ -56,24 +56,24 @@ public record BlameRule(Optional<Integer> excluded, Reason reason) {
      * Returns a member that all others report as missing, if there are more than two members. Further reports cannot
      * clear that member.
      */
-    public static Optional<Integer> missedByAll(int members, Collection<Complaint> complaints) {
-        return members <= 2
+    public static Optional<Integer> missedByAll(int memberCount, Collection<Complaint> timeoutReports) {
+        return memberCount <= 2
                 ? Optional.empty()
-                : blamedBy(complaints).entrySet().stream()
-                        .filter(blamed -> blamed.getValue() == members - 1)
+                : blameCounts(timeoutReports).entrySet().stream()
+                        .filter(blamed -> blamed.getValue() == memberCount - 1)
                         .map(Map.Entry::getKey)
                         .min(Integer::compare);
     }
 
-    private static Map<Integer, Integer> blamedBy(Collection<Complaint> complaints) {
-        Map<Integer, Integer> blamedBy = new HashMap<>();
-        for (Complaint complaint : complaints) {
-            for (int missing : complaint.missing()) {
-                if (missing != complaint.member()) {
-                    blamedBy.merge(missing, 1, Integer::sum);
+    private static Map<Integer, Integer> blameCounts(Collection<Complaint> timeoutReports) {
+        Map<Integer, Integer> blameCounts = new HashMap<>();
+        for (Complaint report : timeoutReports) {
+            for (int missing : report.missing()) {
+                if (missing != report.member()) {
+                    blameCounts.merge(missing, 1, Integer::sum);
                 }
             }
         }
-        return blamedBy;
+        return blameCounts;
     }
 }

@@ -17,9 +17,9 @@ import java.util.stream.IntStream;
  */
 final class BucketPlacement {
     /** Replicas are not moved between members whose loads differ by at most this factor. */
-    private static final double TOLERANCE = 1.1;
+    private static final double IMBALANCE_TOLERANCE = 1.1;
     /** Fibonacci hashing. A member's buckets are scattered over the model, so that its traffic is spread over the step. */
-    private static final int SCATTER = 0x9E3779B9;
+    private static final int HASH_MULTIPLIER = 0x9E3779B9;
 
     /** Buckets, largest first. All other fields and methods identify a bucket by its position in this order. */
     private final int[] order;
@@ -27,57 +27,57 @@ final class BucketPlacement {
     private final int[] sizes;
     private final Machines machines;
     private final int replicas;
-    private final List<BitSet> held;
-    private final List<BitSet> placed = new ArrayList<>();
-    private final int[] copies;
+    private final List<BitSet> heldByMember;
+    private final List<BitSet> assignedByMember = new ArrayList<>();
+    private final int[] replicaCounts;
     private final int[][] copiesByMachine;
     /** Per bucket, how many more copies may go to a machine that already has one. */
     private final int[] colocationsLeft;
 
     private final long[] load;
-    private final NavigableSet<Integer> byLoad;
+    private final NavigableSet<Integer> membersByLoad;
 
-    private BucketPlacement(int[] elements, Machines machines, int replicas, List<BitSet> held) {
+    private BucketPlacement(int[] elements, Machines machines, int replicas, List<BitSet> heldByMember) {
         this.order = IntStream.range(0, elements.length)
                 .boxed()
                 .sorted(Comparator.<Integer>comparingInt(b -> -elements[b])
-                        .thenComparingLong(b -> Integer.toUnsignedLong(b * SCATTER)))
+                        .thenComparingLong(b -> Integer.toUnsignedLong(b * HASH_MULTIPLIER)))
                 .mapToInt(b -> b)
                 .toArray();
         this.sizes = Arrays.stream(order).map(b -> elements[b]).toArray();
         this.machines = machines;
         this.replicas = replicas;
-        this.held = held.stream().map(this::toPositions).toList();
-        this.copies = new int[order.length];
+        this.heldByMember = heldByMember.stream().map(this::toPositions).toList();
+        this.replicaCounts = new int[order.length];
         this.copiesByMachine = new int[order.length][machines.count()];
         this.colocationsLeft = new int[order.length];
         Arrays.fill(colocationsLeft, Math.max(0, replicas - machines.count()));
         this.load = new long[machines.memberCount()];
-        this.byLoad =
+        this.membersByLoad =
                 new TreeSet<>(Comparator.<Integer>comparingLong(m -> load[m]).thenComparingInt(m -> m));
         for (int member = 0; member < load.length; member++) {
-            placed.add(new BitSet());
-            byLoad.add(member);
+            assignedByMember.add(new BitSet());
+            membersByLoad.add(member);
         }
     }
 
     /** Returns the buckets assigned to each member. See {@link HolderPlan#of} for the parameters. */
-    static List<BitSet> of(int[] elements, Machines machines, int replicas, List<BitSet> held, List<BitSet> previous) {
+    static List<BitSet> of(int[] elements, Machines machines, int replicas, List<BitSet> heldByMember, List<BitSet> previous) {
         if (replicas >= machines.memberCount()) {
             BitSet all = new BitSet();
             all.set(0, elements.length);
-            return held.stream().map(member -> (BitSet) all.clone()).toList();
+            return heldByMember.stream().map(member -> (BitSet) all.clone()).toList();
         }
-        BucketPlacement placement = new BucketPlacement(elements, machines, replicas, held);
+        BucketPlacement placement = new BucketPlacement(elements, machines, replicas, heldByMember);
         placement.place(previous.stream().map(placement::toPositions).toList());
-        return placement.placed.stream().map(placement::toBuckets).toList();
+        return placement.assignedByMember.stream().map(placement::toBuckets).toList();
     }
 
     private void place(List<BitSet> previous) {
-        fill((member, bucket) ->
-                held.get(member).get(bucket) && previous.get(member).get(bucket));
-        fill((member, bucket) -> held.get(member).get(bucket));
-        fill((member, bucket) -> true);
+        assignMissingReplicas((member, bucket) ->
+                heldByMember.get(member).get(bucket) && previous.get(member).get(bucket));
+        assignMissingReplicas((member, bucket) -> heldByMember.get(member).get(bucket));
+        assignMissingReplicas((member, bucket) -> true);
         // This terminates, because each move lowers the sum of the squared loads.
         boolean moved = true;
         while (moved) {
@@ -90,15 +90,15 @@ final class BucketPlacement {
     }
 
     /** Assigns missing replicas to the least loaded candidates. */
-    private void fill(Candidates candidates) {
+    private void assignMissingReplicas(Candidates candidates) {
         for (int bucket = 0; bucket < order.length; bucket++) {
-            if (copies[bucket] == replicas) {
+            if (replicaCounts[bucket] == replicas) {
                 continue;
             }
-            for (int member : List.copyOf(byLoad)) {
-                if (copies[bucket] < replicas
+            for (int member : List.copyOf(membersByLoad)) {
+                if (replicaCounts[bucket] < replicas
                         && candidates.include(member, bucket)
-                        && !placed.get(member).get(bucket)
+                        && !assignedByMember.get(member).get(bucket)
                         && machineAllowsCopy(member, bucket)) {
                     add(member, bucket);
                 }
@@ -118,7 +118,7 @@ final class BucketPlacement {
         BitSet stuck = new BitSet();
         boolean moved = false;
         while (stuck.cardinality() < load.length) {
-            int from = byLoad.descendingSet().stream()
+            int from = membersByLoad.descendingSet().stream()
                     .filter(member -> !stuck.get(member))
                     .findFirst()
                     .orElseThrow();
@@ -132,7 +132,7 @@ final class BucketPlacement {
     }
 
     private boolean moveOneFrom(int from) {
-        for (int to = byLoad.first(); load[from] > TOLERANCE * load[to]; to = byLoad.higher(to)) {
+        for (int to = membersByLoad.first(); load[from] > IMBALANCE_TOLERANCE * load[to]; to = membersByLoad.higher(to)) {
             int bucket = cheapestMove(from, to);
             if (bucket >= 0) {
                 remove(from, bucket);
@@ -148,12 +148,12 @@ final class BucketPlacement {
      * or the source does not have it yet.
      */
     private int cheapestMove(int from, int to) {
-        BitSet free = (BitSet) placed.get(from).clone();
-        BitSet costly = (BitSet) held.get(from).clone();
-        costly.andNot(held.get(to));
-        free.andNot(costly);
-        int bucket = firstMovable(free, from, to);
-        return bucket >= 0 ? bucket : firstMovable(placed.get(from), from, to);
+        BitSet transferFree = (BitSet) assignedByMember.get(from).clone();
+        BitSet needsTransfer = (BitSet) heldByMember.get(from).clone();
+        needsTransfer.andNot(heldByMember.get(to));
+        transferFree.andNot(needsTransfer);
+        int bucket = firstMovable(transferFree, from, to);
+        return bucket >= 0 ? bucket : firstMovable(assignedByMember.get(from), from, to);
     }
 
     private int firstMovable(BitSet buckets, int from, int to) {
@@ -164,7 +164,7 @@ final class BucketPlacement {
                     || machineAllowsCopy(to, bucket);
             if (keepsSpread
                     && load[to] + sizes[bucket] < load[from]
-                    && !placed.get(to).get(bucket)) {
+                    && !assignedByMember.get(to).get(bucket)) {
                 return bucket;
             }
         }
@@ -175,8 +175,8 @@ final class BucketPlacement {
         if (copiesByMachine[bucket][machines.of(member)]++ > 0) {
             colocationsLeft[bucket]--;
         }
-        copies[bucket]++;
-        placed.get(member).set(bucket);
+        replicaCounts[bucket]++;
+        assignedByMember.get(member).set(bucket);
         addLoad(member, sizes[bucket]);
     }
 
@@ -184,15 +184,15 @@ final class BucketPlacement {
         if (--copiesByMachine[bucket][machines.of(member)] > 0) {
             colocationsLeft[bucket]++;
         }
-        copies[bucket]--;
-        placed.get(member).clear(bucket);
+        replicaCounts[bucket]--;
+        assignedByMember.get(member).clear(bucket);
         addLoad(member, -sizes[bucket]);
     }
 
     private void addLoad(int member, long elements) {
-        byLoad.remove(member);
+        membersByLoad.remove(member);
         load[member] += elements;
-        byLoad.add(member);
+        membersByLoad.add(member);
     }
 
     private BitSet toPositions(BitSet buckets) {

@@ -25,7 +25,7 @@ public record Chapter(long number, long step, Fingerprint fingerprint, String di
     public Chapter next(long baseStep, Fingerprint newFingerprint) {
         String differences = fingerprint == null
                 ? "the fingerprint before it is not known"
-                : String.join("; ", fingerprint.changes(newFingerprint));
+                : String.join("; ", fingerprint.describeDifferences(newFingerprint));
         return new Chapter(number + 1, baseStep, newFingerprint, differences);
     }
 }

@@ -42,8 +42,8 @@ public record Decision(
      * Returns the more complete of two reports of one step. Only a member that has decided the next step has the
      * weights digest and validation loss.
      */
-    public static Decision moreComplete(Decision a, Decision b) {
-        return a.weightsDigest != null || a.validationLoss != null ? a : b;
+    public static Decision moreComplete(Decision first, Decision second) {
+        return first.weightsDigest != null || first.validationLoss != null ? first : second;
     }
 
     /** Returns a copy with the digest of the updated weights. */
@@ -61,7 +61,7 @@ public record Decision(
         return with(weightsDigest, validationLoss, mean);
     }
 
-    private Decision with(Digest128 weights, Double after, Double before) {
+    private Decision with(Digest128 newWeightsDigest, Double lossAfter, Double lossBefore) {
         return new Decision(
                 step,
                 apply,
@@ -71,9 +71,9 @@ public record Decision(
                 gradientScale,
                 learningRate,
                 gradientDigest,
-                weights,
-                after,
-                before,
+                newWeightsDigest,
+                lossAfter,
+                lossBefore,
                 figures);
     }
 }

@@ -45,8 +45,8 @@ public final class ExchangePlan {
                 tree.roots(range).forEach(node -> roots.add(new Root(node, member)));
             }
             List<Sum> merged = new ArrayList<>();
-            for (LeafRange run : mergeAdjacent(ranges)) {
-                for (LeafTree.Node node : tree.roots(run)) {
+            for (LeafRange mergedRange : mergeAdjacent(ranges)) {
+                for (LeafTree.Node node : tree.roots(mergedRange)) {
                     merged.add(new Sum(
                             node,
                             roots.stream()
@@ -59,19 +59,19 @@ public final class ExchangePlan {
         }
 
         private static List<LeafRange> mergeAdjacent(List<LeafRange> ranges) {
-            List<LeafRange> runs = new ArrayList<>();
+            List<LeafRange> mergedRanges = new ArrayList<>();
             for (LeafRange range : ranges.stream()
                     .filter(candidate -> candidate.size() > 0)
                     .sorted(Comparator.comparingInt(LeafRange::from))
                     .toList()) {
-                int last = runs.size() - 1;
-                if (last >= 0 && runs.get(last).to() == range.from()) {
-                    runs.set(last, new LeafRange(runs.get(last).from(), range.to()));
+                int last = mergedRanges.size() - 1;
+                if (last >= 0 && mergedRanges.get(last).to() == range.from()) {
+                    mergedRanges.set(last, new LeafRange(mergedRanges.get(last).from(), range.to()));
                 } else {
-                    runs.add(range);
+                    mergedRanges.add(range);
                 }
             }
-            return runs;
+            return mergedRanges;
         }
 
         boolean sendsDirectly(LeafTree.Node node) {
@@ -81,15 +81,15 @@ public final class ExchangePlan {
 
     private final Generation generation;
     private final Machines machines;
-    private final List<MachineRoots> shares = new ArrayList<>();
-    private final Map<Integer, int[]> relays = new HashMap<>();
-    private final Map<Integer, List<Root>> gathered = new HashMap<>();
+    private final List<MachineRoots> rootsByMachine = new ArrayList<>();
+    private final Map<Integer, int[]> relaysByBucket = new HashMap<>();
+    private final Map<Integer, List<Root>> primaryInputs = new HashMap<>();
 
     public ExchangePlan(Generation generation, LeafTree tree) {
         this.generation = generation;
         this.machines = Machines.of(generation.members());
         for (int machine = 0; machine < machines.count(); machine++) {
-            shares.add(MachineRoots.of(generation, tree, machines.members(machine)));
+            rootsByMachine.add(MachineRoots.of(generation, tree, machines.members(machine)));
         }
     }
 
@@ -108,20 +108,20 @@ public final class ExchangePlan {
      * there is one, otherwise a member chosen round-robin.
      */
     int relay(int machine, int bucket) {
-        return relays.computeIfAbsent(bucket, this::relays)[machine];
+        return relaysByBucket.computeIfAbsent(bucket, this::relaysByBucket)[machine];
     }
 
-    private int[] relays(int bucket) {
-        int[] relays = new int[machines.count()];
-        for (int machine = 0; machine < relays.length; machine++) {
+    private int[] relaysByBucket(int bucket) {
+        int[] relaysByBucket = new int[machines.count()];
+        for (int machine = 0; machine < relaysByBucket.length; machine++) {
             int[] members = machines.members(machine);
-            relays[machine] = members[bucket % members.length];
+            relaysByBucket[machine] = members[bucket % members.length];
         }
         int[] holders = generation.holders().get(bucket);
         for (int i = holders.length - 1; i >= 0; i--) {
-            relays[machines.of(holders[i])] = holders[i];
+            relaysByBucket[machines.of(holders[i])] = holders[i];
         }
-        return relays;
+        return relaysByBucket;
     }
 
     /**
@@ -132,21 +132,21 @@ public final class ExchangePlan {
         int primary = generation.primary(bucket);
         int machine = machines.of(member);
         boolean sendsDirectly =
-                machine == machines.of(primary) || shares.get(machine).sendsDirectly(node);
+                machine == machines.of(primary) || rootsByMachine.get(machine).sendsDirectly(node);
         return sendsDirectly ? primary : relay(machine, bucket);
     }
 
     /** Returns the roots that a bucket's primary sums, including its own. Together they cover every leaf once. */
-    public List<Root> gathered(int bucket) {
-        return gathered.computeIfAbsent(bucket, this::gather);
+    public List<Root> primaryInputs(int bucket) {
+        return primaryInputs.computeIfAbsent(bucket, this::computePrimaryInputs);
     }
 
-    private List<Root> gather(int bucket) {
+    private List<Root> computePrimaryInputs(int bucket) {
         int primaryMachine = machines.of(generation.primary(bucket));
-        List<Root> roots = new ArrayList<>(shares.get(primaryMachine).roots);
+        List<Root> roots = new ArrayList<>(rootsByMachine.get(primaryMachine).roots);
         for (int machine = 0; machine < machines.count(); machine++) {
             if (machine != primaryMachine) {
-                for (Sum sum : shares.get(machine).merged) {
+                for (Sum sum : rootsByMachine.get(machine).merged) {
                     roots.add(sum.parts.size() == 1 ? sum.parts.get(0) : new Root(sum.node, relay(machine, bucket)));
                 }
             }
@@ -155,12 +155,12 @@ public final class ExchangePlan {
     }
 
     /** Returns the sums that a member computes as a relay and sends to the bucket's primary. */
-    public List<Sum> sums(int member, int bucket) {
+    public List<Sum> relaySums(int member, int bucket) {
         int machine = machines.of(member);
         if (machine == machines.of(generation.primary(bucket)) || relay(machine, bucket) != member) {
             return List.of();
         }
-        return shares.get(machine).merged.stream()
+        return rootsByMachine.get(machine).merged.stream()
                 .filter(sum -> sum.parts.size() > 1)
                 .toList();
     }
@@ -175,7 +175,7 @@ public final class ExchangePlan {
     }
 
     /** Returns the members to which a member sends a bucket's reduced gradient. */
-    public List<Integer> reducedReceivers(int member, int bucket) {
+    public List<Integer> reducedGradientReceivers(int member, int bucket) {
         return broadcastTargets(member, bucket, true);
     }
 
@@ -184,19 +184,19 @@ public final class ExchangePlan {
         return broadcastTargets(member, bucket, false);
     }
 
-    /** @param holders true to select the bucket's holders, false to select the other members */
-    private List<Integer> broadcastTargets(int member, int bucket, boolean holders) {
+    /** @param toHolders true to select the bucket's holders, false to select the other members */
+    private List<Integer> broadcastTargets(int member, int bucket, boolean toHolders) {
         List<Integer> receivers = new ArrayList<>();
         int machine = machines.of(member);
         if (relay(machine, bucket) == member) {
             Arrays.stream(machines.members(machine))
-                    .filter(other -> other != member && generation.holds(other, bucket) == holders)
+                    .filter(other -> other != member && generation.holds(other, bucket) == toHolders)
                     .forEach(receivers::add);
         }
         if (generation.primary(bucket) == member) {
             for (int other = 0; other < machines.count(); other++) {
                 int relay = relay(other, bucket);
-                if (other != machine && generation.holds(relay, bucket) == holders) {
+                if (other != machine && generation.holds(relay, bucket) == toHolders) {
                     receivers.add(relay);
                 }
             }
@@ -207,16 +207,16 @@ public final class ExchangePlan {
     /** The members to which a member sends gradients or weights in a step. */
     public Set<Integer> receivers(int member) {
         Set<Integer> receivers = new TreeSet<>();
-        for (int bucket = 0; bucket < generation.buckets(); bucket++) {
-            for (Root root : shares.get(machines.of(member)).roots) {
+        for (int bucket = 0; bucket < generation.bucketCount(); bucket++) {
+            for (Root root : rootsByMachine.get(machines.of(member)).roots) {
                 if (root.from == member) {
                     receivers.add(receiver(member, bucket, root.node));
                 }
             }
-            if (!sums(member, bucket).isEmpty()) {
+            if (!relaySums(member, bucket).isEmpty()) {
                 receivers.add(generation.primary(bucket));
             }
-            receivers.addAll(reducedReceivers(member, bucket));
+            receivers.addAll(reducedGradientReceivers(member, bucket));
             receivers.addAll(weightsReceivers(member, bucket));
         }
         receivers.remove(member);
@@ -225,10 +225,10 @@ public final class ExchangePlan {
 
     /** Every subtree root that some member sends or adds up. */
     public Set<LeafTree.Node> nodes() {
-        return shares.stream()
-                .flatMap(share -> java.util.stream.Stream.concat(
-                        share.roots.stream().map(Root::node),
-                        share.merged.stream().map(Sum::node)))
+        return rootsByMachine.stream()
+                .flatMap(machineRoots -> java.util.stream.Stream.concat(
+                        machineRoots.roots.stream().map(Root::node),
+                        machineRoots.merged.stream().map(Sum::node)))
                 .collect(Collectors.toSet());
     }
 }

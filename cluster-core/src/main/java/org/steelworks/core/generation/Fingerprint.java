@@ -21,20 +21,20 @@ public record Fingerprint(Map<String, String> items) {
     }
 
     /** Describes the first item that differs, or returns empty if all are equal. */
-    public Optional<String> difference(Fingerprint other) {
+    public Optional<String> describeFirstDifference(Fingerprint other) {
         return mismatch(other).map(Reason::english);
     }
 
-    /** Like {@link #difference}, but returns a structured reason. */
+    /** Like {@link #describeFirstDifference}, but returns a structured reason. */
     public Optional<Reason> mismatch(Fingerprint other) {
-        return differing(other)
+        return differingKeys(other)
                 .findFirst()
                 .map(name -> ReasonCode.FINGERPRINT_DIFFERS.of(name, other.item(name), item(name)));
     }
 
     /** Describes every item that differs, such as {@code threads was 1, now 2}. */
-    public List<String> changes(Fingerprint other) {
-        return differing(other)
+    public List<String> describeDifferences(Fingerprint other) {
+        return differingKeys(other)
                 .map(name -> name + " was " + describe(item(name)) + ", now " + describe(other.item(name)))
                 .toList();
     }
@@ -50,10 +50,10 @@ public record Fingerprint(Map<String, String> items) {
     }
 
     private String item(String name) {
-        return name.equals(Arithmetic.ITEM) ? items.getOrDefault(name, Arithmetic.V1.number()) : items.get(name);
+        return name.equals(Arithmetic.FINGERPRINT_KEY) ? items.getOrDefault(name, Arithmetic.V1.number()) : items.get(name);
     }
 
-    private Stream<String> differing(Fingerprint other) {
+    private Stream<String> differingKeys(Fingerprint other) {
         return Stream.concat(items.keySet().stream(), other.items.keySet().stream())
                 .distinct()
                 .sorted()

@@ -49,7 +49,7 @@ public record Generation(long number, List<Member> members, List<LeafRange> rang
     /** Returns the buckets whose master weights and optimizer moments the member with this index stores. */
     public BitSet heldBy(int member) {
         BitSet held = new BitSet();
-        IntStream.range(0, buckets()).filter(bucket -> holds(member, bucket)).forEach(held::set);
+        IntStream.range(0, bucketCount()).filter(bucket -> holds(member, bucket)).forEach(held::set);
         return held;
     }
 
@@ -63,19 +63,19 @@ public record Generation(long number, List<Member> members, List<LeafRange> rang
     }
 
     /** Returns the buckets whose gradients the member with this index reduces. */
-    public int[] primaryOf(int member) {
-        return IntStream.range(0, buckets())
+    public int[] bucketsReducedBy(int member) {
+        return IntStream.range(0, bucketCount())
                 .filter(bucket -> primary(bucket) == member)
                 .toArray();
     }
 
-    public int buckets() {
+    public int bucketCount() {
         return holders.size();
     }
 
     /** Returns, for each bucket, the member that writes it to checkpoints. This is the bucket's primary. */
-    public List<Member> writers() {
-        return IntStream.range(0, buckets())
+    public List<Member> checkpointWriters() {
+        return IntStream.range(0, bucketCount())
                 .mapToObj(bucket -> members.get(primary(bucket)))
                 .toList();
     }

@@ -60,23 +60,23 @@ public record GenerationPlan(
      * Chooses the member to copy each bucket from: the primary if it has the bucket, otherwise the first member that
      * does.
      *
-     * @param held for each member, the buckets whose starting state it has
+     * @param bucketsByMember for each member, the buckets whose starting state it has
      */
-    public static int[] sources(Base base, Generation generation, List<BitSet> held) {
-        int[] sources = new int[generation.buckets()];
-        for (int b = 0; b < sources.length; b++) {
-            sources[b] = -1;
+    public static int[] sources(Base base, Generation generation, List<BitSet> bucketsByMember) {
+        int[] sources = new int[generation.bucketCount()];
+        for (int bucket = 0; bucket < sources.length; bucket++) {
+            sources[bucket] = -1;
             if (base.source() != Base.Source.MEMBERS) {
                 continue;
             }
-            int primary = generation.primary(b);
-            if (held.get(primary).get(b)) {
-                sources[b] = primary;
+            int primary = generation.primary(bucket);
+            if (bucketsByMember.get(primary).get(bucket)) {
+                sources[bucket] = primary;
                 continue;
             }
-            for (int m = 0; m < held.size(); m++) {
-                if (held.get(m).get(b)) {
-                    sources[b] = m;
+            for (int member = 0; member < bucketsByMember.size(); member++) {
+                if (bucketsByMember.get(member).get(bucket)) {
+                    sources[bucket] = member;
                     break;
                 }
             }

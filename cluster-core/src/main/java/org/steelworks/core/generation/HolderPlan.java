@@ -22,37 +22,37 @@ import java.util.stream.IntStream;
 public record HolderPlan(List<int[]> holders, List<BitSet> placement) {
 
     /** Creates a plan without a previous placement. */
-    public static HolderPlan of(int[] elements, Machines machines, int replicas, List<BitSet> held) {
-        return of(elements, machines, replicas, held, Collections.nCopies(held.size(), new BitSet()));
+    public static HolderPlan of(int[] bucketSizes, Machines machines, int replicas, List<BitSet> bucketsByMember) {
+        return of(bucketSizes, machines, replicas, bucketsByMember, Collections.nCopies(bucketsByMember.size(), new BitSet()));
     }
 
     /**
-     * @param elements the number of elements in each bucket
+     * @param bucketSizes the number of elements in each bucket
      * @param machines the machine of each member
      * @param replicas the desired holders per bucket, capped at the number of members
-     * @param held the buckets that each member already has at the generation's starting step
-     * @param previous each member's {@link #placement} in the previous plan, which determines which surplus replicas
+     * @param bucketsByMember the buckets that each member already has at the generation's starting step
+     * @param previousPlacement each member's {@link #placement} in the previous plan, which determines which surplus replicas
      *     are kept
      */
     public static HolderPlan of(
-            int[] elements, Machines machines, int replicas, List<BitSet> held, List<BitSet> previous) {
-        List<BitSet> placement = BucketPlacement.of(elements, machines, replicas, held, previous);
-        List<List<Integer>> ready = new ArrayList<>();
-        for (int bucket = 0; bucket < elements.length; bucket++) {
-            List<Integer> present = membersWith(held, bucket);
+            int[] bucketSizes, Machines machines, int replicas, List<BitSet> bucketsByMember, List<BitSet> previousPlacement) {
+        List<BitSet> placement = BucketPlacement.of(bucketSizes, machines, replicas, bucketsByMember, previousPlacement);
+        List<List<Integer>> readyHolders = new ArrayList<>();
+        for (int bucket = 0; bucket < bucketSizes.length; bucket++) {
+            List<Integer> currentHolders = membersWith(bucketsByMember, bucket);
             // A bucket without any replica is loaded before the first step.
-            ready.add(
-                    present.isEmpty()
+            readyHolders.add(
+                    currentHolders.isEmpty()
                             ? membersWith(placement, bucket)
-                            : copiesToKeep(bucket, present, placement, machines, replicas));
+                            : copiesToKeep(bucket, currentHolders, placement, machines, replicas));
         }
-        int[] primaries = primaries(elements, ready, held.size());
+        int[] primaries = primaries(bucketSizes, readyHolders, bucketsByMember.size());
         List<int[]> holders = new ArrayList<>();
-        for (int bucket = 0; bucket < elements.length; bucket++) {
-            List<Integer> all = new ArrayList<>(List.of(primaries[bucket]));
-            all.addAll(ready.get(bucket));
-            all.addAll(membersWith(placement, bucket));
-            holders.add(all.stream().distinct().mapToInt(member -> member).toArray());
+        for (int bucket = 0; bucket < bucketSizes.length; bucket++) {
+            List<Integer> orderedHolders = new ArrayList<>(List.of(primaries[bucket]));
+            orderedHolders.addAll(readyHolders.get(bucket));
+            orderedHolders.addAll(membersWith(placement, bucket));
+            holders.add(orderedHolders.stream().distinct().mapToInt(member -> member).toArray());
         }
         return new HolderPlan(List.copyOf(holders), placement);
     }
@@ -61,11 +61,11 @@ public record HolderPlan(List<int[]> holders, List<BitSet> placement) {
      * Chooses the holders for a generation that only checkpoints its starting state. Each bucket gets one holder, from
      * the members that already have it.
      */
-    public static List<int[]> forSaving(int[] elements, List<BitSet> held) {
-        List<List<Integer>> present = IntStream.range(0, elements.length)
-                .mapToObj(bucket -> membersWith(held, bucket))
+    public static List<int[]> forCheckpointOnly(int[] bucketSizes, List<BitSet> bucketsByMember) {
+        List<List<Integer>> currentHolders = IntStream.range(0, bucketSizes.length)
+                .mapToObj(bucket -> membersWith(bucketsByMember, bucket))
                 .toList();
-        return IntStream.of(primaries(elements, present, held.size()))
+        return IntStream.of(primaries(bucketSizes, currentHolders, bucketsByMember.size()))
                 .mapToObj(primary -> new int[] {primary})
                 .toList();
     }
@@ -82,18 +82,18 @@ public record HolderPlan(List<int[]> holders, List<BitSet> placement) {
      * then more to reach the replica count.
      */
     private static List<Integer> copiesToKeep(
-            int bucket, List<Integer> present, List<BitSet> placement, Machines machines, int replicas) {
+            int bucket, List<Integer> currentHolders, List<BitSet> placement, Machines machines, int replicas) {
         BitSet kept = new BitSet();
-        BitSet covered = new BitSet();
-        present.stream().filter(member -> placement.get(member).get(bucket)).forEach(kept::set);
-        kept.stream().map(machines::of).forEach(covered::set);
-        for (int member : present) {
-            if (covered.cardinality() < replicas && !covered.get(machines.of(member))) {
-                covered.set(machines.of(member));
+        BitSet coveredMachines = new BitSet();
+        currentHolders.stream().filter(member -> placement.get(member).get(bucket)).forEach(kept::set);
+        kept.stream().map(machines::of).forEach(coveredMachines::set);
+        for (int member : currentHolders) {
+            if (coveredMachines.cardinality() < replicas && !coveredMachines.get(machines.of(member))) {
+                coveredMachines.set(machines.of(member));
                 kept.set(member);
             }
         }
-        for (int member : present) {
+        for (int member : currentHolders) {
             if (kept.cardinality() < replicas) {
                 kept.set(member);
             }
@@ -105,26 +105,26 @@ public record HolderPlan(List<int[]> holders, List<BitSet> placement) {
      * Balances the reduction work across primaries. The choice is deterministic, so a checkpoint in progress can
      * outlive its generation.
      */
-    private static int[] primaries(int[] elements, List<List<Integer>> candidates, int members) {
-        List<Integer> largestFirst = IntStream.range(0, elements.length)
+    private static int[] primaries(int[] bucketSizes, List<List<Integer>> candidates, int members) {
+        List<Integer> largestFirst = IntStream.range(0, bucketSizes.length)
                 .boxed()
-                .sorted(Comparator.comparingInt(bucket -> -elements[bucket]))
+                .sorted(Comparator.comparingInt(bucket -> -bucketSizes[bucket]))
                 .toList();
         long[] load = new long[members];
         Comparator<Integer> byLoad = Comparator.comparingLong(member -> load[member]);
-        int[] primaries = new int[elements.length];
+        int[] primaries = new int[bucketSizes.length];
         for (int bucket : largestFirst) {
             primaries[bucket] = Collections.min(candidates.get(bucket), byLoad);
-            load[primaries[bucket]] += elements[bucket];
+            load[primaries[bucket]] += bucketSizes[bucket];
         }
         boolean changed = true;
         while (changed) {
             changed = false;
             for (int bucket : largestFirst) {
                 int leastLoaded = Collections.min(candidates.get(bucket), byLoad);
-                if (load[leastLoaded] + elements[bucket] < load[primaries[bucket]]) {
-                    load[primaries[bucket]] -= elements[bucket];
-                    load[leastLoaded] += elements[bucket];
+                if (load[leastLoaded] + bucketSizes[bucket] < load[primaries[bucket]]) {
+                    load[primaries[bucket]] -= bucketSizes[bucket];
+                    load[leastLoaded] += bucketSizes[bucket];
                     primaries[bucket] = leastLoaded;
                     changed = true;
                 }

@@ -21,9 +21,9 @@ public final class Machines {
 
     /** @param members in the order of their generation */
     public static Machines of(List<Member> members) {
-        Map<String, Integer> numbers = new HashMap<>();
+        Map<String, Integer> machineIndexByNode = new HashMap<>();
         return of(members.stream()
-                .mapToInt(member -> numbers.computeIfAbsent(member.worker().node(), node -> numbers.size()))
+                .mapToInt(member -> machineIndexByNode.computeIfAbsent(member.worker().node(), node -> machineIndexByNode.size()))
                 .toArray());
     }
 

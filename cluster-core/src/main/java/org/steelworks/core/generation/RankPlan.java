@@ -31,48 +31,48 @@ public record RankPlan(List<LeafRange> ranges, Reason reason) {
 
     /** @param machines the grouping, in which each machine's members must be contiguous */
     public static RankPlan of(int leaves, Machines machines) {
-        int[] sizes = new int[machines.count()];
+        int[] memberCounts = new int[machines.count()];
         for (int member = 0; member < machines.memberCount(); member++) {
-            sizes[machines.of(member)]++;
+            memberCounts[machines.of(member)]++;
         }
-        return of(leaves, sizes);
+        return of(leaves, memberCounts);
     }
 
-    private static RankPlan of(int leaves, int[] sizes) {
-        int members = Arrays.stream(sizes).sum();
+    private static RankPlan of(int leaves, int[] memberCounts) {
+        int members = Arrays.stream(memberCounts).sum();
         if (members < 1 || members > leaves) {
             throw new IllegalArgumentException(
                     "a step of " + leaves + " leaves has work for 1 to " + leaves + " members, not " + members);
         }
         LeafTree tree = new LeafTree(leaves);
-        int evenShare = (leaves + members - 1) / members;
+        int evenLeavesPerMember = (leaves + members - 1) / members;
         RankPlan best = null;
         double min = Double.MAX_VALUE;
         // Every part has at least one root. This lower bound on the cost ends the search.
-        int parts = sizes.length == 1 ? members : sizes.length;
-        for (int maxLeaves = evenShare; maxLeaves <= leaves && maxLeaves + ROOT_COST * parts < min; maxLeaves++) {
-            Cuts between = Cuts.of(tree, new LeafRange(0, leaves), sizes, maxLeaves);
+        int parts = memberCounts.length == 1 ? members : memberCounts.length;
+        for (int maxLeaves = evenLeavesPerMember; maxLeaves <= leaves && maxLeaves + ROOT_COST * parts < min; maxLeaves++) {
+            Cuts machinePartition = Cuts.of(tree, new LeafRange(0, leaves), memberCounts, maxLeaves);
             List<LeafRange> ranges = new ArrayList<>();
             int roots = 0;
-            for (int machine = 0; machine < sizes.length; machine++) {
-                int[] ones = new int[sizes[machine]];
+            for (int machine = 0; machine < memberCounts.length; machine++) {
+                int[] ones = new int[memberCounts[machine]];
                 Arrays.fill(ones, 1);
-                Cuts within = Cuts.of(tree, between.ranges.get(machine), ones, maxLeaves);
-                ranges.addAll(within.ranges);
-                roots += within.roots;
+                Cuts memberPartition = Cuts.of(tree, machinePartition.ranges.get(machine), ones, maxLeaves);
+                ranges.addAll(memberPartition.ranges);
+                roots += memberPartition.roots;
             }
-            boolean singleMachine = sizes.length == 1;
-            double cost = maxLeaves + ROOT_COST * (singleMachine ? roots : between.roots);
+            boolean singleMachine = memberCounts.length == 1;
+            double cost = maxLeaves + ROOT_COST * (singleMachine ? roots : machinePartition.roots);
             if (cost < min) {
                 min = cost;
                 best = new RankPlan(
                         ranges,
                         ReasonCode.LEAF_RANGES
                                 .of(maxLeaves, leaves, roots)
-                                .with(
+                                .withDetail(
                                         singleMachine
                                                 ? Reason.NONE
-                                                : ReasonCode.MACHINE_ROOTS.of(sizes.length, between.roots)));
+                                                : ReasonCode.MACHINE_ROOTS.of(memberCounts.length, machinePartition.roots)));
             }
         }
         return best;
@@ -82,7 +82,7 @@ public record RankPlan(List<LeafRange> ranges, Reason reason) {
     public RankPlan rotated(int shift) {
         List<LeafRange> rotated = new ArrayList<>(ranges);
         Collections.rotate(rotated, -shift);
-        return new RankPlan(rotated, reason.with(ReasonCode.RANGES_ROTATED.of(shift)));
+        return new RankPlan(rotated, reason.withDetail(ReasonCode.RANGES_ROTATED.of(shift)));
     }
 
     /**
@@ -91,22 +91,22 @@ public record RankPlan(List<LeafRange> ranges, Reason reason) {
      */
     private record Cuts(List<LeafRange> ranges, int roots) {
         /**
-         * @param whole the range to split, with 1 to {@code maxLeaves} leaves per member
-         * @param sizes the number of members in each part
+         * @param fullRange the range to split, with 1 to {@code maxLeaves} leaves per member
+         * @param memberCounts the number of members in each part
          * @param maxLeaves the maximum number of leaves per member
          */
-        static Cuts of(LeafTree tree, LeafRange whole, int[] sizes, int maxLeaves) {
-            int leaves = whole.size();
-            int[][] cost = new int[sizes.length + 1][leaves + 1];
-            int[][] end = new int[sizes.length + 1][leaves + 1];
+        static Cuts of(LeafTree tree, LeafRange fullRange, int[] memberCounts, int maxLeaves) {
+            int leaves = fullRange.size();
+            int[][] cost = new int[memberCounts.length + 1][leaves + 1];
+            int[][] end = new int[memberCounts.length + 1][leaves + 1];
             for (int[] row : cost) {
                 Arrays.fill(row, Integer.MAX_VALUE);
             }
             cost[0][leaves] = 0;
-            int membersBefore = Arrays.stream(sizes).sum();
+            int membersBefore = Arrays.stream(memberCounts).sum();
             int membersFromHere = 0;
-            for (int partsLeft = 1; partsLeft <= sizes.length; partsLeft++) {
-                int members = sizes[sizes.length - partsLeft];
+            for (int partsLeft = 1; partsLeft <= memberCounts.length; partsLeft++) {
+                int members = memberCounts[memberCounts.length - partsLeft];
                 membersBefore -= members;
                 int membersAfter = membersFromHere;
                 membersFromHere += members;
@@ -117,7 +117,7 @@ public record RankPlan(List<LeafRange> ranges, Reason reason) {
                     int min = Math.max(from + members, leaves - membersAfter * maxLeaves);
                     int max = Math.min(from + members * maxLeaves, leaves - membersAfter);
                     for (int to = min; to <= max; to++) {
-                        int total = cost[partsLeft - 1][to] + tree.rootCount(whole.from() + from, whole.from() + to);
+                        int total = cost[partsLeft - 1][to] + tree.rootCount(fullRange.from() + from, fullRange.from() + to);
                         if (total < cost[partsLeft][from]) {
                             cost[partsLeft][from] = total;
                             end[partsLeft][from] = to;
@@ -127,15 +127,15 @@ public record RankPlan(List<LeafRange> ranges, Reason reason) {
             }
             List<LeafRange> ranges = new ArrayList<>();
             int start = 0;
-            for (int partsLeft = sizes.length; partsLeft >= 1; partsLeft--) {
-                ranges.add(range(whole, start, end[partsLeft][start]));
+            for (int partsLeft = memberCounts.length; partsLeft >= 1; partsLeft--) {
+                ranges.add(range(fullRange, start, end[partsLeft][start]));
                 start = end[partsLeft][start];
             }
-            return new Cuts(ranges, cost[sizes.length][0]);
+            return new Cuts(ranges, cost[memberCounts.length][0]);
         }
 
-        private static LeafRange range(LeafRange whole, int from, int to) {
-            return new LeafRange(whole.from() + from, whole.from() + to);
+        private static LeafRange range(LeafRange fullRange, int from, int to) {
+            return new LeafRange(fullRange.from() + from, fullRange.from() + to);
         }
     }
 }

@@ -15,35 +15,35 @@ import org.steelworks.core.reason.ReasonCode;
  *     so the run must restart from a checkpoint or from the beginning
  * @param appliedSteps AdamW's step count after the recovery step
  * @param decision the outcome of the recovery step, or null if unknown
- * @param decidedIn the generation that made that decision
- * @param has for each member, the buckets that are at the recovery step or reach it once its update is applied
+ * @param decisionGeneration the generation that made that decision
+ * @param bucketsByMember for each member, the buckets that are at the recovery step or reach it once its update is applied
  * @param reason the explanation for the journal
  */
 public record RecoveryPlan(
-        long step, long appliedSteps, Decision decision, long decidedIn, List<BitSet> has, Reason reason) {
+        long step, long appliedSteps, Decision decision, long decisionGeneration, List<BitSet> bucketsByMember, Reason reason) {
 
     /**
      * @param reports one report per member of the next generation, in member order
-     * @param journalled the decision that the coordinator recorded in the journal with the stopped generation, or null
-     * @param journalledIn the generation that made that decision
-     * @param buckets the number of buckets
+     * @param journalledDecision the decision that the coordinator recorded in the journal with the stopped generation, or null
+     * @param journalledGeneration the generation that made that decision
+     * @param bucketCount the number of buckets
      */
-    public static RecoveryPlan of(List<StopReport> reports, Decision journalled, long journalledIn, int buckets) {
-        List<Long> decided = reports.stream()
+    public static RecoveryPlan of(List<StopReport> reports, Decision journalledDecision, long journalledGeneration, int bucketCount) {
+        List<Long> decidedSteps = reports.stream()
                 .map(StopReport::decided)
                 .filter(step -> step >= 0)
                 .distinct()
                 .sorted(Comparator.reverseOrder())
                 .toList();
         Reason reason = ReasonCode.NO_STATE.of();
-        for (long step : decided) {
-            RecoveryPlan plan = atStep(step, reports, journalled, journalledIn, buckets);
+        for (long step : decidedSteps) {
+            RecoveryPlan plan = atStep(step, reports, journalledDecision, journalledGeneration, bucketCount);
             if (plan.step() >= 0) {
                 return plan;
             }
             reason = reason.is(ReasonCode.BUCKET_LOST) ? reason : plan.reason();
         }
-        return none(reports.size(), reason);
+        return unrecoverable(reports.size(), reason);
     }
 
     /**
@@ -52,57 +52,57 @@ public record RecoveryPlan(
      * bit.
      */
     private static RecoveryPlan atStep(
-            long step, List<StopReport> reports, Decision journalled, long journalledIn, int buckets) {
-        Decision decision = journalled != null && journalled.step() == step ? journalled : null;
-        long decidedIn = decision == null ? 0 : journalledIn;
+            long step, List<StopReport> reports, Decision journalledDecision, long journalledGeneration, int bucketCount) {
+        Decision decision = journalledDecision != null && journalledDecision.step() == step ? journalledDecision : null;
+        long decisionGeneration = decision == null ? 0 : journalledGeneration;
         long applied = -1;
         for (StopReport report : reports) {
             if (report.decided() == step) {
                 applied = report.appliedSteps();
                 if (report.decision() != null && report.decision().step() == step) {
                     decision = report.decision();
-                    decidedIn = report.decidedIn();
+                    decisionGeneration = report.decidedIn();
                 }
             }
         }
-        List<BitSet> has = new ArrayList<>();
-        BitSet covered = new BitSet(buckets);
+        List<BitSet> bucketsByMember = new ArrayList<>();
+        BitSet covered = new BitSet(bucketCount);
         for (StopReport report : reports) {
-            BitSet atStep = new BitSet(buckets);
+            BitSet memberBuckets = new BitSet(bucketCount);
             boolean canCatchUp = decision != null
                     && report.decided() == step - 1
                     && report.prepared() == step
-                    && report.preparedIn() == decidedIn;
+                    && report.preparedIn() == decisionGeneration;
             if (report.decided() == step || canCatchUp) {
-                atStep.or(report.held());
+                memberBuckets.or(report.held());
             }
-            covered.or(atStep);
-            has.add(atStep);
+            covered.or(memberBuckets);
+            bucketsByMember.add(memberBuckets);
         }
-        if (covered.cardinality() < buckets) {
-            return none(reports.size(), ReasonCode.BUCKET_LOST.of(covered.nextClearBit(0), step));
+        if (covered.cardinality() < bucketCount) {
+            return unrecoverable(reports.size(), ReasonCode.BUCKET_LOST.of(covered.nextClearBit(0), step));
         }
-        return new RecoveryPlan(step, applied, decision, decidedIn, List.copyOf(has), ReasonCode.LAST_DECIDED.of(step));
+        return new RecoveryPlan(step, applied, decision, decisionGeneration, List.copyOf(bucketsByMember), ReasonCode.LAST_DECIDED.of(step));
     }
 
     /** Returns the members of the next generation that must copy a bucket from another member. */
     public List<Member> membersNeedingCopies(Generation next) {
         BitSet available = new BitSet();
-        has.forEach(available::or);
+        bucketsByMember.forEach(available::or);
         return next.members().stream()
                 .filter(member -> {
                     int m = next.indexOf(member);
                     return available.stream()
-                            .anyMatch(b -> next.holds(m, b) && !has.get(m).get(b));
+                            .anyMatch(b -> next.holds(m, b) && !bucketsByMember.get(m).get(b));
                 })
                 .toList();
     }
 
-    private static RecoveryPlan none(int members, Reason reason) {
-        List<BitSet> has = new ArrayList<>();
+    private static RecoveryPlan unrecoverable(int members, Reason reason) {
+        List<BitSet> bucketsByMember = new ArrayList<>();
         for (int i = 0; i < members; i++) {
-            has.add(new BitSet());
+            bucketsByMember.add(new BitSet());
         }
-        return new RecoveryPlan(-1, 0, null, 0, has, reason);
+        return new RecoveryPlan(-1, 0, null, 0, bucketsByMember, reason);
     }
 }

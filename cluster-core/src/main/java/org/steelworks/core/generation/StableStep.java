@@ -20,7 +20,7 @@ public record StableStep(Decision decision, long durationNs, long blocksWaitNs) 
     }
 
     /** Returns a copy with the same timing and an updated decision. */
-    public StableStep of(Decision updated) {
+    public StableStep withDecision(Decision updated) {
         return new StableStep(updated, durationNs, blocksWaitNs);
     }
 
@@ -30,15 +30,15 @@ public record StableStep(Decision decision, long durationNs, long blocksWaitNs) 
 
     /** Returns a copy with the digest of the updated weights. */
     public StableStep withWeightsDigest(Digest128 digest) {
-        return of(decision.withWeightsDigest(digest));
+        return withDecision(decision.withWeightsDigest(digest));
     }
 
     /** Returns a copy with the validation loss after the step. */
     public StableStep withValidationLoss(Double mean) {
-        return of(decision.withValidationLoss(mean));
+        return withDecision(decision.withValidationLoss(mean));
     }
 
-    public double blocksWaitSeconds() {
+    public double dataWaitSeconds() {
         return blocksWaitNs / 1e9;
     }
 

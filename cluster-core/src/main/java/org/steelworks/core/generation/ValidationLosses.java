@@ -28,7 +28,7 @@ public record ValidationLosses(int firstBatch, List<Double> losses) {
      * Returns the range of validation batches for member {@code index} of {@code members}. Range sizes differ by at
      * most one.
      */
-    public static LeafRange share(int batches, int index, int members) {
+    public static LeafRange batchRange(int batches, int index, int members) {
         return new LeafRange((int) ((long) batches * index / members), (int) ((long) batches * (index + 1) / members));
     }
 
@@ -36,15 +36,15 @@ public record ValidationLosses(int firstBatch, List<Double> losses) {
      * Returns the mean loss, or null if no member validated. Losses are summed in batch order, so the result does not
      * depend on the number of members.
      */
-    public static Double mean(List<ValidationLosses> shares) {
-        List<ValidationLosses> ordered = shares.stream()
-                .filter(share -> !share.losses.isEmpty())
+    public static Double mean(List<ValidationLosses> lossesByMember) {
+        List<ValidationLosses> ordered = lossesByMember.stream()
+                .filter(memberLosses -> !memberLosses.losses.isEmpty())
                 .sorted(Comparator.comparingInt(ValidationLosses::firstBatch))
                 .toList();
         double sum = 0;
         int batches = 0;
-        for (ValidationLosses share : ordered) {
-            for (double loss : share.losses) {
+        for (ValidationLosses memberLosses : ordered) {
+            for (double loss : memberLosses.losses) {
                 sum += loss;
                 batches++;
             }

@@ -48,7 +48,7 @@ final class ChangeRule {
         if (job.state() != JobState.STOPPED && job.state() != JobState.FAILED) {
             return wrongState(job, "Only a stopped or failed job can be resumed");
         }
-        Job other = table.using(job.dir());
+        Job other = table.findUnfinishedByFolder(job.dir());
         if (other != null) {
             return refuse(
                     Cause.FOLDER_IN_USE,
@@ -86,10 +86,10 @@ final class ChangeRule {
         if (job == null) {
             return unknown(scale.job());
         }
-        if (scale.workers() < 1 || !job.trains()) {
+        if (scale.workers() < 1 || !job.isTraining()) {
             return refuse(
                     Cause.INVALID_ARGUMENT,
-                    job.trains() ? "workers is " + scale.workers() : "a job of kind " + job.kind() + " uses no workers",
+                    job.isTraining() ? "workers is " + scale.workers() : "a job of kind " + job.kind() + " uses no workers",
                     "Scale a training job to at least 1 worker");
         }
         return new Change(

@@ -11,4 +11,4 @@ import org.steelworks.core.recipe.Recipe;
  * @param dir the job's folder, which may not exist yet
  * @param fence the scheduler's fencing token
  */
-public record DataRequest(JobId job, Recipe recipe, Path dir, long fence, RunCommand.ChangeData asked) {}
+public record DataRequest(JobId job, Recipe recipe, Path dir, long fence, RunCommand.ChangeData change) {}

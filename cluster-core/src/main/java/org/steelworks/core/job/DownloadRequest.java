@@ -12,12 +12,12 @@ import org.steelworks.core.hub.HubUse;
  * @param models the pinned models
  * @param step the step that the job has reached
  * @param replyTo receives the run's updates
- * @param run creates the run's behaviour, which begins by reading the recipe
- * @param confined whether the node's hub token must not be used
+ * @param runFactory creates the run's behaviour, which begins by reading the recipe
+ * @param withoutHubToken whether the node's hub token must not be used
  */
 public record DownloadRequest(
         List<HubUse> models,
         long step,
         ActorRef<RunUpdate> replyTo,
-        Supplier<Behavior<RunCommand>> run,
-        boolean confined) {}
+        Supplier<Behavior<RunCommand>> runFactory,
+        boolean withoutHubToken) {}

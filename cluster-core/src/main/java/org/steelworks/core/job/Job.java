@@ -41,7 +41,7 @@ record Job(
         JobInputs inputs) {
 
     /** See {@link RunKind#trains}. */
-    boolean trains() {
+    boolean isTraining() {
         return RunKind.ofJob(kind).trains();
     }
 
@@ -79,28 +79,28 @@ record Job(
     }
 
     Job withState(JobState next, Reason cause, long atMs) {
-        return changed(job -> {
+        return copyWith(job -> {
             job.state = next;
             job.reason = cause;
             job.changedMs = atMs;
         });
     }
 
-    Job withProgress(long reached, long nextGeneration) {
-        return changed(job -> {
-            job.step = Math.max(step, reached);
+    Job withProgress(long reachedStep, long nextGeneration) {
+        return copyWith(job -> {
+            job.step = Math.max(step, reachedStep);
             job.generation = nextGeneration;
         });
     }
 
     /** Returns a copy with this total number of steps, or this job if the total is 0 (unknown). */
     Job withSteps(long totalSteps) {
-        return totalSteps == 0 ? this : changed(job -> job.steps = totalSteps);
+        return totalSteps == 0 ? this : copyWith(job -> job.steps = totalSteps);
     }
 
     /** Returns a copy that is queued again. */
     Job resumed(boolean asNewChapter, long atMs) {
-        return withState(JobState.QUEUED, Reason.NONE, atMs).changed(job -> job.newChapter = asNewChapter);
+        return withState(JobState.QUEUED, Reason.NONE, atMs).copyWith(job -> job.newChapter = asNewChapter);
     }
 
     /**
@@ -111,28 +111,28 @@ record Job(
         return withProgress(event.step(), event.generation())
                 .withSteps(event.steps())
                 .withState(JobState.RUNNING, Reason.NONE, event.atMs())
-                .changed(job -> job.newChapter = false);
+                .copyWith(job -> job.newChapter = false);
     }
 
-    Job launched(int nextAttempt, int granted, long atMs) {
-        Job launched = widened(granted).changed(job -> job.attempt = nextAttempt);
+    Job launched(int nextAttempt, int grantedWorkers, long atMs) {
+        Job launched = withWorkers(grantedWorkers).copyWith(job -> job.attempt = nextAttempt);
         return state == JobState.STOPPING ? launched : launched.withState(JobState.STARTING, Reason.NONE, atMs);
     }
 
-    Job widened(int granted) {
-        return changed(job -> job.workers = granted);
+    Job withWorkers(int grantedWorkers) {
+        return copyWith(job -> job.workers = grantedWorkers);
     }
 
-    Job scaled(int requested) {
-        return changed(job -> {
-            job.workers = state.active() ? requested : workers;
-            job.minWorkers = Math.min(minWorkers, requested);
-            job.maxWorkers = requested;
+    Job scaled(int requestedWorkers) {
+        return copyWith(job -> {
+            job.workers = state.active() ? requestedWorkers : workers;
+            job.minWorkers = Math.min(minWorkers, requestedWorkers);
+            job.maxWorkers = requestedWorkers;
         });
     }
 
     Job revised(JobEvent.Revised event) {
-        return changed(job -> {
+        return copyWith(job -> {
             job.recipe = event.recipe();
             job.dir = event.dir();
             job.minWorkers = event.minWorkers();
@@ -140,11 +140,11 @@ record Job(
         });
     }
 
-    Job prioritised(int nextPriority) {
-        return changed(job -> job.priority = nextPriority);
+    Job withPriority(int nextPriority) {
+        return copyWith(job -> job.priority = nextPriority);
     }
 
-    private Job changed(Consumer<Draft> change) {
+    private Job copyWith(Consumer<Draft> change) {
         Draft job = new Draft();
         change.accept(job);
         return new Job(

@@ -88,15 +88,15 @@ public sealed interface JobAnswer extends JobMessage {
          */
         public static final Cause UNAVAILABLE = QUEUE_FULL;
 
-        private final String number;
+        private final String errorCode;
 
-        Cause(String number) {
-            this.number = number;
+        Cause(String errorCode) {
+            this.errorCode = errorCode;
         }
 
         /** Returns the error code, in the form {@code STEEL-nnnn}. */
-        public String number() {
-            return number;
+        public String errorCode() {
+            return errorCode;
         }
     }
 }

@@ -25,10 +25,10 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
         if (!(change instanceof JobScheduler.Submit submit)) {
             return null;
         }
-        SubmitRule.Outcome outcome = SubmitRule.beforeRecipe(table, submit, settings);
+        SubmitRule.Outcome outcome = SubmitRule.precheck(table, submit, settings);
         JobTable.Submission earlier = table.submission(submit.clientKey());
         if (outcome == null) {
-            return source(submit, lastIn(table, submit.dir()));
+            return source(submit, lastJobInDir(table, submit.dir()));
         }
         return outcome instanceof SubmitRule.Refuse && earlier != null
                 ? source(submit, table.find(earlier.job()))
@@ -45,7 +45,7 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
                 job == null ? null : job.dir());
     }
 
-    private static Job lastIn(JobTable table, String dir) {
+    private static Job lastJobInDir(JobTable table, String dir) {
         return table.all().stream()
                 .filter(job -> job.dir().equals(dir))
                 .reduce((earlier, later) -> later)
@@ -57,20 +57,20 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
         return launcher.read(source, recipes);
     }
 
-    /** @param reading the result of reading the change's {@link RecipeSource}, or null if it has none */
-    ChangeRule.Outcome decide(JobTable table, JobScheduler.Change change, RecipeReading reading) {
+    /** @param readResult the result of reading the change's {@link RecipeSource}, or null if it has none */
+    ChangeRule.Outcome decide(JobTable table, JobScheduler.Change change, RecipeReading readResult) {
         long now = clock.millis();
         try {
             if (change instanceof JobScheduler.Submit submit) {
-                return submit(table, submit, reading, now);
+                return submit(table, submit, readResult, now);
             } else if (change instanceof JobScheduler.Revise revise) {
-                return revise(table, revise, reading, now);
+                return revise(table, revise, readResult, now);
             }
         } catch (RecipeException e) {
             return invalid(e.getMessage());
         }
-        if (change instanceof JobScheduler.Recall recall) {
-            return recall(table, recall.submit());
+        if (change instanceof JobScheduler.Recall lookUpSubmission) {
+            return lookUpSubmission(table, lookUpSubmission.submit());
         } else if (change instanceof JobScheduler.Stop stop) {
             return ChangeRule.stop(table, stop, now);
         } else if (change instanceof JobScheduler.Resume resume) {
@@ -87,27 +87,27 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
         return ChangeRule.refuse(Cause.INVALID_RECIPE, message, "Correct the recipe and try again");
     }
 
-    private ChangeRule.Outcome submit(JobTable table, JobScheduler.Submit submit, RecipeReading reading, long now) {
-        SubmitRule.Outcome outcome = SubmitRule.beforeRecipe(table, submit, settings);
+    private ChangeRule.Outcome submit(JobTable table, JobScheduler.Submit submit, RecipeReading readResult, long now) {
+        SubmitRule.Outcome outcome = SubmitRule.precheck(table, submit, settings);
         if (outcome == null) {
-            if (reading.refusal() != null) {
-                return invalid(reading.refusal());
+            if (readResult.refusal() != null) {
+                return invalid(readResult.refusal());
             }
-            Job previousJob = lastIn(table, submit.dir());
-            Recipe recipe = reading.recipe();
+            Job previousJob = lastJobInDir(table, submit.dir());
+            Recipe recipe = readResult.recipe();
             for (Job earlier : table.all()) {
-                recipe = earlier.dir().equals(submit.dir()) ? resuming(recipe, earlier) : recipe;
+                recipe = earlier.dir().equals(submit.dir()) ? inheritTemplate(recipe, earlier) : recipe;
             }
             // If the folder has been emptied, this is a new run and does not inherit the previous job's data mixture
             // weights.
-            if (previousJob != null && Files.exists(Path.of(previousJob.dir(), Runs.RECIPE))) {
-                recipe = withWeightsOf(previousJob, recipe);
+            if (previousJob != null && Files.exists(Path.of(previousJob.dir(), Runs.RECIPE_FILE))) {
+                recipe = inheritMixtureWeights(previousJob, recipe);
             }
-            outcome = SubmitRule.withRecipe(table, submit, recipe, settings, table.fence(), now);
+            outcome = SubmitRule.decide(table, submit, recipe, settings, table.fence(), now);
         }
         if (outcome instanceof SubmitRule.Refuse refused) {
             JobTable.Submission earlier = table.submission(submit.clientKey());
-            return earlier != null && repeats(table.find(earlier.job()), submit, reading)
+            return earlier != null && isDuplicateSubmission(table.find(earlier.job()), submit, readResult)
                     ? new ChangeRule.Same(table.find(earlier.job()), null)
                     : new ChangeRule.Refuse(refused.answer());
         }
@@ -118,15 +118,15 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
         return new ChangeRule.Change(Job.of(event, 0), event, null);
     }
 
-    private ChangeRule.Outcome recall(JobTable table, JobScheduler.Submit submit) {
+    private ChangeRule.Outcome lookUpSubmission(JobTable table, JobScheduler.Submit submit) {
         JobTable.Submission earlier = table.submission(submit.clientKey());
         if (earlier == null) {
             return unknownKey(submit.clientKey());
         }
         Job job = table.find(earlier.job());
         // "steel submit" sends an already resolved recipe, so its text can be compared directly with the job's.
-        return SubmitRule.beforeRecipe(table, submit, settings) instanceof SubmitRule.Refuse refused
-                        && !SubmitRule.repeats(job, submit, submit.recipe(), settings)
+        return SubmitRule.precheck(table, submit, settings) instanceof SubmitRule.Refuse refused
+                        && !SubmitRule.isDuplicateOf(job, submit, submit.recipe(), settings)
                 ? new ChangeRule.Refuse(refused.answer())
                 : new ChangeRule.Same(job, null);
     }
@@ -136,42 +136,42 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
     }
 
     /** If the recipe omits {@code data.template}, inherits the template of the job that it resumes. */
-    private Recipe resuming(Recipe recipe, Job job) {
-        return TemplateDefault.applies(recipe) ? TemplateDefault.ofRun(recipe, fixedKeys(job)) : recipe;
+    private Recipe inheritTemplate(Recipe recipe, Job job) {
+        return TemplateDefault.applies(recipe) ? TemplateDefault.applyRunDefault(recipe, fixedKeys(job)) : recipe;
     }
 
-    private Recipe withWeightsOf(Job job, Recipe recipe) {
-        return WeightDefault.applies(recipe) ? WeightDefault.ofRun(recipe, fixedKeys(job)) : recipe;
+    private Recipe inheritMixtureWeights(Job job, Recipe recipe) {
+        return WeightDefault.applies(recipe) ? WeightDefault.inheritFromRun(recipe, fixedKeys(job)) : recipe;
     }
 
     private FixedRecipeKeys fixedKeys(Job job) {
         return recipes.fixedKeys(job.recipe(), "recipe of job " + job.id(), Path.of(job.dir()));
     }
 
-    private boolean repeats(Job job, JobScheduler.Submit submit, RecipeReading reading) {
-        if (reading.refusal() != null) {
+    private boolean isDuplicateSubmission(Job job, JobScheduler.Submit submit, RecipeReading readResult) {
+        if (readResult.refusal() != null) {
             return false;
         }
         try {
-            Recipe recipe = resuming(reading.recipe(), job);
-            return Stream.of(recipe, WeightDefault.ofEarlierVersions(recipe))
-                    .anyMatch(form -> SubmitRule.repeats(job, submit, form.resolvedYaml(), settings));
+            Recipe recipe = inheritTemplate(readResult.recipe(), job);
+            return Stream.of(recipe, WeightDefault.withLegacyDefaults(recipe))
+                    .anyMatch(variant -> SubmitRule.isDuplicateOf(job, submit, variant.resolvedYaml(), settings));
         } catch (RecipeException invalidRecipe) {
             return false;
         }
     }
 
-    private ChangeRule.Outcome revise(JobTable table, JobScheduler.Revise revise, RecipeReading reading, long now) {
+    private ChangeRule.Outcome revise(JobTable table, JobScheduler.Revise revise, RecipeReading readResult, long now) {
         JobTable.Submission earlier = table.submission(revise.clientKey());
         if (earlier == null) {
             return unknownKey(revise.clientKey());
         }
         Job job = table.find(earlier.job());
-        if (reading.refusal() != null) {
-            return invalid(reading.refusal());
+        if (readResult.refusal() != null) {
+            return invalid(readResult.refusal());
         }
         Path folder = Path.of(revise.folder());
-        Recipe recipe = withWeightsOf(job, reading.recipe());
+        Recipe recipe = inheritMixtureWeights(job, readResult.recipe());
         List<String> differences = recipes.fixedKeys(recipe.resolvedYaml(), revise.recipeName(), folder)
                 .differences(recipes.fixedKeys(job.recipe(), "recipe of job " + job.id(), folder));
         return ReviseRule.decide(table, job, revise, recipe, differences, now);

@@ -53,49 +53,49 @@ final class JobJournal extends EventSourcedBehavior<JobJournal.Command, JobEvent
 
     /** The state during journal replay. */
     static final class Replay {
-        private final List<JobEvent> doubt;
+        private final List<JobEvent> inDoubtEvents;
         private JobTable table = new JobTable();
-        private boolean doubtKept;
+        private boolean inDoubtWriteCommitted;
 
-        private Replay(List<JobEvent> doubt) {
-            this.doubt = doubt;
+        private Replay(List<JobEvent> inDoubtEvents) {
+            this.inDoubtEvents = inDoubtEvents;
         }
 
         private Replay apply(JobEvent event) {
             if (table != null) {
                 table.apply(event);
-                doubtKept |= !doubt.isEmpty() && doubt.get(0).equals(event);
+                inDoubtWriteCommitted |= !inDoubtEvents.isEmpty() && inDoubtEvents.get(0).equals(event);
             }
             return this;
         }
 
         private Opened handOver() {
-            Opened opened = new Opened(table, doubtKept);
+            Opened opened = new Opened(table, inDoubtWriteCommitted);
             table = null;
             return opened;
         }
     }
 
     private final ActorContext<Command> context;
-    private final Opening opening;
+    private final Opening options;
     private final ActorRef<Answer> owner;
     private final Clock clock;
 
-    private JobJournal(ActorContext<Command> context, Opening opening, ActorRef<Answer> owner, Clock clock) {
+    private JobJournal(ActorContext<Command> context, Opening options, ActorRef<Answer> owner, Clock clock) {
         super(PersistenceId.ofUniqueId("job-scheduler"));
         this.context = context;
-        this.opening = opening;
+        this.options = options;
         this.owner = owner;
         this.clock = clock;
     }
 
-    static Behavior<Command> create(Opening opening, ActorRef<Answer> owner, Clock clock) {
-        return Behaviors.setup(context -> new JobJournal(context, opening, owner, clock));
+    static Behavior<Command> create(Opening options, ActorRef<Answer> owner, Clock clock) {
+        return Behaviors.setup(context -> new JobJournal(context, options, owner, clock));
     }
 
     @Override
     public Replay emptyState() {
-        return new Replay(opening.doubt());
+        return new Replay(options.doubt());
     }
 
     @Override
@@ -125,16 +125,16 @@ final class JobJournal extends EventSourcedBehavior<JobJournal.Command, JobEvent
     private Effect<JobEvent, Replay> onBegin(Replay replay, Begin begin) {
         String node = context.getSystem().address().toString();
         JobTable table = replay.table;
-        if (opening.fence() > 0
-                && table.fence() > opening.fence()
-                && !table.node().equals(node)) {
-            owner.tell(new TakenOver(table.node()));
+        if (options.fence() > 0
+                && table.fence() > options.fence()
+                && !table.schedulerAddress().equals(node)) {
+            owner.tell(new TakenOver(table.schedulerAddress()));
             return Effect().none();
         }
         long fence = table.fence() + 1;
         List<JobEvent> events = new ArrayList<>();
         events.add(new JobEvent.SchedulerStarted(fence, clock.millis(), node));
-        if (opening.holds()) {
+        if (options.holds()) {
             table.all().stream()
                     .filter(job -> !job.state().ended())
                     .forEach(job -> events.add(new JobEvent.Interrupted(

@@ -19,7 +19,7 @@ public record JobOwner(String name, int jobs, int workers, String token, boolean
     /**
      * Returns the owner for a pipeline's stages. It has no job quota, because the pipeline itself is already counted.
      */
-    public JobOwner ofStages() {
+    public JobOwner forPipelineStages() {
         return new JobOwner(name, 0, workers, token, confined);
     }
 
@@ -30,7 +30,7 @@ public record JobOwner(String name, int jobs, int workers, String token, boolean
     }
 
     /** Returns whether {@code owner} is non-null and has a role below admin. */
-    public static boolean confines(JobOwner owner) {
+    public static boolean isConfined(JobOwner owner) {
         return owner != null && owner.confined;
     }
 }

@@ -17,7 +17,7 @@ import org.steelworks.core.job.JobScheduler.Command;
 /** Answers the requests to read and change jobs, and queues those that need the journal. Runs in the scheduler's actor. */
 final class JobRequests {
     private static final int MAX_PAGE_SIZE = 200;
-    private static final int MAX_WAITING = 4096;
+    private static final int MAX_PENDING = 4096;
 
     private final JobChanges changes;
     private final JournalLink journal;
@@ -27,9 +27,9 @@ final class JobRequests {
     private final Runnable queueChanged;
     private final ActorRef<Command> self;
     /** The number of recipe reads in flight. */
-    private final AtomicInteger reading = new AtomicInteger();
+    private final AtomicInteger recipeReadsInFlight = new AtomicInteger();
     /** Changes that wait for the journal, and reads that wait until the jobs are loaded. */
-    private final Deque<Command> waiting = new ArrayDeque<>();
+    private final Deque<Command> pendingRequests = new ArrayDeque<>();
     /**
      * Jobs whose submission was refused because its write had an unknown outcome, but which were committed after all.
      */
@@ -54,27 +54,27 @@ final class JobRequests {
         this.queueChanged = queueChanged;
     }
 
-    void opened(JobTable jobs) {
+    void onJournalOpened(JobTable jobs) {
         table = jobs;
     }
 
     void change(Change change) {
-        if (!journal.accepting() || (journal.ready() && waiting.isEmpty())) {
+        if (!journal.accepting() || (journal.ready() && pendingRequests.isEmpty())) {
             handle(change);
-        } else if (waiting.size() >= MAX_WAITING) {
+        } else if (pendingRequests.size() >= MAX_PENDING) {
             refuse(
                     change.replyTo(),
                     Cause.UNAVAILABLE,
-                    MAX_WAITING + "  job changes are already waiting",
+                    MAX_PENDING + "  job changes are already waiting",
                     "Try again later");
         } else {
-            waiting.add(change);
+            pendingRequests.add(change);
         }
     }
 
     void read(Command read) {
-        if (table == null && journal.accepting() && waiting.size() < MAX_WAITING) {
-            waiting.add(read);
+        if (table == null && journal.accepting() && pendingRequests.size() < MAX_PENDING) {
+            pendingRequests.add(read);
         } else {
             handle(read);
         }
@@ -82,28 +82,28 @@ final class JobRequests {
 
     /** Puts a change that did not reach the journal at the head of the queue. */
     void retry(Change change) {
-        waiting.addFirst(change);
+        pendingRequests.addFirst(change);
     }
 
     /** Handles the oldest queued request. Returns false if the queue is empty. */
     boolean handleNext() {
-        if (waiting.isEmpty()) {
+        if (pendingRequests.isEmpty()) {
             return false;
         }
-        handle(waiting.poll());
+        handle(pendingRequests.poll());
         return true;
     }
 
     void refuseWaiting() {
         if (!journal.accepting()) {
-            List<Command> all = List.copyOf(waiting);
-            waiting.clear();
+            List<Command> all = List.copyOf(pendingRequests);
+            pendingRequests.clear();
             all.forEach(this::handle);
         }
     }
 
     /** Deletes the jobs in {@link #withdrawn}. Returns whether a journal write was started. */
-    boolean withdraw() {
+    boolean deleteWithdrawnJobs() {
         withdrawn.removeIf(job -> table.find(job) == null);
         if (withdrawn.isEmpty()) {
             return false;
@@ -123,7 +123,7 @@ final class JobRequests {
                 change.replyTo().tell(journal.refusal());
             }
         } else if (command instanceof JobScheduler.Get get) {
-            get.replyTo().tell(table == null ? journal.refusal() : found(get.job()));
+            get.replyTo().tell(table == null ? journal.refusal() : lookUp(get.job()));
         } else if (command instanceof JobScheduler.GetRecipe get) {
             get.replyTo().tell(table == null ? journal.refusal() : recipeText(get.job()));
         } else if (command instanceof JobScheduler.ListJobs list) {
@@ -140,23 +140,23 @@ final class JobRequests {
      * read, so the recipe is read again if its source no longer matches.
      */
     private void process(Change request) {
-        JobScheduler.WithRecipe read = request instanceof JobScheduler.WithRecipe with ? with : null;
-        Change change = read == null ? request : read.change();
+        JobScheduler.WithRecipe withRecipe = request instanceof JobScheduler.WithRecipe with ? with : null;
+        Change change = withRecipe == null ? request : withRecipe.change();
         RecipeSource source = changes.source(table, change);
         if (source == null) {
             apply(request, changes.decide(table, change, null));
-        } else if (read != null && read.source().equals(source)) {
-            apply(request, changes.decide(table, change, read.reading()));
-        } else if (reading.get() >= MAX_WAITING) {
+        } else if (withRecipe != null && withRecipe.source().equals(source)) {
+            apply(request, changes.decide(table, change, withRecipe.reading()));
+        } else if (recipeReadsInFlight.get() >= MAX_PENDING) {
             refuse(
                     change.replyTo(),
                     Cause.UNAVAILABLE,
-                    MAX_WAITING + " recipes are already being read",
+                    MAX_PENDING + " recipes are already being read",
                     "Try again later");
         } else {
-            reading.incrementAndGet();
+            recipeReadsInFlight.incrementAndGet();
             RecipeReading.start(source.name(), () -> changes.read(source), result -> {
-                reading.decrementAndGet();
+                recipeReadsInFlight.decrementAndGet();
                 self.tell(new JobScheduler.WithRecipe(change, source, result));
             });
         }
@@ -183,9 +183,9 @@ final class JobRequests {
                 () -> {
                     queueChanged.run();
                     if (table.find(id) == null) {
-                        JobView last = watch.deleted(before);
-                        watch.publishDeleted(last);
-                        answer(request, new JobAnswer.Accepted(last, false));
+                        JobView finalView = watch.deletedView(before);
+                        watch.publishDeleted(finalView);
+                        answer(request, new JobAnswer.Accepted(finalView, false));
                         return;
                     }
                     watch.changed(id);
@@ -215,7 +215,7 @@ final class JobRequests {
         Job job = table.find(id);
         RunSlot slot = runs.find(id);
         if (slot != null && job.state() == JobState.STARTING && job.minWorkers() < slot.minWorkers()) {
-            runs.forget(id);
+            runs.remove(id);
         }
     }
 
@@ -225,7 +225,7 @@ final class JobRequests {
             request.replyTo().tell(journal.refusal());
         } else if (job == null) {
             request.replyTo().tell(ChangeRule.unknown(id).answer());
-        } else if (!job.trains()) {
+        } else if (!job.isTraining()) {
             refuse(
                     request.replyTo(),
                     Cause.INVALID_ARGUMENT,
@@ -236,7 +236,7 @@ final class JobRequests {
         }
     }
 
-    private JobAnswer found(JobId id) {
+    private JobAnswer lookUp(JobId id) {
         return table.find(id) == null ? ChangeRule.unknown(id).answer() : new JobAnswer.Found(view(id));
     }
 
@@ -249,17 +249,17 @@ final class JobRequests {
         long after = list.after() == null ? 0 : table.order(list.after());
         int limit = Math.max(1, Math.min(MAX_PAGE_SIZE, list.limit()));
         List<JobView> page = new ArrayList<>();
-        String next = null;
+        String nextCursor = null;
         for (Job job : table.all()) {
             if (job.order() > after) {
                 if (page.size() == limit) {
-                    next = page.get(limit - 1).id().value();
+                    nextCursor = page.get(limit - 1).id().value();
                     break;
                 }
                 page.add(view(job.id()));
             }
         }
-        return new JobAnswer.Listed(page, next);
+        return new JobAnswer.Listed(page, nextCursor);
     }
 
     private static void refuse(ActorRef<JobAnswer> replyTo, Cause cause, String reason, String hint) {
@@ -267,6 +267,6 @@ final class JobRequests {
     }
 
     JobView view(JobId id) {
-        return watch.view(table.find(id), table.group(id), runs.find(id));
+        return watch.view(table.find(id), table.latestGeneration(id), runs.find(id));
     }
 }

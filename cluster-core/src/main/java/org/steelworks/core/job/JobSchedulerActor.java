@@ -55,7 +55,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
     private final boolean holdInterruptedJobs;
     private final Runs runs;
     private final RunRecords records;
-    private final StartTracker starts;
+    private final StartTracker startTracker;
     private final JournalLink journal;
     private final JobRequests requests;
     private final ActorRef<NoticeBoard.Message> notices;
@@ -65,7 +65,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
 
     private final List<ActorRef<JobAnswer>> suspendRequesters = new ArrayList<>();
     private JobTable table;
-    private int workers;
+    private int clusterWorkerCount;
     private boolean queueChanged;
     private boolean suspending;
 
@@ -85,7 +85,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         this.holdInterruptedJobs = holdInterruptedJobs.getAsBoolean();
         this.runs = new Runs(context, recipes, launcher, settings.database().shared());
         this.records = new RunRecords(runs, clock);
-        this.starts = new StartTracker(runs, clock);
+        this.startTracker = new StartTracker(runs, clock);
         this.journal = new JournalLink(
                 context,
                 timers,
@@ -130,17 +130,17 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                 .onMessage(JobScheduler.MixData.class, this::onRead)
                 .onMessage(JobScheduler.WorkersCounted.class, this::onWorkersCounted)
                 .onMessage(JobScheduler.Suspend.class, this::onSuspend)
-                .onMessage(JobScheduler.ShuttingDown.class, announced -> {
-                    starts.shuttingDown();
+                .onMessage(JobScheduler.ShuttingDown.class, shutdown -> {
+                    startTracker.shuttingDown();
                     return reconcile();
                 })
-                .onMessage(SuspendEnds.class, ends -> answerSuspended(true))
+                .onMessage(SuspendEnds.class, timeout -> answerSuspended(true))
                 .onMessage(Runs.Updated.class, this::onUpdated)
-                .onMessage(RunGone.class, this::onRunGone)
+                .onMessage(RunGone.class, this::onRunTerminated)
                 .onMessage(RestartDue.class, this::onRestartDue)
                 .onMessage(FromJournal.class, this::onJournal)
                 .onMessage(JournalLink.Reopen.class, this::onReopen)
-                .onMessage(JournalLink.Stabilized.class, calm -> {
+                .onMessage(JournalLink.Stabilized.class, stabilized -> {
                     journal.onStabilized();
                     return this;
                 })
@@ -148,8 +148,8 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                     journal.onProbed(probed);
                     return this;
                 })
-                .onMessage(JournalLink.LeaseChecked.class, asked -> {
-                    journal.onLeaseChecked(asked);
+                .onMessage(JournalLink.LeaseChecked.class, leaseCheck -> {
+                    journal.onLeaseChecked(leaseCheck);
                     return this;
                 })
                 .onMessage(Tick.class, this::onTick)
@@ -164,17 +164,17 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
 
     // ---- the journal
 
-    private Behavior<Command> onJournal(FromJournal from) {
-        if (from.answer() instanceof JobJournal.Opened opened) {
+    private Behavior<Command> onJournal(FromJournal message) {
+        if (message.answer() instanceof JobJournal.Opened opened) {
             onOpened(opened);
-        } else if (from.answer() instanceof JobJournal.TakenOver other) {
+        } else if (message.answer() instanceof JobJournal.TakenOver other) {
             journal.onTakenOver(other.node());
-            runs.jobs().forEach(runs::forget);
-            starts.takenOver();
+            runs.jobs().forEach(runs::remove);
+            startTracker.onTakeover();
         } else {
             JournalLink.Write committed = journal.completeWrite();
             committed.events().forEach(table::apply);
-            committed.then().run();
+            committed.onCommit().run();
         }
         return reconcile();
     }
@@ -182,9 +182,9 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
     private void onOpened(JobJournal.Opened opened) {
         boolean first = table == null;
         table = opened.table();
-        requests.opened(table);
+        requests.onJournalOpened(table);
         boolean requesterWaiting = journal.isRequesterWaiting();
-        JournalLink.Write inDoubt = journal.opened(table.fence());
+        JournalLink.Write inDoubt = journal.onOpened(table.fence());
         getContext()
                 .getLog()
                 .info(
@@ -202,7 +202,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         }
         queueChanged = true;
         if (inDoubt != null && opened.doubtKept()) {
-            inDoubt.then().run();
+            inDoubt.onCommit().run();
         } else if (inDoubt != null && requesterWaiting) {
             requests.retry(inDoubt.asked());
         }
@@ -247,7 +247,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
      */
     private Behavior<Command> reconcile() {
         while (journal.ready()
-                && !requests.withdraw()
+                && !requests.deleteWithdrawnJobs()
                 && !recordStarts()
                 && !recordRegrouping()
                 && !recordEnds()
@@ -263,7 +263,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
     }
 
     private boolean recordStarts() {
-        List<JobEvent> events = starts.due(table);
+        List<JobEvent> events = startTracker.pendingEvents(table);
         if (events.isEmpty()) {
             return false;
         }
@@ -279,7 +279,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
     }
 
     private boolean recordRegrouping() {
-        JournalLink.Write write = records.regrouping(table, watch::changed);
+        JournalLink.Write write = records.nextRegroupWrite(table, watch::changed);
         if (write != null) {
             journal.write(write);
         }
@@ -297,9 +297,9 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
             }
             JobEvent event = job == null || !job.state().active()
                     ? null
-                    : suspending ? records.suspended(table, job, result) : records.end(table, id, result);
+                    : suspending ? records.shutdownEvent(table, job, result) : records.finalEvent(table, id, result);
             if (event == null) {
-                runs.forget(id);
+                runs.remove(id);
             } else {
                 endedJobs.add(id);
                 events.add(event);
@@ -313,13 +313,13 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
     }
 
     private void ended(JobId job) {
-        runs.forget(job);
+        runs.remove(job);
         watch.changed(job);
         queueChanged = true;
     }
 
     private boolean recordFirstSteps() {
-        List<JobEvent> events = records.firstSteps(table);
+        List<JobEvent> events = records.runningEvents(table);
         if (events.isEmpty()) {
             return false;
         }
@@ -336,10 +336,10 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                 continue;
             }
             if (suspending || job == null || !job.state().active()) {
-                runs.forget(id);
+                runs.remove(id);
                 continue;
             }
-            RestartRule.Decision decision = restartOf(slot);
+            RestartRule.Decision decision = decideRestart(slot);
             long step = Math.max(job.step(), slot.step());
             if (decision.giveUp()) {
                 Reason reason = ReasonCode.RESTARTS_EXHAUSTED.of(
@@ -363,12 +363,12 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         return false;
     }
 
-    private RestartRule.Decision restartOf(RunSlot slot) {
+    private RestartRule.Decision decideRestart(RunSlot slot) {
         RunSlot.Crash crash = slot.crash();
         return RestartRule.decide(
                 slot.restartsWithoutProgress(),
                 crash.journalFailed() || crash.outages() != journal.outages(),
-                settings.runRestarts());
+                settings.maxRunRestarts());
     }
 
     /**
@@ -400,10 +400,10 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         }
         int running = (int) active.stream().filter(Job::countsAsRun).count();
         QueueRule.Capacity capacity =
-                new QueueRule.Capacity(workers, Math.max(0, workers - busyWorkers), running, settings.maxRunning());
-        Shares shares = new Shares();
-        active.forEach(job -> shares.take(job.owner(), job.workers()));
-        QueueRule.Decision decision = QueueRule.decide(queue, capacity, shares);
+                new QueueRule.Capacity(clusterWorkerCount, Math.max(0, clusterWorkerCount - busyWorkers), running, settings.maxRunning());
+        Shares usageByOwner = new Shares();
+        active.forEach(job -> usageByOwner.add(job.owner(), job.workers()));
+        QueueRule.Decision decision = QueueRule.decide(queue, capacity, usageByOwner);
         watch.waitReasons(decision.reasons());
         List<JobEvent> events = new ArrayList<>();
         for (QueueRule.Grant grant : decision.grants()) {
@@ -414,7 +414,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
             events.add(new JobEvent.Launched(
                     table.fence(), clock.millis(), grant.job().value(), attempt, grant.workers()));
         }
-        List<QueueRule.Grant> widened = QueueRule.widen(
+        List<QueueRule.Grant> scaleUpGrants = QueueRule.scaleUp(
                 active.stream()
                         .filter(job -> job.state() != JobState.STOPPING)
                         .map(job -> new QueueRule.Running(
@@ -423,8 +423,8 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                 decision,
                 queue,
                 capacity,
-                shares);
-        for (QueueRule.Grant grant : widened) {
+                usageByOwner);
+        for (QueueRule.Grant grant : scaleUpGrants) {
             events.add(new JobEvent.Widened(
                     table.fence(), clock.millis(), grant.job().value(), grant.workers()));
         }
@@ -433,7 +433,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         }
         write(events, () -> {
             decision.grants().forEach(grant -> watch.changed(grant.job()));
-            widened.forEach(grant -> {
+            scaleUpGrants.forEach(grant -> {
                 watch.changed(grant.job());
                 runs.tell(grant.job(), new RunCommand.Scale(grant.workers()));
             });
@@ -454,8 +454,8 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
     }
 
     private Behavior<Command> onWorkersCounted(JobScheduler.WorkersCounted counted) {
-        if (counted.workers() != workers) {
-            workers = counted.workers();
+        if (counted.workers() != clusterWorkerCount) {
+            clusterWorkerCount = counted.workers();
             queueChanged = true;
         }
         return reconcile();
@@ -467,7 +467,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         suspendRequesters.add(suspend.replyTo());
         if (!suspending) {
             suspending = true;
-            starts.shuttingDown();
+            startTracker.shuttingDown();
             for (JobId job : runs.liveJobs()) {
                 runs.tell(job, new RunCommand.Suspend());
             }
@@ -512,8 +512,8 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         return this;
     }
 
-    private Behavior<Command> onRunGone(RunGone gone) {
-        JobId job = runs.ended(gone.actor());
+    private Behavior<Command> onRunTerminated(RunGone gone) {
+        JobId job = runs.onTerminated(gone.actor());
         if (job != null) {
             crashed(job, gone.cause());
         }
@@ -523,8 +523,8 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
     private void crashed(JobId job, String cause) {
         RunSlot slot = runs.find(job);
         watch.changed(job);
-        slot.crashed(new RunSlot.Crash(cause, journal.outages(), !journal.stable()));
-        RestartRule.Decision decision = restartOf(slot);
+        slot.markCrashed(new RunSlot.Crash(cause, journal.outages(), !journal.stable()));
+        RestartRule.Decision decision = decideRestart(slot);
         getContext()
                 .getLog()
                 .warn(
@@ -535,14 +535,14 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                         decision.restarts());
         timers.startSingleTimer(
                 "restart-" + job,
-                new RestartDue(job, slot.number()),
+                new RestartDue(job, slot.runNumber()),
                 RestartRule.backoff(decision.restarts(), settings.restartBackoff()));
     }
 
     private Behavior<Command> onRestartDue(RestartDue due) {
         RunSlot slot = runs.find(due.job());
-        if (slot != null && slot.number() == due.run()) {
-            slot.makeRestartDue();
+        if (slot != null && slot.runNumber() == due.run()) {
+            slot.markRestartDue();
         }
         return reconcile();
     }

@@ -15,19 +15,19 @@ import java.util.Map;
  *
  * @param database the journal's database
  * @param dir the parent folder for jobs that do not specify their own
- * @param copied whether that folder is local to each control node and holds copies of the other nodes' files
+ * @param replicated whether that folder is local to each control node and holds copies of the other nodes' files
  * @param maxQueued the maximum number of queued jobs
  * @param maxRunning the maximum number of concurrent runs
- * @param runRestarts the maximum restarts without progress of a run that ends without a result
+ * @param maxRunRestarts the maximum restarts without progress of a run that ends without a result
  * @param restartBackoff the delay before the first restart, which doubles each time
  */
 public record JobSettings(
         Database database,
         Path dir,
-        boolean copied,
+        boolean replicated,
         int maxQueued,
         int maxRunning,
-        int runRestarts,
+        int maxRunRestarts,
         Duration restartBackoff) {
 
     /**
@@ -86,8 +86,8 @@ public record JobSettings(
     public static JobSettings from(Config root, Path nodeDir) {
         Config jobs = root.getConfig("steel.jobs");
         Database database = database(jobs.getConfig("database"), nodeDir);
-        boolean copied = jobs.getBoolean("copies");
-        if (copied && !database.shared()) {
+        boolean replicated = jobs.getBoolean("copies");
+        if (replicated && !database.shared()) {
             throw new IllegalArgumentException(
                     "steel.jobs.copies is on, but steel.jobs.database is local to this node: copies are for"
                             + " several control nodes, which need one shared PostgreSQL database");
@@ -95,7 +95,7 @@ public record JobSettings(
         return new JobSettings(
                 database,
                 dir(jobs, nodeDir),
-                copied,
+                replicated,
                 atLeastOne(jobs, "max-queued"),
                 atLeastOne(jobs, "max-running"),
                 jobs.getInt("run-restarts"),

@@ -20,24 +20,24 @@ final class JobTable {
     /** The job and request that an idempotency key was used for. */
     record Submission(JobId job, String requestDigest) {}
 
-    private static final Pattern NUMBERED = Pattern.compile("[a-z]+-(\\d{4,18})");
+    private static final Pattern JOB_ID_PATTERN = Pattern.compile("[a-z]+-(\\d{4,18})");
 
     private final Map<JobId, Job> jobs = new LinkedHashMap<>();
     private final Map<String, Submission> submissions = new HashMap<>();
-    private final Map<JobId, JobEvent.Regrouped> groups = new HashMap<>();
+    private final Map<JobId, JobEvent.Regrouped> latestGenerations = new HashMap<>();
     private final Map<JobId, Integer> unfinishedStarts = new HashMap<>();
-    private long submitted;
+    private long submissionCount;
     private long fence;
     private long fencedEvents;
-    private String node = "";
+    private String schedulerAddress = "";
 
     long fence() {
         return fence;
     }
 
     /** Address of the node whose scheduler took over last. */
-    String node() {
-        return node;
+    String schedulerAddress() {
+        return schedulerAddress;
     }
 
     long fencedEvents() {
@@ -50,8 +50,8 @@ final class JobTable {
     }
 
     /** The newest generation of a job, or null if the journal has none. */
-    JobEvent.Regrouped group(JobId id) {
-        return groups.get(id);
+    JobEvent.Regrouped latestGeneration(JobId id) {
+        return latestGenerations.get(id);
     }
 
     /** See {@link JobEvent.StartsCounted}. */
@@ -78,7 +78,7 @@ final class JobTable {
     }
 
     /** Returns the unfinished job that uses {@code folder}, or null if there is none. */
-    Job using(String folder) {
+    Job findUnfinishedByFolder(String folder) {
         return jobs.values().stream()
                 .filter(job -> !job.state().ended() && job.dir().equals(folder))
                 .findFirst()
@@ -87,13 +87,13 @@ final class JobTable {
 
     /** Returns the submission number encoded in an ID, even for a deleted job, or 0 if the ID has another format. */
     long order(JobId id) {
-        Matcher matcher = NUMBERED.matcher(id.value());
+        Matcher matcher = JOB_ID_PATTERN.matcher(id.value());
         return matcher.matches() ? Long.parseLong(matcher.group(1)) : 0;
     }
 
     /** Returns an ID that no job has had, including deleted jobs. */
     JobId nextId(String kind) {
-        return new JobId(String.format("%s-%04d", kind, submitted + 1));
+        return new JobId(String.format("%s-%04d", kind, submissionCount + 1));
     }
 
     JobTable apply(JobEvent event) {
@@ -103,12 +103,12 @@ final class JobTable {
         }
         fence = event.fence();
         if (event instanceof JobEvent.SchedulerStarted started) {
-            node = started.node() == null ? "" : started.node();
+            schedulerAddress = started.node() == null ? "" : started.node();
             return this;
         }
         if (event instanceof JobEvent.Submitted accepted) {
-            submitted++;
-            Job job = Job.of(accepted, submitted);
+            submissionCount++;
+            Job job = Job.of(accepted, submissionCount);
             jobs.put(job.id(), job);
             if (accepted.clientKey() != null) {
                 submissions.put(accepted.clientKey(), new Submission(job.id(), accepted.requestDigest()));
@@ -116,7 +116,7 @@ final class JobTable {
         } else if (event instanceof JobEvent.Deleted deleted) {
             JobId deletedId = new JobId(deleted.job());
             jobs.remove(deletedId);
-            groups.remove(deletedId);
+            latestGenerations.remove(deletedId);
             unfinishedStarts.remove(deletedId);
             submissions.values().removeIf(submission -> submission.job().equals(deletedId));
         } else if (event instanceof JobEvent.Launched launched) {
@@ -125,10 +125,10 @@ final class JobTable {
             unfinishedStarts.put(new JobId(counted.job()), counted.unfinished());
         } else if (event instanceof JobEvent.Running running) {
             replace(running.job(), job -> job.running(running));
-        } else if (event instanceof JobEvent.Regrouped group) {
-            groups.put(new JobId(group.job()), group);
-        } else if (event instanceof JobEvent.StopAsked asked) {
-            replace(asked.job(), job -> job.withState(JobState.STOPPING, stopping(job), asked.atMs()));
+        } else if (event instanceof JobEvent.Regrouped latestGeneration) {
+            latestGenerations.put(new JobId(latestGeneration.job()), latestGeneration);
+        } else if (event instanceof JobEvent.StopAsked stopRequest) {
+            replace(stopRequest.job(), job -> job.withState(JobState.STOPPING, stoppingReason(job), stopRequest.atMs()));
         } else if (event instanceof JobEvent.Interrupted interrupted) {
             replace(
                     interrupted.job(),
@@ -139,22 +139,22 @@ final class JobTable {
             unfinishedStarts.remove(new JobId(resumed.job()));
             replace(resumed.job(), job -> job.resumed(resumed.newChapter(), resumed.atMs()));
         } else if (event instanceof JobEvent.PriorityChanged changed) {
-            replace(changed.job(), job -> job.prioritised(changed.priority()));
+            replace(changed.job(), job -> job.withPriority(changed.priority()));
         } else if (event instanceof JobEvent.Scaled scaled) {
             replace(scaled.job(), job -> job.scaled(scaled.workers()));
         } else if (event instanceof JobEvent.Widened widened) {
-            replace(widened.job(), job -> job.widened(widened.workers()));
+            replace(widened.job(), job -> job.withWorkers(widened.workers()));
         } else {
-            end(event);
+            applyTerminalEvent(event);
         }
         return this;
     }
 
-    private static Reason stopping(Job job) {
-        return job.trains() ? ReasonCode.STOP_SAVES.of() : ReasonCode.STOP_DROPS_UNITS.of();
+    private static Reason stoppingReason(Job job) {
+        return job.isTraining() ? ReasonCode.STOP_SAVES.of() : ReasonCode.STOP_DROPS_UNITS.of();
     }
 
-    private void end(JobEvent event) {
+    private void applyTerminalEvent(JobEvent event) {
         if (event instanceof JobEvent.Stopped stopped) {
             replace(stopped.job(), job -> job.withProgress(stopped.step(), job.generation())
                     .withState(JobState.STOPPED, ReasonCode.STOPPED.of(), stopped.atMs()));

@@ -26,7 +26,7 @@ final class JobWatch {
      * The jobs still to send to a watcher: the backlog from before it subscribed, and changes, which bypass the
      * backlog.
      */
-    private record Unsent(Set<JobId> earlier, Set<JobId> changed) {}
+    private record Unsent(Set<JobId> backlog, Set<JobId> changed) {}
 
     private final Map<JobId, Reason> waitReasons = new HashMap<>();
     private final Map<ActorRef<JobView>, Unsent> watchers = new HashMap<>();
@@ -46,7 +46,7 @@ final class JobWatch {
     }
 
     /** Returns the final view of a job that is being deleted. */
-    JobView deleted(Job job) {
+    JobView deletedView(Job job) {
         return new JobView(
                 job.id(),
                 job.name(),
@@ -70,8 +70,8 @@ final class JobWatch {
     }
 
     /** Sends a deleted job's final view to all watchers. */
-    void publishDeleted(JobView last) {
-        watchers.keySet().forEach(watcher -> watcher.tell(last));
+    void publishDeleted(JobView finalView) {
+        watchers.keySet().forEach(watcher -> watcher.tell(finalView));
     }
 
     /**
@@ -80,13 +80,13 @@ final class JobWatch {
      *
      * @param views returns null for a deleted job
      */
-    void watchers(Set<ActorRef<JobView>> next, List<JobId> all, Function<JobId, JobView> views) {
-        watchers.keySet().retainAll(next);
-        for (ActorRef<JobView> watcher : next) {
+    void watchers(Set<ActorRef<JobView>> currentWatchers, List<JobId> allJobs, Function<JobId, JobView> views) {
+        watchers.keySet().retainAll(currentWatchers);
+        for (ActorRef<JobView> watcher : currentWatchers) {
             if (!watchers.containsKey(watcher)) {
-                Unsent unsent = new Unsent(new LinkedHashSet<>(all), new LinkedHashSet<>());
+                Unsent unsent = new Unsent(new LinkedHashSet<>(allJobs), new LinkedHashSet<>());
                 watchers.put(watcher, unsent);
-                sendPage(watcher, unsent.earlier(), views);
+                sendPage(watcher, unsent.backlog(), views);
             }
         }
     }
@@ -98,7 +98,7 @@ final class JobWatch {
      */
     void publish(Function<JobId, JobView> views) {
         watchers.forEach((watcher, unsent) -> {
-            sendPage(watcher, unsent.earlier(), views);
+            sendPage(watcher, unsent.backlog(), views);
             sendPage(watcher, unsent.changed(), views);
         });
     }
@@ -121,20 +121,20 @@ final class JobWatch {
      */
     JobView view(Job job, JobEvent.Regrouped journalled, RunSlot slot) {
         RunUpdate.Progress progress = slot == null ? null : slot.progress();
-        RunUpdate.UnitProgress cleaned = slot == null ? null : slot.unitProgress();
-        Reason waiting = slot == null ? Reason.NONE : slot.waiting();
+        RunUpdate.UnitProgress unitProgress = slot == null ? null : slot.unitProgress();
+        Reason waitReason = slot == null ? Reason.NONE : slot.waitReason();
         Reason reason = job.reason();
         if (job.state() == JobState.QUEUED) {
             reason = waitReasons.getOrDefault(job.id(), ReasonCode.JOB_STARTS.of());
         } else if (slot != null && slot.crash() != null) {
             reason = ReasonCode.RESTART_PENDING.of();
-        } else if (job.state().active() && !waiting.isEmpty()) {
-            reason = waiting;
-        } else if (job.state() == JobState.RUNNING && cleaned != null) {
-            reason = cleaned.sentence();
+        } else if (job.state().active() && !waitReason.isEmpty()) {
+            reason = waitReason;
+        } else if (job.state() == JobState.RUNNING && unitProgress != null) {
+            reason = unitProgress.sentence();
         }
         // An evaluation that follows a run may discover more questions after its first progress report.
-        long steps = Math.max(job.step(), cleaned == null ? job.steps() : cleaned.unitsTotal());
+        long steps = Math.max(job.step(), unitProgress == null ? job.steps() : unitProgress.unitsTotal());
         RunUpdate.Regrouped group = slot == null ? null : slot.group();
         long stepGeneration = progress == null ? job.generation() : progress.generation();
         long generation = stepGeneration;
@@ -153,7 +153,7 @@ final class JobWatch {
                 job.state(),
                 reason,
                 job.priority(),
-                slot == null ? job.step() : slot.shownStep(job.step()),
+                slot == null ? job.step() : slot.displayStep(job.step()),
                 steps,
                 progress == null ? null : progress.loss(),
                 progress == null ? null : progress.tokensPerSecond(),
@@ -162,7 +162,7 @@ final class JobWatch {
                 job.dir(),
                 job.submittedMs(),
                 job.changedMs(),
-                cleaned == null ? null : cleaned.cleaning(),
+                unitProgress == null ? null : unitProgress.cleaning(),
                 job.owner(),
                 journalled == null ? 0 : journalled.lostSteps(),
                 group == null ? null : new JobView.Training(group.members(), group.device(), stepGeneration));

@@ -50,10 +50,10 @@ final class JournalLink {
     /**
      * Events to persist.
      *
-     * @param then runs once they are committed
+     * @param onCommit runs once they are committed
      * @param asked the request that caused them, or null
      */
-    record Write(List<JobEvent> events, Runnable then, JobScheduler.Change asked) {}
+    record Write(List<JobEvent> events, Runnable onCommit, JobScheduler.Change asked) {}
 
     /** The backoff before the next attempt to open the journal has elapsed. */
     record Reopen() implements JobScheduler.Internal {}
@@ -65,7 +65,7 @@ final class JournalLink {
     record Probed(String fault) implements JobScheduler.Internal {}
 
     /** The result of a lease check: whether the lease of the scheduler that took over the journal has expired. */
-    record LeaseChecked(boolean free) implements JobScheduler.Internal {}
+    record LeaseChecked(boolean leaseFree) implements JobScheduler.Internal {}
 
     private enum State {
         OPENING,
@@ -90,12 +90,12 @@ final class JournalLink {
     private int failures;
     private int outages;
     private boolean stable = true;
-    private boolean ceded;
-    private boolean free;
+    private boolean takenOver;
+    private boolean leaseFree;
     private long fence;
-    private boolean failing;
+    private boolean inOutage;
     /** Whether the current outage is only a slow write, with no error so far. */
-    private boolean slow;
+    private boolean slowWriteOnly;
 
     private Reason outageReason = Reason.NONE;
     private long sinceMs;
@@ -120,16 +120,16 @@ final class JournalLink {
      * journal from each other forever.
      */
     boolean mayOpen() {
-        if (!ceded || free || !JournalProbe.appliesTo(database)) {
+        if (!takenOver || leaseFree || !JournalProbe.appliesTo(database)) {
             return true;
         }
         context.pipeToSelf(
-                CompletableFuture.supplyAsync(this::isFree, blocking()),
-                (isFree, error) -> new LeaseChecked(error == null && isFree));
+                CompletableFuture.supplyAsync(this::isLeaseFree, blockingExecutor()),
+                (isLeaseFree, error) -> new LeaseChecked(error == null && isLeaseFree));
         return false;
     }
 
-    private boolean isFree() {
+    private boolean isLeaseFree() {
         try {
             return JournalProbe.leaseHolder(database).isEmpty();
         } catch (SQLException e) {
@@ -139,23 +139,23 @@ final class JournalLink {
     }
 
     void onLeaseChecked(LeaseChecked answer) {
-        free = answer.free();
-        timers.startSingleTimer(new Reopen(), free ? Duration.ZERO : TAKEOVER_RETRY_DELAY);
+        leaseFree = answer.leaseFree();
+        timers.startSingleTimer(new Reopen(), leaseFree ? Duration.ZERO : TAKEOVER_RETRY_DELAY);
     }
 
-    private Executor blocking() {
+    private Executor blockingExecutor() {
         return context.getSystem().dispatchers().lookup(DispatcherSelector.blocking());
     }
 
     /** @param heldFence the scheduler's fencing number, or 0 at start-up */
     void open(long heldFence, boolean holdInterruptedJobs) {
         state = State.OPENING;
-        long known = ceded ? 0 : heldFence;
-        ceded = false;
-        free = false;
+        long knownFence = takenOver ? 0 : heldFence;
+        takenOver = false;
+        leaseFree = false;
         List<JobEvent> inDoubtEvents = write == null ? List.of() : write.events();
         journal = context.spawnAnonymous(
-                JobJournal.create(new JobJournal.Opening(known, inDoubtEvents, holdInterruptedJobs), answers, clock));
+                JobJournal.create(new JobJournal.Opening(knownFence, inDoubtEvents, holdInterruptedJobs), answers, clock));
         context.watch(journal);
     }
 
@@ -166,7 +166,7 @@ final class JournalLink {
 
     /** Whether changes are accepted. A change that arrives in the first moments of an outage waits for recovery. */
     boolean accepting() {
-        return !failing || outageTicks < GRACE_TICKS;
+        return !inOutage || outageTicks < GRACE_TICKS;
     }
 
     /** Returns why changes are refused, or an empty reason while they are accepted. */
@@ -199,11 +199,11 @@ final class JournalLink {
     /**
      * Marks the journal as open, and returns the write whose outcome was unknown, or null.
      *
-     * @param number the acquired fencing number
+     * @param fencingNumber the acquired fencing number
      */
-    Write opened(long number) {
+    Write onOpened(long fencingNumber) {
         failures = 0;
-        fence = number;
+        fence = fencingNumber;
         ticksUntilProbe = 1;
         if (outages > 0) {
             timers.startSingleTimer(new Stabilized(), STABLE_AFTER);
@@ -216,8 +216,8 @@ final class JournalLink {
         Write done = write;
         write = null;
         state = State.READY;
-        if (failing) {
-            failing = false;
+        if (inOutage) {
+            inOutage = false;
             outageReason = Reason.NONE;
             sinceMs = clock.millis();
             context.getLog().info("The job journal accepts writes again");
@@ -243,7 +243,7 @@ final class JournalLink {
         writeTicks++;
         outageTicks++;
         if (state == State.WRITING && writeTicks == SLOW_WRITE_TICKS) {
-            fail(ReasonCode.JOURNAL_SILENT.of(database.redactedUrl()));
+            markOutage(ReasonCode.JOURNAL_SILENT.of(database.redactedUrl()));
         }
         probe();
         boolean failed = state != State.WRITING && !accepting();
@@ -260,10 +260,10 @@ final class JournalLink {
         }
         probing = true;
         ticksUntilProbe = PROBE_TICKS;
-        long number = fence;
+        long fencingNumber = fence;
         String node = context.getSystem().address().toString();
         context.pipeToSelf(
-                CompletableFuture.supplyAsync(() -> JournalProbe.fault(database, number, node), blocking()),
+                CompletableFuture.supplyAsync(() -> JournalProbe.renewLease(database, fencingNumber, node), blockingExecutor()),
                 (fault, error) -> new Probed(error == null ? fault : "cannot be queried: " + error.getMessage()));
     }
 
@@ -271,7 +271,7 @@ final class JournalLink {
     void onProbed(Probed probed) {
         probing = false;
         if (state == State.READY && !probed.fault().isEmpty()) {
-            fail(ReasonCode.JOURNAL_FAULT.of(database.redactedUrl(), probed.fault()));
+            markOutage(ReasonCode.JOURNAL_FAULT.of(database.redactedUrl(), probed.fault()));
             state = State.DOWN;
             context.stop(journal);
         }
@@ -289,13 +289,13 @@ final class JournalLink {
         timers.cancel(new Stabilized());
         String ioError = ioErrorMessage(cause);
         if (!ioError.isEmpty()) {
-            fail(ReasonCode.JOURNAL_REFUSES.of(database.redactedUrl(), ioError));
-        } else if (!failing || slow) {
-            fail(ReasonCode.JOURNAL_REFUSES.of(database.redactedUrl(), reason(cause)));
+            markOutage(ReasonCode.JOURNAL_REFUSES.of(database.redactedUrl(), ioError));
+        } else if (!inOutage || slowWriteOnly) {
+            markOutage(ReasonCode.JOURNAL_REFUSES.of(database.redactedUrl(), rootCauseMessage(cause)));
         }
-        long pauseMs = Math.min(MAX_BACKOFF.toMillis(), INITIAL_BACKOFF.toMillis() << Math.min(failures, 10));
+        long backoffMs = Math.min(MAX_BACKOFF.toMillis(), INITIAL_BACKOFF.toMillis() << Math.min(failures, 10));
         failures++;
-        timers.startSingleTimer(new Reopen(), Duration.ofMillis(pauseMs));
+        timers.startSingleTimer(new Reopen(), Duration.ofMillis(backoffMs));
     }
 
     /** Yields to another node's scheduler. This one waits until its node shuts down or it can take over again. */
@@ -303,15 +303,15 @@ final class JournalLink {
         context.unwatch(journal);
         context.stop(journal);
         state = State.DOWN;
-        ceded = true;
-        fail(ReasonCode.JOURNAL_TAKEN.of(database.redactedUrl(), node));
+        takenOver = true;
+        markOutage(ReasonCode.JOURNAL_TAKEN.of(database.redactedUrl(), node));
         timers.startSingleTimer(new Reopen(), TAKEOVER_RETRY_DELAY);
     }
 
-    private void fail(Reason next) {
-        slow = state == State.WRITING;
-        if (!failing) {
-            failing = true;
+    private void markOutage(Reason next) {
+        slowWriteOnly = state == State.WRITING;
+        if (!inOutage) {
+            inOutage = true;
             sinceMs = clock.millis();
             outageTicks = 0;
         }
@@ -336,7 +336,7 @@ final class JournalLink {
     }
 
     /** Returns the message of the innermost cause that has one. */
-    private static String reason(Throwable cause) {
+    private static String rootCauseMessage(Throwable cause) {
         String message = "it ended";
         for (Throwable current = cause; current != null; current = current.getCause()) {
             if (current.getMessage() != null && !current.getMessage().isBlank()) {
@@ -360,13 +360,13 @@ final class JournalLink {
         return Instant.ofEpochMilli(sinceMs).truncatedTo(ChronoUnit.SECONDS);
     }
 
-    private JobAnswer.Refused refused(String reason) {
-        if (ceded) {
-            return new JobAnswer.Refused(JobAnswer.Cause.UNAVAILABLE, reason, "Ask that scheduler's node");
+    private JobAnswer.Refused refused(String message) {
+        if (takenOver) {
+            return new JobAnswer.Refused(JobAnswer.Cause.UNAVAILABLE, message, "Ask that scheduler's node");
         }
         return new JobAnswer.Refused(
                 JobAnswer.Cause.UNAVAILABLE,
-                reason,
+                message,
                 (database.kind() == JobSettings.Database.Kind.H2
                                 ? "Free space on its disk"
                                 : "Start the database, or free space on its disk")

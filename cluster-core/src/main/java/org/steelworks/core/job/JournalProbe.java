@@ -45,7 +45,7 @@ final class JournalProbe {
      * @param fence the calling scheduler's fencing number
      * @param node its address
      */
-    static String fault(JobSettings.Database database, long fence, String node) {
+    static String renewLease(JobSettings.Database database, long fence, String node) {
         try (Connection connection = connect(database);
                 PreparedStatement statement = connection.prepareStatement(RENEW_LEASE)) {
             statement.setLong(1, fence);
@@ -60,8 +60,8 @@ final class JournalProbe {
     static String leaseHolder(JobSettings.Database database) throws SQLException {
         try (Connection connection = connect(database);
                 Statement statement = connection.createStatement();
-                ResultSet found = statement.executeQuery("SELECT node FROM " + TABLE + " WHERE NOT " + EXPIRED)) {
-            return found.next() ? found.getString(1) : "";
+                ResultSet rows = statement.executeQuery("SELECT node FROM " + TABLE + " WHERE NOT " + EXPIRED)) {
+            return rows.next() ? rows.getString(1) : "";
         }
     }
 

@@ -20,10 +20,10 @@ public final class JournalSchema {
     private static final List<String> TABLES = List.of("event_journal", "event_tag", "snapshot");
 
     /** The advisory lock held while the tables are created: "steel" in ASCII. */
-    private static final long LOCK = 0x73_74_65_65_6CL;
+    private static final long ADVISORY_LOCK_ID = 0x73_74_65_65_6CL;
 
     /** The SQL states that PostgreSQL returns while it is starting, shutting down or out of connections. */
-    private static final Set<String> BUSY = Set.of("57P01", "57P02", "57P03", "53300");
+    private static final Set<String> TRANSIENT_SQL_STATES = Set.of("57P01", "57P02", "57P03", "53300");
 
     /** The SQL state class of connection failures. */
     private static final String NO_CONNECTION = "08";
@@ -65,13 +65,13 @@ public final class JournalSchema {
 
     private static boolean isTransient(SQLException failure) {
         String state = failure.getSQLState();
-        return state != null && (state.startsWith(NO_CONNECTION) || BUSY.contains(state));
+        return state != null && (state.startsWith(NO_CONNECTION) || TRANSIENT_SQL_STATES.contains(state));
     }
 
     private static void createUnderLock(Connection connection, Database database) throws SQLException {
         connection.setAutoCommit(false);
         try (Statement statement = connection.createStatement()) {
-            statement.execute("SELECT pg_advisory_xact_lock(" + LOCK + ")");
+            statement.execute("SELECT pg_advisory_xact_lock(" + ADVISORY_LOCK_ID + ")");
         }
         // another node may have created them while this one waited
         if (!missing(connection, database).isEmpty()) {
@@ -101,8 +101,8 @@ public final class JournalSchema {
     private static boolean exists(Connection connection, Database database, String table) throws SQLException {
         if (database.kind() == Database.Kind.POSTGRESQL) {
             try (Statement statement = connection.createStatement();
-                    ResultSet found = statement.executeQuery("SELECT to_regclass('" + table + "') IS NOT NULL")) {
-                return found.next() && found.getBoolean(1);
+                    ResultSet rows = statement.executeQuery("SELECT to_regclass('" + table + "') IS NOT NULL")) {
+                return rows.next() && rows.getBoolean(1);
             }
         }
         try (ResultSet tables = connection.getMetaData().getTables(null, null, table, null)) {

@@ -19,14 +19,14 @@ final class NoticeBoard extends AbstractBehavior<NoticeBoard.Message> {
     /** Replaces the current notice. */
     record Changed(SchedulerNotice notice) implements Message {}
 
-    private record Readers(Set<ActorRef<SchedulerNotice>> now) implements Message {}
+    private record Readers(Set<ActorRef<SchedulerNotice>> actors) implements Message {}
 
     private record Repeat() implements Message {}
 
     /** Null until the first notice arrives. */
     private SchedulerNotice notice;
 
-    private Set<ActorRef<SchedulerNotice>> readers = Set.of();
+    private Set<ActorRef<SchedulerNotice>> subscribers = Set.of();
 
     private NoticeBoard(ActorContext<Message> context) {
         super(context);
@@ -46,8 +46,8 @@ final class NoticeBoard extends AbstractBehavior<NoticeBoard.Message> {
     public Receive<Message> createReceive() {
         return newReceiveBuilder()
                 .onMessage(Changed.class, this::onChanged)
-                .onMessage(Repeat.class, repeat -> sendTo(readers))
-                .onMessage(Readers.class, this::onReaders)
+                .onMessage(Repeat.class, repeat -> sendTo(subscribers))
+                .onMessage(Readers.class, this::onSubscribers)
                 .build();
     }
 
@@ -56,19 +56,19 @@ final class NoticeBoard extends AbstractBehavior<NoticeBoard.Message> {
             return this;
         }
         notice = changed.notice();
-        return sendTo(readers);
+        return sendTo(subscribers);
     }
 
-    private Behavior<Message> onReaders(Readers next) {
-        Set<ActorRef<SchedulerNotice>> before = readers;
-        readers = next.now();
+    private Behavior<Message> onSubscribers(Readers next) {
+        Set<ActorRef<SchedulerNotice>> before = subscribers;
+        subscribers = next.actors();
         return sendTo(
-                readers.stream().filter(reader -> !before.contains(reader)).toList());
+                subscribers.stream().filter(subscriber -> !before.contains(subscriber)).toList());
     }
 
     private Behavior<Message> sendTo(Iterable<ActorRef<SchedulerNotice>> recipients) {
         if (notice != null) {
-            recipients.forEach(reader -> reader.tell(notice));
+            recipients.forEach(subscriber -> subscriber.tell(notice));
         }
         return this;
     }

@@ -29,11 +29,11 @@ final class QueueRule {
      * The cluster's capacity.
      *
      * @param workers the total number of workers
-     * @param free the workers not assigned to a run
+     * @param freeWorkers the workers not assigned to a run
      * @param running the current number of runs
      * @param maxRunning the maximum number of runs
      */
-    record Capacity(int workers, int free, int running, int maxRunning) {}
+    record Capacity(int workers, int freeWorkers, int running, int maxRunning) {}
 
     /** The number of workers granted to a job. */
     record Grant(JobId job, int workers) {}
@@ -41,35 +41,35 @@ final class QueueRule {
     /** The jobs to start, and the reason why each other job waits. */
     record Decision(List<Grant> grants, Map<JobId, Reason> reasons) {}
 
-    /** @param shares the workers in use per owner. New grants are added to it */
-    static Decision decide(List<Waiting> queue, Capacity capacity, Shares shares) {
+    /** @param usageByOwner the workers in use per owner. New grants are added to it */
+    static Decision decide(List<Waiting> queue, Capacity capacity, Shares usageByOwner) {
         List<Waiting> ordered = new ArrayList<>(queue);
         ordered.sort(Comparator.comparingInt(Waiting::priority).reversed().thenComparingLong(Waiting::order));
         List<Grant> grants = new ArrayList<>();
         Map<JobId, Reason> reasons = new LinkedHashMap<>();
-        int free = capacity.free();
-        Waiting head = null;
+        int freeWorkers = capacity.freeWorkers();
+        Waiting firstBlockedJob = null;
         for (Waiting job : ordered) {
             if (job.minWorkers() > capacity.workers()) {
                 reasons.put(job.job(), ReasonCode.CLUSTER_TOO_SMALL.of(job.minWorkers(), capacity.workers()));
             } else if (capacity.running() + grants.size() >= capacity.maxRunning()) {
                 reasons.put(job.job(), ReasonCode.TOO_MANY_RUNS.of(capacity.maxRunning()));
-            } else if (job.minWorkers() > shares.remaining(job.owner())) {
+            } else if (job.minWorkers() > usageByOwner.remaining(job.owner())) {
                 reasons.put(
                         job.job(),
                         ReasonCode.TOKEN_LIMIT.of(
                                 job.owner().name(), job.owner().workers()));
-            } else if (head != null) {
-                reasons.put(job.job(), ReasonCode.QUEUED_AFTER.of(head.job(), head.priority()));
-            } else if (job.minWorkers() > free) {
-                head = job;
-                reasons.put(job.job(), ReasonCode.WORKERS_BUSY.of(job.minWorkers(), free, capacity.workers()));
+            } else if (firstBlockedJob != null) {
+                reasons.put(job.job(), ReasonCode.QUEUED_AFTER.of(firstBlockedJob.job(), firstBlockedJob.priority()));
+            } else if (job.minWorkers() > freeWorkers) {
+                firstBlockedJob = job;
+                reasons.put(job.job(), ReasonCode.WORKERS_BUSY.of(job.minWorkers(), freeWorkers, capacity.workers()));
             } else {
-                int available = Math.min(free, shares.remaining(job.owner()));
+                int available = Math.min(freeWorkers, usageByOwner.remaining(job.owner()));
                 int workers = job.minWorkers() == 0 ? 0 : Math.min(job.maxWorkers(), available);
-                shares.take(job.owner(), workers);
+                usageByOwner.add(job.owner(), workers);
                 grants.add(new Grant(job.job(), workers));
-                free -= workers;
+                freeWorkers -= workers;
             }
         }
         return new Decision(grants, reasons);
@@ -88,17 +88,17 @@ final class QueueRule {
      * to its maximum.
      *
      * @param decision the result of {@link #decide}
-     * @param shares the workers in use per owner after that decision
+     * @param usageByOwner the workers in use per owner after that decision
      * @return the new total for each run that grows
      */
-    static List<Grant> widen(
-            List<Running> runs, Decision decision, List<Waiting> queue, Capacity capacity, Shares shares) {
-        int free = capacity.free()
+    static List<Grant> scaleUp(
+            List<Running> runs, Decision decision, List<Waiting> queue, Capacity capacity, Shares usageByOwner) {
+        int freeWorkers = capacity.freeWorkers()
                 - decision.grants().stream().mapToInt(Grant::workers).sum();
         boolean queueNeedsWorkers = queue.stream()
                 .anyMatch(job -> job.minWorkers() > 0
                         && job.minWorkers() <= capacity.workers()
-                        && job.minWorkers() <= shares.remaining(job.owner())
+                        && job.minWorkers() <= usageByOwner.remaining(job.owner())
                         && decision.reasons().containsKey(job.job()));
         List<Grant> grants = new ArrayList<>();
         if (queueNeedsWorkers) {
@@ -107,11 +107,11 @@ final class QueueRule {
         List<Running> ordered = new ArrayList<>(runs);
         ordered.sort(Comparator.comparingInt(Running::priority).reversed().thenComparingLong(Running::order));
         for (Running run : ordered) {
-            int extra = Math.min(Math.min(free, shares.remaining(run.owner())), run.maxWorkers() - run.workers());
+            int extra = Math.min(Math.min(freeWorkers, usageByOwner.remaining(run.owner())), run.maxWorkers() - run.workers());
             if (extra > 0) {
-                shares.take(run.owner(), extra);
+                usageByOwner.add(run.owner(), extra);
                 grants.add(new Grant(run.job(), run.workers() + extra));
-                free -= extra;
+                freeWorkers -= extra;
             }
         }
         return grants;

@@ -24,10 +24,10 @@ import org.steelworks.core.recipe.RecipeException;
  */
 record RecipeReading(Recipe recipe, String refusal) {
     private static final int MAX_THREADS = 64;
-    private static final int MAX_COMMANDS = 4096;
-    private static final Executor THREADS = threads();
+    private static final int STASH_CAPACITY = 4096;
+    private static final Executor EXECUTOR = createExecutor();
 
-    private static Executor threads() {
+    private static Executor createExecutor() {
         ThreadPoolExecutor pool = new ThreadPoolExecutor(
                 MAX_THREADS,
                 MAX_THREADS,
@@ -45,13 +45,13 @@ record RecipeReading(Recipe recipe, String refusal) {
      * @param name the recipe's name in error messages
      */
     static void start(String name, Futures.Blocking<Recipe> read, Consumer<RecipeReading> onResult) {
-        var unused = Futures.supply(THREADS, read)
+        var unused = Futures.supply(EXECUTOR, read)
                 .handle((recipe, failure) ->
-                        new RecipeReading(recipe, failure == null ? null : refusal(name, Futures.cause(failure))))
+                        new RecipeReading(recipe, failure == null ? null : errorMessage(name, Futures.cause(failure))))
                 .thenAccept(onResult);
     }
 
-    private static String refusal(String name, Throwable failure) {
+    private static String errorMessage(String name, Throwable failure) {
         if (failure instanceof RecipeException || failure instanceof IOException) {
             return Futures.message(failure);
         }
@@ -64,8 +64,8 @@ record RecipeReading(Recipe recipe, String refusal) {
      * read are stashed and replayed.
      */
     static <T> Behavior<T> readThen(Futures.Blocking<Recipe> read, Function<RecipeReading, Behavior<T>> next) {
-        return Behaviors.<Object>setup(context -> Behaviors.withStash(MAX_COMMANDS, stash -> {
-                    start(Runs.RECIPE, read, context.getSelf()::tell);
+        return Behaviors.<Object>setup(context -> Behaviors.withStash(STASH_CAPACITY, stash -> {
+                    start(Runs.RECIPE_FILE, read, context.getSelf()::tell);
                     return Behaviors.receiveMessage(message -> {
                         if (message instanceof RecipeReading reading) {
                             // all other messages were sent to an actor of type T

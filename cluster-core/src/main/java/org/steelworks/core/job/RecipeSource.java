@@ -25,7 +25,7 @@ public record RecipeSource(
 
     /** Parses and resolves the recipe. This opens the model files that it references. */
     public Recipe readWith(RecipeReader recipes) {
-        RecipeReader reader = runRecipe == null ? recipes : recipes.resuming(runRecipe, Path.of(runDir));
+        RecipeReader reader = runRecipe == null ? recipes : recipes.forResume(runRecipe, Path.of(runDir));
         return reader.read(text, name, Path.of(folder), new Overrides(options, Map.of()));
     }
 }

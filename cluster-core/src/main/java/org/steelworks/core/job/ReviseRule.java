@@ -37,7 +37,7 @@ final class ReviseRule {
                     "job " + job.id() + " is " + job.state() + " under its present recipe",
                     "Stop it first; `steel scale` changes the workers of a running job");
         }
-        Job other = table.using(folder);
+        Job other = table.findUnfinishedByFolder(folder);
         if (other != null) {
             return ChangeRule.refuse(
                     Cause.FOLDER_IN_USE,

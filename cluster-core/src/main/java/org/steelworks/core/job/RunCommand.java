@@ -7,7 +7,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 /** A local message from the job scheduler to a run. A repeated command has no effect or is rejected as a duplicate. */
 public sealed interface RunCommand {
     /** Returns whether {@code command} is a {@link Stop} or a {@link Suspend}. */
-    static boolean isEnd(RunCommand command) {
+    static boolean isStopOrSuspend(RunCommand command) {
         return command instanceof Stop || command instanceof Suspend;
     }
 

@@ -31,13 +31,13 @@ public interface RunLauncher {
 
     /** Makes the behaviour that downloads a job's hub models and then runs it. */
     default Behavior<RunCommand> downloadAndLaunch(DownloadRequest request) {
-        return request.run().get();
+        return request.runFactory().get();
     }
 
     /** Creates the behaviour that changes the data of a job without an active run. It replies once and stops. */
     default Behavior<Void> changeData(DataRequest request) {
         return Behaviors.setup(context -> {
-            request.asked()
+            request.change()
                     .replyTo()
                     .tell(new JobAnswer.Refused(
                             JobAnswer.Cause.INVALID_ARGUMENT,

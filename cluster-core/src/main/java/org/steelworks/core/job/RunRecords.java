@@ -13,29 +13,29 @@ record RunRecords(Runs runs, Clock clock) {
      * Returns a journal write for the first run whose current generation or rolled-back step count is not yet recorded,
      * or null if there is no such run.
      */
-    JournalLink.Write regrouping(JobTable table, Consumer<JobId> onWritten) {
+    JournalLink.Write nextRegroupWrite(JobTable table, Consumer<JobId> onWritten) {
         for (JobId id : runs.jobs()) {
             RunSlot slot = runs.find(id);
             RunUpdate.Regrouped current = slot.group();
-            JobEvent.Regrouped journalled = table.group(id);
-            long lost = slot.unrecordedLostSteps();
+            JobEvent.Regrouped journalled = table.latestGeneration(id);
+            long lostSteps = slot.unrecordedLostSteps();
             if (current == null
                     || table.find(id) == null
-                    || (lost == 0 && current.generation() == (journalled == null ? 0 : journalled.generation()))) {
+                    || (lostSteps == 0 && current.generation() == (journalled == null ? 0 : journalled.generation()))) {
                 continue;
             }
-            long total = lost + (journalled == null ? 0 : journalled.lostSteps());
+            long totalLostSteps = lostSteps + (journalled == null ? 0 : journalled.lostSteps());
             JobEvent event = new JobEvent.Regrouped(
                     table.fence(),
                     clock.millis(),
                     id.value(),
                     current.generation(),
                     current.members().size(),
-                    total);
+                    totalLostSteps);
             return new JournalLink.Write(
                     List.of(event),
                     () -> {
-                        slot.recordedLostSteps(lost);
+                        slot.markLostStepsRecorded(lostSteps);
                         onWritten.accept(id);
                     },
                     null);
@@ -44,12 +44,12 @@ record RunRecords(Runs runs, Clock clock) {
     }
 
     /** Returns a Running event for each STARTING job whose run has reported progress. */
-    List<JobEvent> firstSteps(JobTable table) {
+    List<JobEvent> runningEvents(JobTable table) {
         List<JobEvent> events = new ArrayList<>();
         for (JobId id : runs.liveJobs()) {
             Job job = table.find(id);
             RunUpdate.Progress progress = runs.find(id).progress();
-            RunUpdate.UnitProgress cleaned = runs.find(id).unitProgress();
+            RunUpdate.UnitProgress unitProgress = runs.find(id).unitProgress();
             if (job == null || job.state() != JobState.STARTING) {
                 continue;
             }
@@ -58,9 +58,9 @@ record RunRecords(Runs runs, Clock clock) {
                 long steps = job.steps() == 0 ? progress.steps() : 0;
                 events.add(new JobEvent.Running(
                         table.fence(), clock.millis(), id.value(), progress.step(), progress.generation(), steps));
-            } else if (cleaned != null) {
+            } else if (unitProgress != null) {
                 events.add(new JobEvent.Running(
-                        table.fence(), clock.millis(), id.value(), cleaned.unitsDone(), 0, cleaned.unitsTotal()));
+                        table.fence(), clock.millis(), id.value(), unitProgress.unitsDone(), 0, unitProgress.unitsTotal()));
             }
         }
         return events;
@@ -72,9 +72,9 @@ record RunRecords(Runs runs, Clock clock) {
      *
      * @return null if the journal is up to date
      */
-    JobEvent suspended(JobTable table, Job job, RunUpdate result) {
+    JobEvent shutdownEvent(JobTable table, Job job, RunUpdate result) {
         if (!(result instanceof RunUpdate.Stopped stopped) || job.state() == JobState.STOPPING) {
-            return end(table, job.id(), result);
+            return finalEvent(table, job.id(), result);
         }
         return job.state() == JobState.RUNNING && stopped.step() > job.step()
                 ? new JobEvent.Running(
@@ -83,7 +83,7 @@ record RunRecords(Runs runs, Clock clock) {
     }
 
     /** Returns the event for a run's final result. */
-    JobEvent end(JobTable table, JobId job, RunUpdate result) {
+    JobEvent finalEvent(JobTable table, JobId job, RunUpdate result) {
         String id = job.value();
         long now = clock.millis();
         if (result instanceof RunUpdate.Finished finished) {

@@ -14,7 +14,7 @@ import org.steelworks.core.recipe.Recipe;
  * @param workers the number of workers granted, or 0 for kinds that need no device
  * @param fence the scheduler's fencing number. The run includes it in all writes and rejects lower ones
  * @param replyTo receives the run's updates
- * @param jobs the scheduler that starts the run
+ * @param scheduler the scheduler that starts the run
  * @param newChapter whether the run may continue on workers with a different fingerprint. After such a resume, it is
  *     set on every launch until a step is recorded
  * @param confined see {@link JobOwner#confined}
@@ -28,7 +28,7 @@ public record RunRequest(
         int workers,
         long fence,
         ActorRef<RunUpdate> replyTo,
-        ActorRef<JobScheduler.Command> jobs,
+        ActorRef<JobScheduler.Command> scheduler,
         boolean newChapter,
         boolean confined,
         JobInputs inputs) {
@@ -41,13 +41,13 @@ public record RunRequest(
             int workers,
             long fence,
             ActorRef<RunUpdate> replyTo,
-            ActorRef<JobScheduler.Command> jobs,
+            ActorRef<JobScheduler.Command> scheduler,
             boolean newChapter,
             boolean confined) {
-        this(job, recipe, dir, resume, workers, fence, replyTo, jobs, newChapter, confined, null);
+        this(job, recipe, dir, resume, workers, fence, replyTo, scheduler, newChapter, confined, null);
     }
 
-    public RunRequest withReplyTo(ActorRef<RunUpdate> other) {
-        return new RunRequest(job, recipe, dir, resume, workers, fence, other, jobs, newChapter, confined, inputs);
+    public RunRequest withReplyTo(ActorRef<RunUpdate> newReplyTo) {
+        return new RunRequest(job, recipe, dir, resume, workers, fence, newReplyTo, scheduler, newChapter, confined, inputs);
     }
 }

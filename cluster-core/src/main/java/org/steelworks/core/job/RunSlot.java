@@ -6,7 +6,7 @@ import org.steelworks.core.reason.ReasonCode;
 
 /** The scheduler's state for an active job's run: its actor, latest progress, result and restart count. */
 final class RunSlot {
-    private final long number;
+    private final long runNumber;
     private final int restarts;
     private final long stepAtRestart;
     private final int minWorkers;
@@ -15,10 +15,10 @@ final class RunSlot {
     private RunUpdate.Progress progress;
     private RunUpdate.UnitProgress unitProgress;
     private RunUpdate.Regrouped group;
-    private long continuesFrom = -1;
-    private boolean positionKnown;
+    private long resumeStep = -1;
+    private boolean hasReportedResumeStep;
     private long unrecordedLostSteps;
-    private Reason waiting = Reason.NONE;
+    private Reason waitReason = Reason.NONE;
     private RunUpdate result;
     private Crash crash;
     private boolean restartDue;
@@ -32,18 +32,18 @@ final class RunSlot {
     record Crash(String cause, int outages, boolean journalFailed) {}
 
     /**
-     * @param number an ID that is unique among this scheduler's runs
+     * @param runNumber an ID that is unique among this scheduler's runs
      * @param minWorkers the number of workers required before the first step
      * @param actor the run's actor, or null if the run could not be started
      */
     RunSlot(
-            long number,
+            long runNumber,
             int restarts,
             long stepAtRestart,
             int minWorkers,
             ActorRef<RunCommand> actor,
             ActorRef<RunUpdate> updates) {
-        this.number = number;
+        this.runNumber = runNumber;
         this.restarts = restarts;
         this.stepAtRestart = stepAtRestart;
         this.minWorkers = minWorkers;
@@ -51,8 +51,8 @@ final class RunSlot {
         this.updates = updates;
     }
 
-    long number() {
-        return number;
+    long runNumber() {
+        return runNumber;
     }
 
     int minWorkers() {
@@ -73,26 +73,26 @@ final class RunSlot {
     }
 
     /** Stores an update from the run. */
-    void updated(RunUpdate update) {
+    void applyUpdate(RunUpdate update) {
         if (update instanceof RunUpdate.Progress next) {
             progress = next;
-            continuesFrom = -1;
+            resumeStep = -1;
         } else if (update instanceof RunUpdate.Regrouped next) {
             group = next;
         } else if (update instanceof RunUpdate.Continues continues) {
-            positionKnown = true;
-            continuesFrom = continues.step();
+            hasReportedResumeStep = true;
+            resumeStep = continues.step();
             unrecordedLostSteps += continues.lostSteps();
         } else if (update instanceof RunUpdate.UnitProgress next) {
             unitProgress = next;
         } else if (update instanceof RunUpdate.Waiting next) {
-            waiting = next.cause();
+            waitReason = next.cause();
         } else {
             result = update;
         }
     }
 
-    void crashed(Crash cause) {
+    void markCrashed(Crash cause) {
         crash = cause;
     }
 
@@ -110,7 +110,7 @@ final class RunSlot {
     }
 
     /** Marks the restart backoff as elapsed. */
-    void makeRestartDue() {
+    void markRestartDue() {
         restartDue = true;
     }
 
@@ -129,8 +129,8 @@ final class RunSlot {
     }
 
     /** Returns why the run is not advancing, or an empty reason if it is. */
-    Reason waiting() {
-        return waiting;
+    Reason waitReason() {
+        return waitReason;
     }
 
     long step() {
@@ -144,11 +144,11 @@ final class RunSlot {
      * Returns the step to display. It is below {@code journalled} only if the run has reported the step from which it
      * resumes.
      */
-    long shownStep(long journalled) {
-        if (continuesFrom >= 0) {
-            return continuesFrom;
+    long displayStep(long journalled) {
+        if (resumeStep >= 0) {
+            return resumeStep;
         }
-        return positionKnown ? step() : Math.max(journalled, step());
+        return hasReportedResumeStep ? step() : Math.max(journalled, step());
     }
 
     /**
@@ -164,7 +164,7 @@ final class RunSlot {
         return unrecordedLostSteps;
     }
 
-    void recordedLostSteps(long steps) {
+    void markLostStepsRecorded(long steps) {
         unrecordedLostSteps -= steps;
     }
 
@@ -178,10 +178,10 @@ final class RunSlot {
             return StartRule.Phase.COMPLETE;
         }
         boolean withoutWorkers = group != null && group.members().isEmpty();
-        boolean withoutDataNodes = waiting.is(ReasonCode.FEED_AWAITS_NODES)
-                || waiting.is(ReasonCode.FEED_AWAITS_SHARDS)
-                || waiting.is(ReasonCode.NO_DATA_NODE);
-        return withoutWorkers || withoutDataNodes || waiting.is(ReasonCode.PREPARATION_QUEUED)
+        boolean withoutDataNodes = waitReason.is(ReasonCode.FEED_AWAITS_NODES)
+                || waitReason.is(ReasonCode.FEED_AWAITS_SHARDS)
+                || waitReason.is(ReasonCode.NO_DATA_NODE);
+        return withoutWorkers || withoutDataNodes || waitReason.is(ReasonCode.PREPARATION_QUEUED)
                 ? StartRule.Phase.WAITING
                 : StartRule.Phase.WORKING;
     }

@@ -26,14 +26,14 @@ final class Runs {
     /** An update from a run. */
     record Updated(JobId job, long run, RunUpdate update) implements JobScheduler.Internal {}
 
-    static final String RECIPE = "recipe.resolved.yaml";
+    static final String RECIPE_FILE = "recipe.resolved.yaml";
 
     private final ActorContext<JobScheduler.Command> context;
     private final RecipeReader recipes;
     private final RunLauncher launcher;
     private final boolean sharedJournal;
     private final Map<JobId, RunSlot> slots = new HashMap<>();
-    private final Map<ActorRef<?>, JobId> actors = new HashMap<>();
+    private final Map<ActorRef<?>, JobId> jobByActor = new HashMap<>();
     private long lastRunNumber;
 
     /** @param sharedJournal whether earlier runs may have been on another node */
@@ -53,19 +53,19 @@ final class Runs {
      * are on another node.
      *
      * @param resume whether the folder may contain earlier progress
-     * @param restarts the number of restarts without progress beyond {@code stepBefore}
+     * @param restarts the number of restarts without progress beyond {@code stepAtRestart}
      */
-    void launch(Job job, long fence, boolean resume, int restarts, long stepBefore) {
+    void launch(Job job, long fence, boolean resume, int restarts, long stepAtRestart) {
         ActorRef<JobScheduler.Command> self = context.getSelf();
         JobId id = job.id();
         long number = ++lastRunNumber;
-        String refusal = resume && job.trains() && !Files.isDirectory(Path.of(job.dir()))
+        String refusal = resume && job.isTraining() && !Files.isDirectory(Path.of(job.dir()))
                 ? MissingFolderRule.refusal(job.dir(), job.step(), sharedJournal)
                 : "";
         if (!refusal.isEmpty()) {
-            RunSlot failedSlot = new RunSlot(number, restarts, stepBefore, job.minWorkers(), null, null);
+            RunSlot failedSlot = new RunSlot(number, restarts, stepAtRestart, job.minWorkers(), null, null);
             RunUpdate failed = new RunUpdate.Failed(job.step(), refusal);
-            failedSlot.updated(failed);
+            failedSlot.applyUpdate(failed);
             slots.put(id, failedSlot);
             self.tell(new Updated(id, number, failed));
             return;
@@ -74,7 +74,7 @@ final class Runs {
             self.tell(new Updated(id, number, update));
             return Behaviors.same();
         }));
-        boolean confined = JobOwner.confines(job.owner());
+        boolean confined = JobOwner.isConfined(job.owner());
         Behavior<RunCommand> run = RecipeReading.readThen(
                 () -> recipe(job),
                 reading -> reading.refusal() != null
@@ -93,7 +93,7 @@ final class Runs {
                                 job.inputs())));
         // Download hub models before reading the recipe. After a failover, this node may not even have a model's
         // configuration.
-        List<HubUse> models = recipes.hubNames(job.recipe(), RECIPE, Path.of(job.dir()));
+        List<HubUse> models = recipes.hubNames(job.recipe(), RECIPE_FILE, Path.of(job.dir()));
         ActorRef<RunCommand> actor = context.spawnAnonymous(
                 models.isEmpty()
                         ? run
@@ -101,8 +101,8 @@ final class Runs {
                                 new DownloadRequest(models, job.step(), updates, () -> run, confined)),
                 DispatcherSelector.blocking());
         context.watch(actor);
-        actors.put(actor, id);
-        slots.put(id, new RunSlot(number, restarts, stepBefore, job.minWorkers(), actor, updates));
+        jobByActor.put(actor, id);
+        slots.put(id, new RunSlot(number, restarts, stepAtRestart, job.minWorkers(), actor, updates));
         if (job.state() == JobState.STOPPING) {
             actor.tell(new RunCommand.Stop());
         }
@@ -133,13 +133,13 @@ final class Runs {
     }
 
     private Recipe read(Job job, List<String> options) throws IOException {
-        return launcher.read(new RecipeSource(job.recipe(), RECIPE, job.dir(), options), recipes);
+        return launcher.read(new RecipeSource(job.recipe(), RECIPE_FILE, job.dir(), options), recipes);
     }
 
     /** Reads the job's recipe, and lowers {@code cluster.workers.min} if the job was scaled below it. */
     private Recipe recipe(Job job) throws IOException {
         Recipe recipe = storedRecipe(job);
-        return !job.trains() || recipe.spec().cluster().minWorkers() <= job.minWorkers()
+        return !job.isTraining() || recipe.spec().cluster().minWorkers() <= job.minWorkers()
                 ? recipe
                 : read(job, List.of("cluster.workers.min=" + job.minWorkers()));
     }
@@ -169,7 +169,7 @@ final class Runs {
 
     /** Returns whether the job has a run actor that has not terminated. */
     boolean hasActor(JobId job) {
-        return actors.containsValue(job);
+        return jobByActor.containsValue(job);
     }
 
     /** Returns the jobs whose run is alive. */
@@ -192,10 +192,10 @@ final class Runs {
     /** Applies an update and returns the run's slot, or null if that run has already ended. */
     RunSlot updated(Updated updated) {
         RunSlot slot = slots.get(updated.job());
-        if (slot == null || slot.number() != updated.run() || !slot.isAlive()) {
+        if (slot == null || slot.runNumber() != updated.run() || !slot.isAlive()) {
             return null;
         }
-        slot.updated(updated.update());
+        slot.applyUpdate(updated.update());
         if (!slot.isAlive()) {
             stop(slot);
         }
@@ -207,14 +207,14 @@ final class Runs {
      *
      * @return the job whose run thereby ended without a result, or null
      */
-    JobId ended(ActorRef<?> actor) {
-        JobId job = actors.remove(actor);
+    JobId onTerminated(ActorRef<?> actor) {
+        JobId job = jobByActor.remove(actor);
         RunSlot slot = job == null ? null : slots.get(job);
         return slot != null && slot.isAlive() && slot.actor().equals(actor) ? job : null;
     }
 
     /** Stops and removes a job's run. */
-    void forget(JobId job) {
+    void remove(JobId job) {
         RunSlot slot = slots.remove(job);
         if (slot != null) {
             stop(slot);

@@ -7,7 +7,7 @@ import java.util.Map;
 final class Shares {
     private final Map<String, Integer> usedByOwner = new HashMap<>();
 
-    Shares take(JobOwner owner, int workers) {
+    Shares add(JobOwner owner, int workers) {
         if (owner != null) {
             usedByOwner.merge(owner.name(), workers, Integer::sum);
         }

@@ -6,7 +6,7 @@ package org.steelworks.core.job;
  * shutdown.
  */
 final class StartRule {
-    private static final int MAX_INTERRUPTED = 3;
+    private static final int MAX_INTERRUPTED_STARTS = 3;
 
     private StartRule() {}
 
@@ -23,19 +23,19 @@ final class StartRule {
     /**
      * Returns the number of unfinished starts to record in the journal.
      *
-     * @param interrupted the number of consecutive starts that were interrupted under earlier schedulers
+     * @param interruptedStarts the number of consecutive starts that were interrupted under earlier schedulers
      * @param shuttingDown whether the node is shutting down gracefully
      */
-    static int unfinished(int interrupted, Phase phase, boolean shuttingDown) {
+    static int unfinishedStartCount(int interruptedStarts, Phase phase, boolean shuttingDown) {
         return switch (phase) {
-            case WORKING -> shuttingDown ? interrupted : interrupted + 1;
-            case WAITING -> interrupted;
+            case WORKING -> shuttingDown ? interruptedStarts : interruptedStarts + 1;
+            case WAITING -> interruptedStarts;
             case COMPLETE -> 0;
         };
     }
 
     /** Whether the job fails instead of starting again. */
-    static boolean givesUp(int interrupted) {
-        return interrupted >= MAX_INTERRUPTED;
+    static boolean shouldFailJob(int interruptedStarts) {
+        return interruptedStarts >= MAX_INTERRUPTED_STARTS;
     }
 }

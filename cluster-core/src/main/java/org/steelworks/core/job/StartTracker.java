@@ -17,7 +17,7 @@ final class StartTracker {
      * The number of interrupted starts per active job, excluding the start by this scheduler. Reopening the journal
      * after an outage does not change it.
      */
-    private final Map<JobId, Integer> interrupted = new HashMap<>();
+    private final Map<JobId, Integer> interruptedStartsByJob = new HashMap<>();
 
     private boolean shuttingDown;
 
@@ -35,16 +35,16 @@ final class StartTracker {
      * Clears the cached counts after another scheduler has taken over the jobs, so that they are reloaded from the
      * journal.
      */
-    void takenOver() {
-        interrupted.clear();
+    void onTakeover() {
+        interruptedStartsByJob.clear();
     }
 
     /**
      * Returns the start-count and job-failure events that are not yet in the journal. No run may be launched until they
      * are written.
      */
-    List<JobEvent> due(JobTable table) {
-        interrupted
+    List<JobEvent> pendingEvents(JobTable table) {
+        interruptedStartsByJob
                 .keySet()
                 .removeIf(
                         id -> table.find(id) == null || !table.find(id).state().active());
@@ -54,15 +54,15 @@ final class StartTracker {
             RunSlot slot = runs.find(id);
             StartRule.Phase phase = slot == null ? StartRule.Phase.WORKING : slot.startPhase();
             if (phase == StartRule.Phase.COMPLETE) {
-                interrupted.put(id, 0);
+                interruptedStartsByJob.put(id, 0);
             }
-            int before = interrupted.computeIfAbsent(id, table::unfinishedStarts);
-            int unfinished = StartRule.unfinished(before, phase, shuttingDown);
-            if (StartRule.givesUp(before)) {
-                Reason reason = ReasonCode.STARTS_INTERRUPTED.of(before, id);
+            int interruptedStarts = interruptedStartsByJob.computeIfAbsent(id, table::unfinishedStarts);
+            int unfinishedStarts = StartRule.unfinishedStartCount(interruptedStarts, phase, shuttingDown);
+            if (StartRule.shouldFailJob(interruptedStarts)) {
+                Reason reason = ReasonCode.STARTS_INTERRUPTED.of(interruptedStarts, id);
                 events.add(JobEvent.Failed.of(table.fence(), clock.millis(), id.value(), job.step(), reason));
-            } else if (unfinished != table.unfinishedStarts(id)) {
-                events.add(new JobEvent.StartsCounted(table.fence(), clock.millis(), id.value(), unfinished));
+            } else if (unfinishedStarts != table.unfinishedStarts(id)) {
+                events.add(new JobEvent.StartsCounted(table.fence(), clock.millis(), id.value(), unfinishedStarts));
             }
         }
         return events;

@@ -13,8 +13,8 @@ import org.steelworks.core.spec.RunKind;
 
 /** Decides whether a submission creates a job, duplicates an earlier one, or is rejected. */
 final class SubmitRule {
-    private static final int MAX_NAME = 200;
-    private static final int MAX_KEY = 200;
+    private static final int MAX_NAME_LENGTH = 200;
+    private static final int MAX_KEY_LENGTH = 200;
 
     private SubmitRule() {}
 
@@ -32,7 +32,7 @@ final class SubmitRule {
      * Runs the checks that do not need the parsed recipe. Returns null if the submission is neither a duplicate nor
      * rejected.
      */
-    static Outcome beforeRecipe(JobTable table, JobScheduler.Submit submit, JobSettings settings) {
+    static Outcome precheck(JobTable table, JobScheduler.Submit submit, JobSettings settings) {
         JobTable.Submission earlier = table.submission(submit.clientKey());
         if (earlier != null) {
             return earlier.requestDigest().equals(digest(submit))
@@ -43,12 +43,12 @@ final class SubmitRule {
                             "Use a new key for a new request");
         }
         if (submit.clientKey() != null
-                && (submit.clientKey().isBlank() || submit.clientKey().length() > MAX_KEY)) {
+                && (submit.clientKey().isBlank() || submit.clientKey().length() > MAX_KEY_LENGTH)) {
             return refuse(
-                    Cause.INVALID_ARGUMENT, "the key is blank or too long", "Use 1 to " + MAX_KEY + " characters");
+                    Cause.INVALID_ARGUMENT, "the key is blank or too long", "Use 1 to " + MAX_KEY_LENGTH + " characters");
         }
-        if (submit.name() != null && submit.name().length() > MAX_NAME) {
-            return refuse(Cause.INVALID_ARGUMENT, "the name is too long", "Use at most " + MAX_NAME + " characters");
+        if (submit.name() != null && submit.name().length() > MAX_NAME_LENGTH) {
+            return refuse(Cause.INVALID_ARGUMENT, "the name is too long", "Use at most " + MAX_NAME_LENGTH + " characters");
         }
         if (table.inState(JobState.QUEUED).size() >= settings.maxQueued()) {
             return refuse(
@@ -63,7 +63,7 @@ final class SubmitRule {
      * Whether a submission is equivalent to this job. Its digest may still differ if it came through another control
      * node, because the digest includes that node's base folder for relative paths.
      */
-    static boolean repeats(Job job, JobScheduler.Submit submit, String resolvedYaml, JobSettings settings) {
+    static boolean isDuplicateOf(Job job, JobScheduler.Submit submit, String resolvedYaml, JobSettings settings) {
         String dir = submit.dir() == null
                 ? settings.dir().resolve(job.id().value()).normalize().toString()
                 : submit.dir();
@@ -78,7 +78,7 @@ final class SubmitRule {
     }
 
     /** Decides on a submission whose recipe is valid. */
-    static Outcome withRecipe(
+    static Outcome decide(
             JobTable table, JobScheduler.Submit submit, Recipe recipe, JobSettings settings, long fence, long nowMs) {
         RunKind kind = recipe.spec().kind();
         JobId id = table.nextId(kind.key());
@@ -93,11 +93,11 @@ final class SubmitRule {
             return refuse(Cause.INVALID_ARGUMENT, "dir '" + dir + "' is relative", "Give an absolute path");
         }
         String folder = dir.normalize().toString();
-        Job other = table.using(folder);
-        if (other != null) {
+        Job conflictingJob = table.findUnfinishedByFolder(folder);
+        if (conflictingJob != null) {
             return refuse(
                     Cause.FOLDER_IN_USE,
-                    "job " + other.id() + " (" + other.state() + ") is already using " + folder,
+                    "job " + conflictingJob.id() + " (" + conflictingJob.state() + ") is already using " + folder,
                     "Choose another folder, or stop that job");
         }
         boolean trains = kind.trains();

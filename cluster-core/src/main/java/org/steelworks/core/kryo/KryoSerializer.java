@@ -26,7 +26,7 @@ public final class KryoSerializer extends SerializerWithStringManifest {
     static final String MANIFEST = "k2";
 
     private static final int MAX_RETAINED_BUFFER_BYTES = 64 << 10;
-    private static final String TOO_DEEP = "Max depth exceeded";
+    private static final String DEPTH_ERROR_PREFIX = "Max depth exceeded";
 
     private final KryoSettings settings;
     private final ThreadLocal<ThreadState> threadState;
@@ -64,7 +64,7 @@ public final class KryoSerializer extends SerializerWithStringManifest {
             state.kryo.writeClassAndObject(output, message);
             return output.toBytes();
         } catch (Exception e) {
-            throw sneaky(
+            throw sneakyThrow(
                     reason(e) == Reason.TOO_LARGE
                             ? tooLarge(message)
                             : refusal("writing " + message.getClass().getName(), e));
@@ -101,8 +101,8 @@ public final class KryoSerializer extends SerializerWithStringManifest {
             kryo.reset();
         }
         if (!(message instanceof WireMessage)) {
-            String found = message == null ? "null" : message.getClass().getName();
-            throw new WireRefusedException(Reason.NOT_A_MESSAGE, found, null);
+            String actualType = message == null ? "null" : message.getClass().getName();
+            throw new WireRefusedException(Reason.NOT_A_MESSAGE, actualType, null);
         }
         if (input.remaining() > 0) {
             throw new WireRefusedException(Reason.MALFORMED, input.remaining() + " bytes follow the message", null);
@@ -137,7 +137,7 @@ public final class KryoSerializer extends SerializerWithStringManifest {
                 return Reason.TOO_LARGE;
             }
             if (current instanceof KryoException
-                    && String.valueOf(current.getMessage()).startsWith(TOO_DEEP)) {
+                    && String.valueOf(current.getMessage()).startsWith(DEPTH_ERROR_PREFIX)) {
                 return Reason.TOO_DEEP;
             }
         }
@@ -146,7 +146,7 @@ public final class KryoSerializer extends SerializerWithStringManifest {
 
     /** Throws a checked exception that Pekko expects but its method does not declare. */
     @SuppressWarnings("unchecked")
-    private static <E extends Exception> RuntimeException sneaky(Exception refusal) throws E {
+    private static <E extends Exception> RuntimeException sneakyThrow(Exception refusal) throws E {
         throw (E) refusal;
     }
 

@@ -50,14 +50,14 @@ final class WireKryo extends Kryo {
     @SuppressWarnings("rawtypes")
     public Registration getRegistration(Class type) {
         Registration registration = getClassResolver().getRegistration(wireType(type));
-        return registration != null ? registration : enumOrRefused(type);
+        return registration != null ? registration : resolveEnumOrThrow(type);
     }
 
     /**
      * Handles enum constants with a body, which have their own class. Kryo resolves the enclosing enum and rejects any
      * other class.
      */
-    private Registration enumOrRefused(Class<?> type) {
+    private Registration resolveEnumOrThrow(Class<?> type) {
         try {
             return super.getRegistration(type);
         } catch (IllegalArgumentException e) {

@@ -11,7 +11,7 @@ public final class CertificateRule {
     private CertificateRule() {}
 
     /** Returns why the certificate does not allow the name or roles, or an empty string if it does. */
-    static String refusal(MachineCertificate certificate, String name, List<String> roles) {
+    static String rejectionReason(MachineCertificate certificate, String name, List<String> roles) {
         if (!certificate.enrolled()) {
             return "";
         }

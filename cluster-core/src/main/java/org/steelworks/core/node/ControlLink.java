@@ -25,7 +25,7 @@ public final class ControlLink {
      * @param host the local address
      * @throws IllegalArgumentException if the address is not loopback and TLS is not configured
      */
-    public static Map<String, Object> transport(Config tls, String host) {
+    public static Map<String, Object> transportSettings(Config tls, String host) {
         String keyStore = tls.getString("key-store");
         if (keyStore.isEmpty()) {
             if (!isLoopback("steel.node.host", host)) {
@@ -42,25 +42,25 @@ public final class ControlLink {
             throw new UncheckedIOException(
                     "steel.cluster.tls.password-file " + tls.getString("password-file") + " cannot be read", e);
         }
-        String engine = "pekko.remote.artery.ssl.config-ssl-engine.";
+        String enginePrefix = "pekko.remote.artery.ssl.config-ssl-engine.";
         Map<String, Object> values = new HashMap<>();
         values.put("pekko.remote.artery.transport", "tls-tcp");
         values.put("pekko.remote.artery.ssl.ssl-engine-provider", LinkTls.class.getName());
         values.put("pekko.actor.serializers.pekko-cluster", JoinGate.class.getName());
-        values.put(engine + "key-store", keyStore);
-        values.put(engine + "key-store-password", password);
-        values.put(engine + "key-password", password);
-        values.put(engine + "trust-store", tls.getString("trust-store"));
-        values.put(engine + "trust-store-password", password);
-        values.put(engine + "protocol", "TLSv1.3");
-        values.put(engine + "enabled-algorithms", List.of("TLS_AES_256_GCM_SHA384", "TLS_AES_128_GCM_SHA256"));
-        values.put(engine + "require-mutual-authentication", "on");
-        values.put(engine + "hostname-verification", "on");
+        values.put(enginePrefix + "key-store", keyStore);
+        values.put(enginePrefix + "key-store-password", password);
+        values.put(enginePrefix + "key-password", password);
+        values.put(enginePrefix + "trust-store", tls.getString("trust-store"));
+        values.put(enginePrefix + "trust-store-password", password);
+        values.put(enginePrefix + "protocol", "TLSv1.3");
+        values.put(enginePrefix + "enabled-algorithms", List.of("TLS_AES_256_GCM_SHA384", "TLS_AES_128_GCM_SHA256"));
+        values.put(enginePrefix + "require-mutual-authentication", "on");
+        values.put(enginePrefix + "hostname-verification", "on");
         return values;
     }
 
     /** The Pekko settings for {@code steel.node.bind}, which may be empty. */
-    static Map<String, Object> binding(Config tls, String bind) {
+    static Map<String, Object> bindSettings(Config tls, String bind) {
         if (!bind.isEmpty()
                 && !isLoopback(NodeSettings.BIND, bind)
                 && tls.getString("key-store").isEmpty()) {

@@ -41,10 +41,10 @@ final class DowningActor extends AbstractActorWithTimers {
     private final int quorum;
     private final Duration stableAfter;
     /** A decision is repeated at every tick until the membership shows it, but is logged once. */
-    private final Set<UniqueAddress> logged = new HashSet<>();
+    private final Set<UniqueAddress> loggedDownings = new HashSet<>();
 
     private Reachability reachability = Reachability.empty();
-    private Map<Link, Long> brokenMs = Map.of();
+    private Map<Link, Long> outageMsByLink = Map.of();
     private long lastTickNs = System.nanoTime();
 
     DowningActor(int quorum, Duration stableAfter) {
@@ -65,7 +65,7 @@ final class DowningActor extends AbstractActorWithTimers {
     /** Pekko itself removes a member when a node asks to join under the same address. That is logged here too. */
     private void onChanged(Reachability next) {
         for (Member member : cluster.state().getMembers()) {
-            if (hasEnded(next, member) && !hasEnded(reachability, member)) {
+            if (isTerminated(next, member) && !isTerminated(reachability, member)) {
                 LOG.warn(
                         "Node {} is removed from the cluster: it has restarted, or its connection was closed permanently",
                         MemberLog.name(member));
@@ -74,7 +74,7 @@ final class DowningActor extends AbstractActorWithTimers {
         reachability = next;
     }
 
-    private boolean hasEnded(Reachability records, Member member) {
+    private boolean isTerminated(Reachability records, Member member) {
         return records.status(cluster.selfUniqueAddress(), member.uniqueAddress())
                 .equals(Reachability.Terminated$.MODULE$);
     }
@@ -84,21 +84,21 @@ final class DowningActor extends AbstractActorWithTimers {
         long elapsedMs = Math.min(MAX_TICK_MS, TimeUnit.NANOSECONDS.toMillis(nowNs - lastTickNs));
         lastTickNs = nowNs;
         if (reachability.isAllReachable()) {
-            brokenMs = Map.of();
+            outageMsByLink = Map.of();
             return;
         }
-        Map<UniqueAddress, Peer> peers = oldestFirst();
-        logged.retainAll(peers.keySet());
-        brokenMs = advanceLinkTimers(peers, elapsedMs);
+        Map<UniqueAddress, Peer> peers = peersOldestFirst();
+        loggedDownings.retainAll(peers.keySet());
+        outageMsByLink = advanceLinkTimers(peers, elapsedMs);
         Peer self = peers.get(cluster.selfUniqueAddress());
         if (self == null) {
             return;
         }
         for (Downing downing :
-                DowningRule.decide(self, List.copyOf(peers.values()), brokenMs, quorum, stableAfter.toMillis())) {
+                DowningRule.decide(self, List.copyOf(peers.values()), outageMsByLink, quorum, stableAfter.toMillis())) {
             peers.forEach((address, peer) -> {
                 if (peer.equals(downing.peer())) {
-                    if (logged.add(address)) {
+                    if (loggedDownings.add(address)) {
                         LOG.warn(
                                 "Node {} {} the cluster: {}",
                                 peer.name(),
@@ -111,7 +111,7 @@ final class DowningActor extends AbstractActorWithTimers {
         }
     }
 
-    private Map<UniqueAddress, Peer> oldestFirst() {
+    private Map<UniqueAddress, Peer> peersOldestFirst() {
         List<Member> members = new ArrayList<>();
         cluster.state().getMembers().forEach(members::add);
         members.sort(Member.ageOrdering());
@@ -143,7 +143,7 @@ final class DowningActor extends AbstractActorWithTimers {
             Peer subject = peers.get(record.subject());
             if (observer != null && subject != null && !reachability.isReachable(record.observer(), record.subject())) {
                 Link link = new Link(observer.name(), subject.name());
-                next.put(link, brokenMs.getOrDefault(link, -elapsedMs) + elapsedMs);
+                next.put(link, outageMsByLink.getOrDefault(link, -elapsedMs) + elapsedMs);
             }
         }
         return next;

@@ -37,12 +37,12 @@ final class DowningRule {
     record Peer(String name, Role role) {}
 
     /** An unordered pair of members. The link is broken if either member misses the other's heartbeats. */
-    record Link(String one, String other) {
+    record Link(String left, String right) {
         Link {
-            if (one.compareTo(other) > 0) {
-                String first = other;
-                other = one;
-                one = first;
+            if (left.compareTo(right) > 0) {
+                String first = right;
+                right = left;
+                left = first;
             }
         }
     }
@@ -52,15 +52,15 @@ final class DowningRule {
     private final Peer self;
     private final List<Peer> members;
     private final List<Peer> voters;
-    private final Map<Link, Long> brokenMs;
+    private final Map<Link, Long> outageMsByLink;
     private final int quorum;
     private final long stableMs;
 
-    private DowningRule(Peer self, List<Peer> members, Map<Link, Long> brokenMs, int quorum, long stableMs) {
+    private DowningRule(Peer self, List<Peer> members, Map<Link, Long> outageMsByLink, int quorum, long stableMs) {
         this.self = self;
         this.members = members;
         this.voters = members.stream().filter(peer -> peer.role() == Role.VOTER).toList();
-        this.brokenMs = brokenMs;
+        this.outageMsByLink = outageMsByLink;
         this.quorum = quorum;
         this.stableMs = stableMs;
     }
@@ -69,37 +69,37 @@ final class DowningRule {
      * Returns the members that {@code self} should remove.
      *
      * @param members all members including {@code self}, oldest first
-     * @param brokenMs the duration of each broken link's current outage
+     * @param outageMsByLink the duration of each broken link's current outage
      * @param quorum the minimum number of control nodes in a cluster
      * @param stableMs the outage duration after which a link times out
      */
-    static List<Downing> decide(Peer self, List<Peer> members, Map<Link, Long> brokenMs, int quorum, long stableMs) {
-        DowningRule rule = new DowningRule(self, members, brokenMs, quorum, stableMs);
+    static List<Downing> decide(Peer self, List<Peer> members, Map<Link, Long> outageMsByLink, int quorum, long stableMs) {
+        DowningRule rule = new DowningRule(self, members, outageMsByLink, quorum, stableMs);
         return switch (self.role()) {
-            case VOTER -> rule.asVoter();
-            case NON_VOTER, WORKER -> rule.asFollower();
+            case VOTER -> rule.decideAsVoter();
+            case NON_VOTER, WORKER -> rule.decideAsFollower();
             case DOWNED -> List.of();
         };
     }
 
-    private List<Downing> asFollower() {
-        List<Peer> reached = voters.stream().filter(voter -> !lost(self, voter)).toList();
-        boolean leaves = voters.isEmpty() ? members.stream().anyMatch(peer -> lost(self, peer)) : !isMajority(reached);
-        return leaves ? List.of(withoutMajority(reached)) : List.of();
+    private List<Downing> decideAsFollower() {
+        List<Peer> reachable = voters.stream().filter(voter -> !isTimedOut(self, voter)).toList();
+        boolean mustLeave = voters.isEmpty() ? members.stream().anyMatch(peer -> isTimedOut(self, peer)) : !isMajority(reachable);
+        return mustLeave ? List.of(downSelfAsMinority(reachable)) : List.of();
     }
 
-    private List<Downing> asVoter() {
-        List<Peer> reached =
-                voters.stream().filter(voter -> !broken(self, voter)).toList();
+    private List<Downing> decideAsVoter() {
+        List<Peer> reachable =
+                voters.stream().filter(voter -> !isBroken(self, voter)).toList();
         List<Peer> core = core(voters);
-        if (!isMajority(core) || !isMajority(reached)) {
-            if (voters.stream().noneMatch(voter -> lost(self, voter))) {
+        if (!isMajority(core) || !isMajority(reachable)) {
+            if (voters.stream().noneMatch(voter -> isTimedOut(self, voter))) {
                 return List.of();
             }
             return List.of(
-                    isMajority(reached)
+                    isMajority(reachable)
                             ? new Downing(self, "no majority of the control nodes can all reach each other")
-                            : withoutMajority(reached));
+                            : downSelfAsMinority(reachable));
         }
         if (!core.contains(self)) {
             return List.of();
@@ -107,36 +107,36 @@ final class DowningRule {
         List<Downing> downings = new ArrayList<>();
         for (Peer peer : members) {
             if (peer.role() == Role.VOTER && !core.contains(peer)) {
-                outsideCore(peer, core).ifPresent(downings::add);
-            } else if (isFollower(peer) && lost(self, peer)) {
-                downings.add(new Downing(peer, noLink(List.of(self), stableMs)));
+                downOutsideCore(peer, core).ifPresent(downings::add);
+            } else if (isFollower(peer) && isTimedOut(self, peer)) {
+                downings.add(new Downing(peer, brokenLinkReason(List.of(self), stableMs)));
             }
         }
         if (core.get(0).equals(self)) {
-            downings.addAll(betweenFollowers());
+            downings.addAll(resolveFollowerLinks());
         }
         return downings;
     }
 
-    private Downing withoutMajority(List<Peer> reached) {
-        List<Peer> missed =
-                voters.stream().filter(voter -> !reached.contains(voter)).toList();
+    private Downing downSelfAsMinority(List<Peer> reachable) {
+        List<Peer> unreachable =
+                voters.stream().filter(voter -> !reachable.contains(voter)).toList();
         return new Downing(
                 self,
-                missed.isEmpty()
+                unreachable.isEmpty()
                         ? "no control node is left in its cluster"
-                        : "it reaches " + reached.size() + " of " + voters.size()
-                                + " control nodes, which is not a majority; it has no link to " + names(missed));
+                        : "it reaches " + reachable.size() + " of " + voters.size()
+                                + " control nodes, which is not a majority; it has no link to " + names(unreachable));
     }
 
     /**
      * Downs a voter outside the core only after all its broken links to the core have timed out, so that a node in the
      * minority has had time to remove itself.
      */
-    private Optional<Downing> outsideCore(Peer voter, List<Peer> core) {
-        List<Peer> missed = core.stream().filter(peer -> broken(voter, peer)).toList();
-        return missed.stream().allMatch(peer -> lost(voter, peer))
-                ? Optional.of(new Downing(voter, noLink(missed, stableMs) + "; the majority is " + names(core)))
+    private Optional<Downing> downOutsideCore(Peer voter, List<Peer> core) {
+        List<Peer> unreachable = core.stream().filter(peer -> isBroken(voter, peer)).toList();
+        return unreachable.stream().allMatch(peer -> isTimedOut(voter, peer))
+                ? Optional.of(new Downing(voter, brokenLinkReason(unreachable, stableMs) + "; the majority is " + names(core)))
                 : Optional.empty();
     }
 
@@ -144,83 +144,83 @@ final class DowningRule {
      * Resolves broken links between followers, because any broken link blocks joins. The timeout is doubled so that a
      * machine that is failing completely is detected first.
      */
-    private List<Downing> betweenFollowers() {
+    private List<Downing> resolveFollowerLinks() {
         List<Peer> remaining = members.stream()
-                .filter(peer -> isFollower(peer) && voters.stream().noneMatch(voter -> broken(peer, voter)))
+                .filter(peer -> isFollower(peer) && voters.stream().noneMatch(voter -> isBroken(peer, voter)))
                 .collect(Collectors.toCollection(ArrayList::new));
         List<Downing> downings = new ArrayList<>();
         while (true) {
             Optional<Peer> worst = remaining.stream()
-                    .filter(peer -> !longLost(peer, remaining).isEmpty())
+                    .filter(peer -> !peersPastDoubleTimeout(peer, remaining).isEmpty())
                     .max(Comparator.<Peer, Boolean>comparing(peer -> peer.role() == Role.WORKER)
-                            .thenComparingInt(peer -> longLost(peer, remaining).size())
+                            .thenComparingInt(peer -> peersPastDoubleTimeout(peer, remaining).size())
                             .thenComparingInt(members::indexOf));
             if (worst.isEmpty()) {
                 return downings;
             }
-            downings.add(new Downing(worst.get(), noLink(longLost(worst.get(), remaining), 2 * stableMs)));
+            downings.add(new Downing(worst.get(), brokenLinkReason(peersPastDoubleTimeout(worst.get(), remaining), 2 * stableMs)));
             remaining.remove(worst.get());
         }
     }
 
-    private List<Peer> longLost(Peer peer, List<Peer> others) {
+    private List<Peer> peersPastDoubleTimeout(Peer peer, List<Peer> others) {
         return others.stream()
-                .filter(other -> brokenFor(peer, other) >= 2 * stableMs)
+                .filter(right -> outageMs(peer, right) >= 2 * stableMs)
                 .toList();
     }
 
     /** Returns the largest fully connected subset, by trying to remove each end of every broken link. */
     private List<Peer> core(List<Peer> group) {
-        for (Peer one : group) {
-            for (Peer other : group) {
-                if (broken(one, other)) {
-                    return better(core(without(group, one)), core(without(group, other)));
+        for (Peer left : group) {
+            for (Peer right : group) {
+                if (isBroken(left, right)) {
+                    return largerOrOlderGroup(core(without(group, left)), core(without(group, right)));
                 }
             }
         }
         return group;
     }
 
-    private List<Peer> better(List<Peer> one, List<Peer> other) {
-        if (one.size() != other.size()) {
-            return one.size() > other.size() ? one : other;
+    private List<Peer> largerOrOlderGroup(List<Peer> left, List<Peer> right) {
+        if (left.size() != right.size()) {
+            return left.size() > right.size() ? left : right;
         }
         return voters.stream()
-                .filter(voter -> one.contains(voter) != other.contains(voter))
+                .filter(voter -> left.contains(voter) != right.contains(voter))
                 .findFirst()
-                .map(oldest -> one.contains(oldest) ? one : other)
-                .orElse(one);
+                .map(oldest -> left.contains(oldest) ? left : right)
+                .orElse(left);
     }
 
     /** Whether the group is a majority of the voters. In an even split, the half with the oldest node wins. */
     private boolean isMajority(List<Peer> group) {
-        int twice = 2 * group.size();
+        int doubledSize = 2 * group.size();
         return group.size() == voters.size()
                 || (group.size() >= quorum
-                        && (twice > voters.size() || (twice == voters.size() && group.contains(voters.get(0)))));
+                        && (doubledSize > voters.size() || (doubledSize == voters.size() && group.contains(voters.get(0)))));
     }
 
     private static boolean isFollower(Peer peer) {
         return peer.role() == Role.WORKER || peer.role() == Role.NON_VOTER;
     }
 
-    private long brokenFor(Peer one, Peer other) {
-        return brokenMs.getOrDefault(new Link(one.name(), other.name()), -1L);
+    private long outageMs(Peer left, Peer right) {
+        return outageMsByLink.getOrDefault(new Link(left.name(), right.name()), -1L);
     }
 
-    private boolean broken(Peer one, Peer other) {
-        return brokenFor(one, other) >= 0;
+    private boolean isBroken(Peer left, Peer right) {
+        return outageMs(left, right) >= 0;
     }
 
-    private boolean lost(Peer one, Peer other) {
-        return brokenFor(one, other) >= stableMs;
+    private boolean isTimedOut(Peer left, Peer right) {
+        return outageMs(left, right) >= stableMs;
     }
 
     private static List<Peer> without(List<Peer> group, Peer peer) {
-        return group.stream().filter(other -> !other.equals(peer)).toList();
+        return group.stream().filter(right -> !right.equals(peer)).toList();
     }
 
-    private static String noLink(List<Peer> to, long ms) {
+    private static String brokenLinkReason(List<Peer> to, long ms) {
         return "its link to " + names(to) + " has been broken for " + (ms % 1000 == 0 ? ms / 1000 + " s" : ms + " ms");
     }
 

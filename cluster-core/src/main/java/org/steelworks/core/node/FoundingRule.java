@@ -29,13 +29,13 @@ final class FoundingRule {
      */
     static Decision decide(int seedIndex, int quorum, int controlNodes, Collection<Long> outsiderSeconds) {
         if (controlNodes > 0) {
-            boolean elsewhere = outsiderSeconds.stream().anyMatch(seconds -> seconds >= ROUND_SECONDS);
-            return controlNodes < quorum && elsewhere ? Decision.START_OVER : Decision.WAIT;
+            boolean otherClusterExists = outsiderSeconds.stream().anyMatch(seconds -> seconds >= ROUND_SECONDS);
+            return controlNodes < quorum && otherClusterExists ? Decision.START_OVER : Decision.WAIT;
         }
         // Wait until every earlier seed node has had one round in which to bootstrap the cluster.
-        long waiting = outsiderSeconds.stream()
+        long waitingSeeds = outsiderSeconds.stream()
                 .filter(seconds -> seconds >= (seedIndex + 1L) * ROUND_SECONDS)
                 .count();
-        return seedIndex > 0 && waiting + 1 >= quorum ? Decision.FOUND : Decision.WAIT;
+        return seedIndex > 0 && waitingSeeds + 1 >= quorum ? Decision.FOUND : Decision.WAIT;
     }
 }

@@ -29,30 +29,30 @@ final class FoundingWatcher extends AbstractBehavior<FoundingWatcher.Command> {
 
     private record Tick() implements Command {}
 
-    private record Probed(Address seed, boolean answers) implements Command {}
+    private record Probed(Address seed, boolean reachable) implements Command {}
 
     private final Cluster cluster;
     private final List<Address> seeds;
     private final int quorum;
-    private final Runnable startOver;
+    private final Runnable onAbandonCluster;
     private final Map<Address, Long> reachableSinceNs = new HashMap<>();
     private boolean inCluster;
 
-    private FoundingWatcher(ActorContext<Command> context, int quorum, Runnable startOver) {
+    private FoundingWatcher(ActorContext<Command> context, int quorum, Runnable onAbandonCluster) {
         super(context);
         this.cluster = Cluster.get(context.getSystem());
         this.seeds = context.getSystem().settings().config().getStringList("pekko.cluster.seed-nodes").stream()
                 .map(AddressFromURIString::parse)
                 .toList();
         this.quorum = quorum;
-        this.startOver = startOver;
+        this.onAbandonCluster = onAbandonCluster;
     }
 
-    /** @param startOver called at most once, if this node should abandon its cluster */
-    static Behavior<Command> create(int quorum, Runnable startOver) {
+    /** @param onAbandonCluster called at most once, if this node should abandon its cluster */
+    static Behavior<Command> create(int quorum, Runnable onAbandonCluster) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
             timers.startTimerWithFixedDelay(new Tick(), PROBE_INTERVAL);
-            return new FoundingWatcher(context, quorum, startOver);
+            return new FoundingWatcher(context, quorum, onAbandonCluster);
         }));
     }
 
@@ -65,7 +65,7 @@ final class FoundingWatcher extends AbstractBehavior<FoundingWatcher.Command> {
     }
 
     private Behavior<Command> onProbed(Probed probed) {
-        if (probed.answers()) {
+        if (probed.reachable()) {
             reachableSinceNs.putIfAbsent(probed.seed(), System.nanoTime());
         } else {
             reachableSinceNs.remove(probed.seed());
@@ -80,7 +80,7 @@ final class FoundingWatcher extends AbstractBehavior<FoundingWatcher.Command> {
         }
         switch (decide(self.address())) {
             case START_OVER -> {
-                startOver.run();
+                onAbandonCluster.run();
                 return Behaviors.stopped();
             }
             case FOUND -> {
@@ -94,20 +94,20 @@ final class FoundingWatcher extends AbstractBehavior<FoundingWatcher.Command> {
     }
 
     private FoundingRule.Decision decide(Address self) {
-        int controls = 0;
+        int controlNodes = 0;
         for (Member member : cluster.state().getMembers()) {
-            controls += member.hasRole("control") ? 1 : 0;
+            controlNodes += member.hasRole("control") ? 1 : 0;
             reachableSinceNs.remove(member.address());
         }
-        if (controls > 0 && !inCluster) {
+        if (controlNodes > 0 && !inCluster) {
             // Restart the timers, since the other nodes could not join before now.
             inCluster = true;
             reachableSinceNs.clear();
         }
-        List<Long> outsiders = reachableSinceNs.values().stream()
+        List<Long> outsiderSeconds = reachableSinceNs.values().stream()
                 .map(since -> TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - since))
                 .toList();
-        return FoundingRule.decide(seeds.indexOf(self), quorum, controls, outsiders);
+        return FoundingRule.decide(seeds.indexOf(self), quorum, controlNodes, outsiderSeconds);
     }
 
     private void probe(Address seed) {

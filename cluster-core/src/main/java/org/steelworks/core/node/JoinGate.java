@@ -18,32 +18,32 @@ import scala.jdk.javaapi.CollectionConverters;
  */
 public final class JoinGate extends SerializerWithStringManifest {
     private final ExtendedActorSystem system;
-    private final ClusterMessageSerializer pekko;
+    private final ClusterMessageSerializer delegate;
 
     /** Called by Pekko. */
     public JoinGate(ExtendedActorSystem system) {
         this.system = system;
-        this.pekko = new ClusterMessageSerializer(system);
+        this.delegate = new ClusterMessageSerializer(system);
     }
 
     @Override
     public int identifier() {
-        return pekko.identifier();
+        return delegate.identifier();
     }
 
     @Override
     public String manifest(Object message) {
-        return pekko.manifest(message);
+        return delegate.manifest(message);
     }
 
     @Override
     public byte[] toBinary(Object message) {
-        return pekko.toBinary(message);
+        return delegate.toBinary(message);
     }
 
     @Override
     public Object fromBinary(byte[] bytes, String manifest) throws NotSerializableException {
-        Object message = pekko.fromBinary(bytes, manifest);
+        Object message = delegate.fromBinary(bytes, manifest);
         if (message instanceof InternalClusterAction.Join join) {
             check(join);
         }
@@ -61,7 +61,7 @@ public final class JoinGate extends SerializerWithStringManifest {
         Set<String> roles = CollectionConverters.asJava(join.roles());
         List<String> knownRoles =
                 roles.stream().filter(NodeSettings::isKnownRole).sorted().toList();
-        String refusal = CertificateRule.refusal(certificate.get(), NodeSettings.nodeName(roles, "(none)"), knownRoles);
+        String refusal = CertificateRule.rejectionReason(certificate.get(), NodeSettings.nodeName(roles, "(none)"), knownRoles);
         if (!refusal.isEmpty()) {
             JoinRefusals.add(certificate.get().name(), Reason.plain(refusal));
             throw new NotSerializableException(join.node().address() + " may not join: " + refusal);

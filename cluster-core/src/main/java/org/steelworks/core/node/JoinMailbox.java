@@ -35,7 +35,7 @@ public final class JoinMailbox implements MailboxType, ProducesMessageQueue<Join
 
     /** Thread-safe. */
     public static final class Messages implements MessageQueue, UnboundedMessageQueueSemantics {
-        private final Queue<Envelope> others = new ArrayDeque<>();
+        private final Queue<Envelope> otherMessages = new ArrayDeque<>();
         private final Map<Address, Envelope> joinRequests = new LinkedHashMap<>();
 
         @Override
@@ -43,14 +43,14 @@ public final class JoinMailbox implements MailboxType, ProducesMessageQueue<Join
             if (envelope.message() instanceof InternalClusterAction.InitJoin) {
                 joinRequests.put(envelope.sender().path().address(), envelope);
             } else {
-                others.add(envelope);
+                otherMessages.add(envelope);
             }
         }
 
         @Override
         public synchronized Envelope dequeue() {
-            if (!others.isEmpty() || joinRequests.isEmpty()) {
-                return others.poll();
+            if (!otherMessages.isEmpty() || joinRequests.isEmpty()) {
+                return otherMessages.poll();
             }
             Iterator<Envelope> requests = joinRequests.values().iterator();
             Envelope oldest = requests.next();
@@ -60,7 +60,7 @@ public final class JoinMailbox implements MailboxType, ProducesMessageQueue<Join
 
         @Override
         public synchronized int numberOfMessages() {
-            return others.size() + joinRequests.size();
+            return otherMessages.size() + joinRequests.size();
         }
 
         @Override
@@ -70,8 +70,8 @@ public final class JoinMailbox implements MailboxType, ProducesMessageQueue<Join
 
         @Override
         public void cleanUp(ActorRef owner, MessageQueue deadLetters) {
-            for (Envelope left = dequeue(); left != null; left = dequeue()) {
-                deadLetters.enqueue(owner, left);
+            for (Envelope envelope = dequeue(); envelope != null; envelope = dequeue()) {
+                deadLetters.enqueue(owner, envelope);
             }
         }
     }

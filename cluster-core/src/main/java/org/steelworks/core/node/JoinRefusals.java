@@ -39,13 +39,13 @@ public final class JoinRefusals {
 
     /** Records a refusal, and logs it if it is new. */
     static void add(String node, Reason reason) {
-        long now = System.nanoTime();
-        BY_NODE.values().removeIf(refusal -> !refusal.isCurrent(now));
-        Refusal before = BY_NODE.get(node);
-        if (before != null && before.reason().equals(reason)) {
-            BY_NODE.put(node, new Refusal(node, reason, before.firstMs(), now));
-        } else if (before != null || BY_NODE.size() < MAX_ENTRIES) {
-            BY_NODE.put(node, new Refusal(node, reason, System.currentTimeMillis(), now));
+        long nowNs = System.nanoTime();
+        BY_NODE.values().removeIf(refusal -> !refusal.isCurrent(nowNs));
+        Refusal previous = BY_NODE.get(node);
+        if (previous != null && previous.reason().equals(reason)) {
+            BY_NODE.put(node, new Refusal(node, reason, previous.firstMs(), nowNs));
+        } else if (previous != null || BY_NODE.size() < MAX_ENTRIES) {
+            BY_NODE.put(node, new Refusal(node, reason, System.currentTimeMillis(), nowNs));
             LOG.warn("Node {} is not let into the cluster, and tries again: {}", node, reason);
         }
     }
@@ -57,9 +57,9 @@ public final class JoinRefusals {
 
     /** Returns the unexpired refusals, sorted by node name. */
     public static List<Refusal> now() {
-        long now = System.nanoTime();
+        long nowNs = System.nanoTime();
         return BY_NODE.values().stream()
-                .filter(refusal -> refusal.isCurrent(now))
+                .filter(refusal -> refusal.isCurrent(nowNs))
                 .sorted(Comparator.comparing(Refusal::node))
                 .toList();
     }

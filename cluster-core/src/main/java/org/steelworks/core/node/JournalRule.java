@@ -10,26 +10,26 @@ import java.util.List;
  */
 final class JournalRule {
     /** The marker prefix of a jobs folder that is replicated between nodes. */
-    private static final String COPIED = "copies:";
+    private static final String REPLICATED_PREFIX = "copies:";
 
     private JournalRule() {}
 
     /** Returns the marker of a node-local jobs folder that holds copies of the other nodes' files. */
-    static String copied(Path dir, String mark) {
-        return COPIED + Integer.toHexString(dir.hashCode()) + ":" + mark;
+    static String replicatedMarker(Path dir, String marker) {
+        return REPLICATED_PREFIX + Integer.toHexString(dir.hashCode()) + ":" + marker;
     }
 
     /**
      * A control node.
      *
      * @param journal the journal's name, which is equal for nodes that share it, or empty if unknown
-     * @param folder the jobs folder's marker or a {@link #copied} marker, or empty if the folder is private
+     * @param folderMarker the jobs folder's marker or a {@link #replicatedMarker} marker, or empty if the folder is private
      * @param older whether this node joined before the node being checked
      */
-    record Control(String node, String journal, String folder, boolean older) {}
+    record Control(String node, String journal, String folderMarker, boolean older) {}
 
     /** Returns why the node must leave and how to fix it, or an empty string if it may stay. */
-    static String refusal(Control local, List<Control> others) {
+    static String rejectionReason(Control local, List<Control> others) {
         String node = local.node();
         for (Control other : others) {
             if (!other.older()) {
@@ -43,21 +43,21 @@ final class JournalRule {
                         + " the same steel.jobs.database.url, on every control node; or leave control out of"
                         + " steel.node.roles on " + node;
             }
-            if (!other.folder().isEmpty() && !local.folder().isEmpty()) {
-                String difference = difference(local.folder(), other.folder());
-                if (!difference.isEmpty()) {
-                    return subject + " " + difference;
+            if (!other.folderMarker().isEmpty() && !local.folderMarker().isEmpty()) {
+                String folderMismatch = folderMismatch(local.folderMarker(), other.folderMarker());
+                if (!folderMismatch.isEmpty()) {
+                    return subject + " " + folderMismatch;
                 }
             }
         }
         return "";
     }
 
-    private static String difference(String local, String other) {
-        if (local.startsWith(COPIED) != other.startsWith(COPIED)) {
+    private static String folderMismatch(String local, String other) {
+        if (local.startsWith(REPLICATED_PREFIX) != other.startsWith(REPLICATED_PREFIX)) {
             return "have different values of steel.jobs.copies: set it to the same value on all control nodes";
         }
-        if (!local.startsWith(COPIED)) {
+        if (!local.startsWith(REPLICATED_PREFIX)) {
             return local.equals(other)
                     ? ""
                     : "have different folders under steel.jobs.dir: neither could resume the runs of the other."

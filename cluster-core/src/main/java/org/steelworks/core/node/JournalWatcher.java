@@ -66,21 +66,21 @@ final class JournalWatcher extends AbstractBehavior<MemberEvent> {
         for (Member member : members.values()) {
             if (!member.equals(self) && member.hasRole("control") && member.status() == MemberStatus.up()) {
                 boolean older = self.status() != MemberStatus.up() || member.isOlderThan(self);
-                others.add(control(member, older));
+                others.add(toControlNode(member, older));
             }
         }
-        String refusal = JournalRule.refusal(control(self, false), others);
+        String refusal = JournalRule.rejectionReason(toControlNode(self, false), others);
         // Report success only once this node is up. Before that, older nodes may not be up yet and would go unchecked.
         if (!refusal.isEmpty() || self.status() == MemberStatus.up()) {
             onResult.accept(refusal);
         }
     }
 
-    private static JournalRule.Control control(Member member, boolean older) {
+    private static JournalRule.Control toControlNode(Member member, boolean older) {
         return new JournalRule.Control(
                 NodeSettings.nodeName(member.getRoles(), member.address().toString()),
-                NodeSettings.journal(member.getRoles()),
-                NodeSettings.folder(member.getRoles()),
+                NodeSettings.journalName(member.getRoles()),
+                NodeSettings.folderMarker(member.getRoles()),
                 older);
     }
 }

@@ -13,7 +13,7 @@ import scala.Option;
  * must present a certificate for its node's address.
  */
 public final class LinkTls extends ConfigSSLEngineProvider {
-    private static final Duration REFRESH = Duration.ofSeconds(1);
+    private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(1);
 
     private final String ownHost;
     private final PeerCertificates peers;
@@ -23,7 +23,7 @@ public final class LinkTls extends ConfigSSLEngineProvider {
         super(system);
         this.ownHost = system.settings().config().getString("steel.node.host");
         this.peers = PeerCertificates.of(system);
-        system.scheduler().scheduleWithFixedDelay(REFRESH, REFRESH, peers::refresh, system.dispatcher());
+        system.scheduler().scheduleWithFixedDelay(REFRESH_INTERVAL, REFRESH_INTERVAL, peers::refresh, system.dispatcher());
     }
 
     @Override
@@ -49,7 +49,7 @@ public final class LinkTls extends ConfigSSLEngineProvider {
 
     /** Checks revocation here rather than in a trust manager, which a resumed TLS session would bypass. */
     private Option<Throwable> verify(SSLSession session) {
-        String refusal = peers.refusal(session);
+        String refusal = peers.rejectionReason(session);
         return refusal.isEmpty() ? Option.empty() : Option.apply(new SSLPeerUnverifiedException(refusal));
     }
 }

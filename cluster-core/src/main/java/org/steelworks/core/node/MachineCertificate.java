@@ -29,14 +29,14 @@ public record MachineCertificate(String name, Instant issued, boolean enrolled, 
     public static final String ENROLMENT_UNIT = "steelworks enrolment";
 
     /** How far a certificate's {@code notBefore} is backdated, to tolerate clock skew. */
-    public static final Duration BACKDATED = Duration.ofDays(1);
+    public static final Duration CLOCK_SKEW_MARGIN = Duration.ofDays(1);
 
     public static MachineCertificate of(X509Certificate certificate) {
         return new MachineCertificate(
-                String.join(",", values(certificate.getSubjectX500Principal(), "CN")),
-                certificate.getNotBefore().toInstant().plus(BACKDATED),
-                values(certificate.getIssuerX500Principal(), "OU").contains(ENROLMENT_UNIT),
-                Set.copyOf(values(certificate.getSubjectX500Principal(), "OU")));
+                String.join(",", attributeValues(certificate.getSubjectX500Principal(), "CN")),
+                certificate.getNotBefore().toInstant().plus(CLOCK_SKEW_MARGIN),
+                attributeValues(certificate.getIssuerX500Principal(), "OU").contains(ENROLMENT_UNIT),
+                Set.copyOf(attributeValues(certificate.getSubjectX500Principal(), "OU")));
     }
 
     /** Returns the peer's identity, or empty if it presented no certificate. */
@@ -48,7 +48,7 @@ public record MachineCertificate(String name, Instant issued, boolean enrolled, 
         }
     }
 
-    private static List<String> values(X500Principal principal, String type) {
+    private static List<String> attributeValues(X500Principal principal, String type) {
         try {
             return new LdapName(principal.getName())
                     .getRdns().stream()

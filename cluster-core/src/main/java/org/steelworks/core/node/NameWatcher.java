@@ -23,7 +23,7 @@ import org.apache.pekko.cluster.typed.Subscribe;
  */
 final class NameWatcher extends AbstractBehavior<MemberEvent> {
     /** The states in which a member holds its name. A leaving member releases it. */
-    private static final Set<MemberStatus> PRESENT =
+    private static final Set<MemberStatus> ACTIVE_STATUSES =
             Set.of(MemberStatus.joining(), MemberStatus.weaklyUp(), MemberStatus.up());
 
     private final Cluster cluster;
@@ -50,12 +50,12 @@ final class NameWatcher extends AbstractBehavior<MemberEvent> {
         return newReceiveBuilder()
                 .onMessage(MemberEvent.class, event -> {
                     members.put(event.member().uniqueAddress(), event.member());
-                    members.values().removeIf(member -> !PRESENT.contains(member.status()));
+                    members.values().removeIf(member -> !ACTIVE_STATUSES.contains(member.status()));
                     List<NameRule.Refused> refused = check();
                     boolean accepted =
-                            refused.stream().noneMatch(other -> other.member().equals(named(event.member())));
+                            refused.stream().noneMatch(other -> other.member().equals(toNamedMember(event.member())));
                     if (event instanceof MemberJoined && accepted) {
-                        JoinRefusals.remove(named(event.member()).node());
+                        JoinRefusals.remove(toNamedMember(event.member()).node());
                     }
                     return this;
                 })
@@ -64,22 +64,22 @@ final class NameWatcher extends AbstractBehavior<MemberEvent> {
 
     private List<NameRule.Refused> check() {
         List<Member> byAge = new ArrayList<>(members.values());
-        byAge.removeIf(member -> !PRESENT.contains(member.status()));
+        byAge.removeIf(member -> !ACTIVE_STATUSES.contains(member.status()));
         byAge.sort((one, other) -> one.equals(other) ? 0 : one.isOlderThan(other) ? -1 : 1);
         String selfAddress = address(cluster.selfMember());
-        List<NameRule.Refused> all =
-                NameRule.refused(byAge.stream().map(NameWatcher::named).toList());
-        for (NameRule.Refused refused : all) {
+        List<NameRule.Refused> rejections =
+                NameRule.refused(byAge.stream().map(NameWatcher::toNamedMember).toList());
+        for (NameRule.Refused refused : rejections) {
             JoinRefusals.add(refused.member().node(), refused.reason());
             if (!reported && refused.member().address().equals(selfAddress)) {
                 reported = true;
                 onNameTaken.run();
             }
         }
-        return all;
+        return rejections;
     }
 
-    private static NameRule.Named named(Member member) {
+    private static NameRule.Named toNamedMember(Member member) {
         return new NameRule.Named(NodeSettings.nodeName(member.getRoles(), address(member)), address(member));
     }
 

@@ -107,11 +107,11 @@ public final class Node implements AutoCloseable {
         boolean journalOpen = true;
         if (settings.roles().contains("control")) {
             journalOpen = LateJournal.open(settings);
-            Path jobs = settings.jobs().dir();
-            if (settings.jobs().copied()) {
-                bootstrap = settings.bootstrap(JournalRule.copied(jobs, SharedFolder.mark(jobs, System.nanoTime())));
-            } else if (!jobs.startsWith(settings.dir())) {
-                bootstrap = settings.bootstrap(SharedFolder.mark(jobs, System.nanoTime()));
+            Path jobsDir = settings.jobs().dir();
+            if (settings.jobs().replicated()) {
+                bootstrap = settings.bootstrap(JournalRule.replicatedMarker(jobsDir, SharedFolder.readOrCreateMarker(jobsDir, System.nanoTime())));
+            } else if (!jobsDir.startsWith(settings.dir())) {
+                bootstrap = settings.bootstrap(SharedFolder.readOrCreateMarker(jobsDir, System.nanoTime()));
             }
         }
         Node node = new Node(settings, bootstrap, guardianFactory);
@@ -223,20 +223,20 @@ public final class Node implements AutoCloseable {
     }
 
     private boolean wasRefused() {
-        boolean otherProtocol = CoordinatedShutdown.get(system)
+        boolean protocolMismatch = CoordinatedShutdown.get(system)
                 .getShutdownReason()
                 .filter(CoordinatedShutdown.incompatibleConfigurationDetectedReason()::equals)
                 .isPresent();
-        return otherProtocol || nameTaken;
+        return protocolMismatch || nameTaken;
     }
 
     private synchronized void startSystem() {
-        int number = incarnation + 1;
+        int nextIncarnation = incarnation + 1;
         ActorSystem<Void> next = ActorSystem.create(
-                Behaviors.intercept(StartInterceptor::new, guardianFactory.guardian(number)),
+                Behaviors.intercept(StartInterceptor::new, guardianFactory.guardian(nextIncarnation)),
                 settings.clusterName(),
                 ActorSystemSetup.create(bootstrap));
-        incarnation = number;
+        incarnation = nextIncarnation;
         system = next;
         nameTaken = false;
         startedNs = System.nanoTime();
@@ -254,12 +254,12 @@ public final class Node implements AutoCloseable {
             next.systemActorOf(ControlWatcher.create(this::onLastControlNodeLeft), "control-watcher", Props.empty());
         }
         next.systemActorOf(NameWatcher.create(this::onNameTaken), "name-watcher", Props.empty());
-        next.systemActorOf(MemberLog.create(number > 1), "member-log", Props.empty());
+        next.systemActorOf(MemberLog.create(nextIncarnation > 1), "member-log", Props.empty());
         if (settings.seedNodes().isEmpty()) {
             Cluster cluster = Cluster.get(next);
             cluster.manager().tell(new Join(cluster.selfMember().address()));
         }
-        LOG.info("Node {} runs at {}, incarnation {}", settings.name(), next.address(), number);
+        LOG.info("Node {} runs at {}, incarnation {}", settings.name(), next.address(), nextIncarnation);
         next.getWhenTerminated()
                 .thenRunAsync(this::onTerminated, restartExecutor)
                 .exceptionally(failure -> {
@@ -275,10 +275,10 @@ public final class Node implements AutoCloseable {
             return;
         }
         if (wasRefused()) {
-            Reason older = ProtocolRule.refusedByOlder(WireProtocol.version(), settings.name());
-            String known = JoinRefusals.reason(settings.name());
-            if (!nameTaken && (known.isEmpty() || known.equals(older.english()))) {
-                JoinRefusals.add(settings.name(), older);
+            Reason olderProtocolReason = ProtocolRule.rejectedByOlderCluster(WireProtocol.version(), settings.name());
+            String recordedReason = JoinRefusals.reason(settings.name());
+            if (!nameTaken && (recordedReason.isEmpty() || recordedReason.equals(olderProtocolReason.english()))) {
+                JoinRefusals.add(settings.name(), olderProtocolReason);
             }
             restartAfter(REFUSED_RETRY_DELAY);
             return;

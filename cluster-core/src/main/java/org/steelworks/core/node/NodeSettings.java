@@ -102,9 +102,9 @@ public record NodeSettings(
         if (roles.contains("control")) {
             allRoles.add(JOURNAL_ROLE + (jobs.database().shared() ? "shared" : name));
         }
-        Map<String, Object> derived = derived(cluster, host, port, seeds, allRoles);
-        derived.putAll(ControlLink.binding(cluster.getConfig("tls"), root.getString(BIND)));
-        Config pekko = ConfigFactory.parseMap(derived, "steel.node and steel.cluster")
+        Map<String, Object> pekkoOverrides = pekkoOverrides(cluster, host, port, seeds, allRoles);
+        pekkoOverrides.putAll(ControlLink.bindSettings(cluster.getConfig("tls"), root.getString(BIND)));
+        Config pekko = ConfigFactory.parseMap(pekkoOverrides, "steel.node and steel.cluster")
                 .withFallback(jobs.pekkoConfig())
                 .withFallback(ConfigFactory.parseResources("steel-node.conf"))
                 .withFallback(root)
@@ -122,9 +122,9 @@ public record NodeSettings(
                 new Pekko(pekko));
     }
 
-    private static Map<String, Object> derived(
+    private static Map<String, Object> pekkoOverrides(
             Config cluster, String host, int port, List<String> seeds, Set<String> roles) {
-        Duration stable = cluster.getDuration("stable-after");
+        Duration stableAfter = cluster.getDuration("stable-after");
         int controlNodes = cluster.getInt("control-nodes");
         if (controlNodes != 1 && controlNodes < 3) {
             throw new IllegalArgumentException("steel.cluster.control-nodes is " + controlNodes
@@ -134,8 +134,8 @@ public record NodeSettings(
         values.put("pekko.remote.artery.canonical.hostname", host);
         values.put("pekko.remote.artery.canonical.port", port);
         values.put(ROLES, List.copyOf(roles));
-        values.put(ProtocolCheck.PROTOCOL, WireProtocol.version());
-        values.put(ControlDowning.STABLE_AFTER, stable.toMillis() + "ms");
+        values.put(ProtocolCheck.PROTOCOL_KEY, WireProtocol.version());
+        values.put(ControlDowning.STABLE_AFTER, stableAfter.toMillis() + "ms");
         values.put(
                 "pekko.cluster.failure-detector.acceptable-heartbeat-pause",
                 cluster.getDuration("heartbeat-pause").toMillis() + "ms");
@@ -154,7 +154,7 @@ public record NodeSettings(
                         .sorted()
                         .map(seed -> "pekko://" + cluster.getString("name") + "@" + seed)
                         .toList());
-        values.putAll(ControlLink.transport(cluster.getConfig("tls"), host));
+        values.putAll(ControlLink.transportSettings(cluster.getConfig("tls"), host));
         return values;
     }
 
@@ -167,12 +167,12 @@ public record NodeSettings(
      * Returns the journal name encoded in a control node's roles, or empty. Nodes that share a journal have the same
      * name.
      */
-    static String journal(Iterable<String> memberRoles) {
+    static String journalName(Iterable<String> memberRoles) {
         return roleValue(JOURNAL_ROLE, memberRoles, "");
     }
 
     /** Returns the marker of a control node's jobs folder, or empty if the folder is private to the node. */
-    static String folder(Iterable<String> memberRoles) {
+    static String folderMarker(Iterable<String> memberRoles) {
         return roleValue(FOLDER_ROLE, memberRoles, "");
     }
 
@@ -197,9 +197,9 @@ public record NodeSettings(
 
     /** Returns the setup for a control node whose jobs folder has this marker. */
     BootstrapSetup bootstrap(String folderMarker) {
-        List<String> marked = new ArrayList<>(pekko.config.getStringList(ROLES));
-        marked.add(FOLDER_ROLE + folderMarker);
+        List<String> rolesWithMarker = new ArrayList<>(pekko.config.getStringList(ROLES));
+        rolesWithMarker.add(FOLDER_ROLE + folderMarker);
         return BootstrapSetup.create(
-                ConfigFactory.parseMap(Map.of(ROLES, marked)).withFallback(pekko.config));
+                ConfigFactory.parseMap(Map.of(ROLES, rolesWithMarker)).withFallback(pekko.config));
     }
 }

@@ -44,8 +44,8 @@ public final class PeerCertificates implements Extension {
     private final Path file;
     private final Set<SSLEngine> engines = Collections.newSetFromMap(new WeakHashMap<>());
     private final Map<String, MachineCertificate> byAddress = new RecentMap<>(MAX_ADDRESSES);
-    private Revocations revoked = Revocations.NONE;
-    private boolean unreadable;
+    private Revocations revocations = Revocations.NONE;
+    private boolean lastReadFailed;
 
     private PeerCertificates(ExtendedActorSystem system) {
         this.system = system;
@@ -77,31 +77,31 @@ public final class PeerCertificates implements Extension {
     }
 
     /** Returns the reason for rejecting a session's peer, or an empty string if the peer is accepted. */
-    String refusal(SSLSession session) {
-        return MachineCertificate.ofPeer(session).map(this::refusal).orElse("");
+    String rejectionReason(SSLSession session) {
+        return MachineCertificate.ofPeer(session).map(this::rejectionReason).orElse("");
     }
 
-    synchronized String refusal(MachineCertificate peer) {
-        return revoked.refusal(peer);
+    synchronized String rejectionReason(MachineCertificate peer) {
+        return revocations.rejectionReason(peer);
     }
 
     /** Reloads the revocation list. If it has changed, closes all connections to revoked machines. */
     void refresh() {
-        List<SSLEngine> open;
+        List<SSLEngine> enginesToCheck;
         synchronized (this) {
-            Revocations before = revoked;
+            Revocations previous = revocations;
             try {
-                revoked = Revocations.read(file);
-                unreadable = false;
+                revocations = Revocations.read(file);
+                lastReadFailed = false;
             } catch (IOException e) {
-                if (!unreadable) {
+                if (!lastReadFailed) {
                     LOG.error("The list of revoked machines cannot be read: {}", e.toString());
                 }
-                unreadable = true;
+                lastReadFailed = true;
             }
-            open = revoked.equals(before) ? List.of() : new ArrayList<>(engines);
+            enginesToCheck = revocations.equals(previous) ? List.of() : new ArrayList<>(engines);
         }
-        open.stream().filter(engine -> !refusal(engine.getSession()).isEmpty()).forEach(PeerCertificates::close);
+        enginesToCheck.stream().filter(engine -> !rejectionReason(engine.getSession()).isEmpty()).forEach(PeerCertificates::close);
     }
 
     private static void close(SSLEngine engine) {
@@ -116,10 +116,10 @@ public final class PeerCertificates implements Extension {
 
     /** The names of the members that are not leaving, and whether each is a control node. */
     public Map<String, Boolean> members() {
-        Set<MemberStatus> present = Set.of(MemberStatus.joining(), MemberStatus.weaklyUp(), MemberStatus.up());
+        Set<MemberStatus> activeStatuses = Set.of(MemberStatus.joining(), MemberStatus.weaklyUp(), MemberStatus.up());
         Map<String, Boolean> names = new LinkedHashMap<>();
         for (Member member : Cluster.get(system).state().getMembers()) {
-            if (present.contains(member.status())) {
+            if (activeStatuses.contains(member.status())) {
                 names.put(
                         NodeSettings.nodeName(
                                 member.getRoles(), member.address().toString()),
@@ -134,9 +134,9 @@ public final class PeerCertificates implements Extension {
         refresh();
         Cluster cluster = Cluster.get(system);
         for (Member member : cluster.state().getMembers()) {
-            String refusal = certificateAt(member.address()).map(this::refusal).orElse("");
-            if (!refusal.isEmpty() && !member.status().equals(MemberStatus.down())) {
-                LOG.warn("Downing {}: {}", member.address(), refusal);
+            String rejectionReason = certificateAt(member.address()).map(this::rejectionReason).orElse("");
+            if (!rejectionReason.isEmpty() && !member.status().equals(MemberStatus.down())) {
+                LOG.warn("Downing {}: {}", member.address(), rejectionReason);
                 cluster.down(member.address());
             }
         }

@@ -17,20 +17,20 @@ import scala.jdk.javaapi.CollectionConverters;
  */
 final class ProtocolCheck extends JoinConfigCompatChecker {
     /** An internal key set by {@link NodeSettings}. */
-    static final String PROTOCOL = "steel.protocol";
+    static final String PROTOCOL_KEY = "steel.protocol";
 
-    private static final String NAME = "steel.node.name";
+    private static final String NODE_NAME_KEY = "steel.node.name";
     /**
      * Identifies the joining side: this key is never sent to peers, and is absent from the local settings passed to a
      * member's check.
      */
     private static final String LOCAL_ONLY_KEY = "steel.node.dir";
     /** Members of older versions read this from every join request, and fail without it. */
-    private static final String DOWNING = "pekko.cluster.downing-provider-class";
+    private static final String DOWNING_PROVIDER_KEY = "pekko.cluster.downing-provider-class";
 
     @Override
     public Seq<String> requiredKeys() {
-        return CollectionConverters.asScala(List.of(PROTOCOL, NAME, DOWNING)).toSeq();
+        return CollectionConverters.asScala(List.of(PROTOCOL_KEY, NODE_NAME_KEY, DOWNING_PROVIDER_KEY)).toSeq();
     }
 
     @Override
@@ -39,32 +39,32 @@ final class ProtocolCheck extends JoinConfigCompatChecker {
     }
 
     private static ConfigValidation joining(Config cluster, Config local) {
-        Reason refusal = ProtocolRule.refusal(
-                text(local, PROTOCOL), text(local, NAME), text(cluster, PROTOCOL), text(cluster, NAME));
-        if (refusal.isEmpty()) {
+        Reason rejectionReason = ProtocolRule.rejectionReason(
+                stringOrEmpty(local, PROTOCOL_KEY), stringOrEmpty(local, NODE_NAME_KEY), stringOrEmpty(cluster, PROTOCOL_KEY), stringOrEmpty(cluster, NODE_NAME_KEY));
+        if (rejectionReason.isEmpty()) {
             return Valid.getInstance();
         }
-        JoinRefusals.add(text(local, NAME), refusal);
-        return invalid(refusal.english());
+        JoinRefusals.add(stringOrEmpty(local, NODE_NAME_KEY), rejectionReason);
+        return invalid(rejectionReason.english());
     }
 
     private static ConfigValidation checkAsMember(Config joining, Config local) {
-        if (!joining.hasPath(PROTOCOL)) {
-            String refusal = "it runs a version of steel without protocol numbers, which does not report its name, and"
-                    + " this cluster speaks protocol " + text(local, PROTOCOL)
+        if (!joining.hasPath(PROTOCOL_KEY)) {
+            String rejectionReason = "it runs a version of steel without protocol numbers, which does not report its name, and"
+                    + " this cluster speaks protocol " + stringOrEmpty(local, PROTOCOL_KEY)
                     + ": run the same version on the machine that cannot join";
-            JoinRefusals.add("of an older version", Reason.plain(refusal));
-            return invalid(refusal);
+            JoinRefusals.add("of an older version", Reason.plain(rejectionReason));
+            return invalid(rejectionReason);
         }
-        Reason refusal = ProtocolRule.refusal(
-                text(joining, PROTOCOL), text(joining, NAME), text(local, PROTOCOL), text(local, NAME));
-        if (!refusal.isEmpty()) {
-            JoinRefusals.add(text(joining, NAME), refusal);
+        Reason rejectionReason = ProtocolRule.rejectionReason(
+                stringOrEmpty(joining, PROTOCOL_KEY), stringOrEmpty(joining, NODE_NAME_KEY), stringOrEmpty(local, PROTOCOL_KEY), stringOrEmpty(local, NODE_NAME_KEY));
+        if (!rejectionReason.isEmpty()) {
+            JoinRefusals.add(stringOrEmpty(joining, NODE_NAME_KEY), rejectionReason);
         }
         return Valid.getInstance();
     }
 
-    private static String text(Config config, String key) {
+    private static String stringOrEmpty(Config config, String key) {
         return config.hasPath(key) ? config.getString(key) : "";
     }
 

@@ -10,25 +10,25 @@ final class ProtocolRule {
     /**
      * Returns why a node cannot join and how to fix it, or an empty reason if it can join.
      *
-     * @param joining the joining node's protocol
-     * @param node the joining node's name
-     * @param cluster the cluster's protocol, or empty if its build is too old to report one
-     * @param member the name of the contacted member
+     * @param joiningProtocol the joining node's protocol
+     * @param nodeName the joining node's name
+     * @param clusterProtocol the cluster's protocol, or empty if its build is too old to report one
+     * @param memberName the name of the contacted member
      */
-    static Reason refusal(String joining, String node, String cluster, String member) {
-        if (joining.equals(cluster)) {
+    static Reason rejectionReason(String joiningProtocol, String nodeName, String clusterProtocol, String memberName) {
+        if (joiningProtocol.equals(clusterProtocol)) {
             return Reason.NONE;
         }
-        return cluster.isEmpty()
-                ? ReasonCode.PROTOCOL_UNNUMBERED.of(node, joining)
-                : ReasonCode.PROTOCOL_DIFFERS.of(node, joining, member, cluster);
+        return clusterProtocol.isEmpty()
+                ? ReasonCode.PROTOCOL_UNNUMBERED.of(nodeName, joiningProtocol)
+                : ReasonCode.PROTOCOL_DIFFERS.of(nodeName, joiningProtocol, memberName, clusterProtocol);
     }
 
     /**
      * Returns the reason to show when a member of an older release rejects the join without reporting its own protocol
      * version.
      */
-    static Reason refusedByOlder(String joining, String node) {
-        return ReasonCode.PROTOCOL_OLDER.of(node, joining);
+    static Reason rejectedByOlderCluster(String joiningProtocol, String nodeName) {
+        return ReasonCode.PROTOCOL_OLDER.of(nodeName, joiningProtocol);
     }
 }

@@ -39,8 +39,8 @@ final class QuorumWatcher {
                     .tell(Subscribe.create(
                             context.messageAdapter(MemberRemoved.class, Gone::new), MemberRemoved.class));
             return Behaviors.receive(Command.class)
-                    .onMessage(Gone.class, gone -> {
-                        MemberRemoved event = gone.event();
+                    .onMessage(Gone.class, removal -> {
+                        MemberRemoved event = removal.event();
                         // A graceful leave does not trigger the check.
                         if (event.member().hasRole("control")
                                 && event.previousStatus().equals(MemberStatus.down())) {

@@ -47,15 +47,15 @@ public record Revocations(Map<String, Instant> times) {
     }
 
     /** Merges two lists, keeping the later time for each name. */
-    public Revocations and(Revocations other) {
-        Map<String, Instant> all = new TreeMap<>(times);
+    public Revocations merge(Revocations other) {
+        Map<String, Instant> merged = new TreeMap<>(times);
         other.times.forEach(
-                (name, time) -> all.merge(name, time, (first, second) -> first.isAfter(second) ? first : second));
-        return new Revocations(all);
+                (name, time) -> merged.merge(name, time, (first, second) -> first.isAfter(second) ? first : second));
+        return new Revocations(merged);
     }
 
     /** Returns the reason for rejecting a certificate, or an empty string if it is not revoked. */
-    public String refusal(MachineCertificate certificate) {
+    public String rejectionReason(MachineCertificate certificate) {
         Instant time = times.get(certificate.name());
         return time == null || certificate.issued().isAfter(time)
                 ? ""

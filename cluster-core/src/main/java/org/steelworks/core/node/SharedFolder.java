@@ -14,9 +14,9 @@ import java.util.concurrent.locks.LockSupport;
  * there, and all nodes compare its content.
  */
 final class SharedFolder {
-    static final String MARK = ".steel-folder";
+    static final String MARKER_FILE = ".steel-folder";
 
-    private static final int MARK_LENGTH = 16;
+    private static final int MARKER_LENGTH = 16;
     private static final long WRITE_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(5);
     private static final long POLL_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
@@ -28,8 +28,8 @@ final class SharedFolder {
      * @param candidate a unique value to use for a new marker
      * @throws UncheckedIOException if the folder cannot be used
      */
-    static String mark(Path folder, long candidate) {
-        Path file = folder.resolve(MARK);
+    static String readOrCreateMarker(Path folder, long candidate) {
+        Path file = folder.resolve(MARKER_FILE);
         try {
             Files.createDirectories(folder);
             String text = "%016x".formatted(candidate);
@@ -52,7 +52,7 @@ final class SharedFolder {
         long deadline = System.nanoTime() + WRITE_TIMEOUT_NS;
         while (true) {
             String text = Files.readString(file).strip();
-            if (text.length() == MARK_LENGTH) {
+            if (text.length() == MARKER_LENGTH) {
                 return text;
             }
             if (System.nanoTime() - deadline >= 0) {

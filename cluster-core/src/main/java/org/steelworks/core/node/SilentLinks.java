@@ -20,10 +20,10 @@ record SilentLinks(ActorSystem<?> system, ScheduledExecutorService timer) {
 
     /** Aborts the connections that are still open 5 s after termination begins. */
     static void abortOnShutdown(ActorSystem<?> system, ScheduledExecutorService timer) {
-        SilentLinks links = new SilentLinks(system, timer);
+        SilentLinks aborter = new SilentLinks(system, timer);
         CoordinatedShutdown.get(system)
                 .addTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate(), "silent-links", () -> {
-                    links.scheduleAbort();
+                    aborter.scheduleAbort();
                     return CompletableFuture.completedFuture(Done.getInstance());
                 });
     }

@@ -33,11 +33,11 @@ public final class WorkerLink {
     public static Map<String, Object> settings(Config root) {
         // the worker presents its node's certificate, which is for this address
         String host = root.getString("steel.node.host");
-        Map<String, Object> values = new HashMap<>(ControlLink.transport(root.getConfig("steel.cluster.tls"), host));
-        boolean translated = !root.getString(NodeSettings.BIND).isEmpty();
-        values.put("pekko.remote.artery.canonical.hostname", translated ? HOST : host);
+        Map<String, Object> values = new HashMap<>(ControlLink.transportSettings(root.getConfig("steel.cluster.tls"), host));
+        boolean hasBindAddress = !root.getString(NodeSettings.BIND).isEmpty();
+        values.put("pekko.remote.artery.canonical.hostname", hasBindAddress ? HOST : host);
         values.put("pekko.remote.artery.canonical.port", 0);
-        if (translated) {
+        if (hasBindAddress) {
             values.put("pekko.io.dns.inet-address.provider-object", Resolver.class.getName());
         }
         return values;
@@ -51,13 +51,13 @@ public final class WorkerLink {
         private final Dns cache = new SimpleDnsCache() {
             @Override
             public Option<DnsProtocol.Resolved> cached(DnsProtocol.Resolve request) {
-                InetAddress bound =
+                InetAddress bindAddress =
                         new InetSocketAddress(ConfigFactory.load().getString(NodeSettings.BIND), 0).getAddress();
-                ResourceRecord node = new ARecord(
+                ResourceRecord nodeRecord = new ARecord(
                         request.name(),
                         CachePolicy.Ttl$.MODULE$.effectivelyForever(),
-                        bound.isAnyLocalAddress() ? InetAddress.getLoopbackAddress() : bound);
-                return Option.apply(new DnsProtocol.Resolved(request.name(), seq(List.of(node)), seq(List.of())));
+                        bindAddress.isAnyLocalAddress() ? InetAddress.getLoopbackAddress() : bindAddress);
+                return Option.apply(new DnsProtocol.Resolved(request.name(), seq(List.of(nodeRecord)), seq(List.of())));
             }
         };
 

@@ -12,11 +12,11 @@ public record Progress(Activity activity, long done, long cpuNs, long received) 
     /** A worker that has done nothing yet. */
     public static final Progress NONE = new Progress(Activity.IDLE, 0, 0, 0);
 
-    public Progress withActivity(Activity other) {
-        return new Progress(other, done, cpuNs, received);
+    public Progress withActivity(Activity newActivity) {
+        return new Progress(newActivity, done, cpuNs, received);
     }
 
-    public Progress plusReceived(long pieces) {
-        return new Progress(activity, done, cpuNs, received + pieces);
+    public Progress plusReceived(long chunks) {
+        return new Progress(activity, done, cpuNs, received + chunks);
     }
 }

@@ -14,23 +14,23 @@ public final class StallLimit {
     /** Keeps the limit within a {@code long}. */
     private static final int MAX_DOUBLINGS = 16;
 
-    private long longestNs;
+    private long maxIntervalNs;
     private int doublings;
 
     /** Records an interval between two progress signals. */
-    public void measured(long intervalNs) {
-        longestNs = Math.max(longestNs, intervalNs);
+    public void recordInterval(long intervalNs) {
+        maxIntervalNs = Math.max(maxIntervalNs, intervalNs);
     }
 
     /** Doubles the timeout after an operation was declared hung. */
-    public void exceeded() {
+    public void recordTimeout() {
         doublings = Math.min(MAX_DOUBLINGS, doublings + 1);
     }
 
     /** Records a completed operation, which resets the backoff and decays the longest measured interval. */
-    public void completed() {
+    public void recordCompletion() {
         doublings = 0;
-        longestNs = (long) (longestNs * DECAY);
+        maxIntervalNs = (long) (maxIntervalNs * DECAY);
     }
 
     /**
@@ -39,6 +39,6 @@ public final class StallLimit {
      * @param floorNs the minimum timeout
      */
     public long limitNs(long floorNs) {
-        return Math.max(floorNs, FACTOR * longestNs) << doublings;
+        return Math.max(floorNs, FACTOR * maxIntervalNs) << doublings;
     }
 }

@@ -85,7 +85,7 @@ public record RunSetup(
         return train.device() == TrainSpec.Device.CUDA && nodeThreads == 1 ? threads : nodeThreads;
     }
 
-    public RunSetup with(Arithmetic other) {
+    public RunSetup withArithmetic(Arithmetic newArithmetic) {
         return new RunSetup(
                 run,
                 model,
@@ -97,7 +97,7 @@ public record RunSetup(
                 validationBatches,
                 objective,
                 threads,
-                other);
+                newArithmetic);
     }
 
     /** Returns a copy without the model's LoRA adapter. */
@@ -120,13 +120,13 @@ public record RunSetup(
      * Returns a copy with the {@link Arithmetic} settings recorded in the fingerprint, or this setup if the fingerprint
      * is null.
      */
-    public RunSetup matching(Fingerprint fingerprint) {
-        return fingerprint == null ? this : with(Arithmetic.of(fingerprint));
+    public RunSetup withArithmeticOf(Fingerprint fingerprint) {
+        return fingerprint == null ? this : withArithmetic(Arithmetic.of(fingerprint));
     }
 
     /** Whether every worker needs the initial weights at each step, as a reference model or as LoRA's frozen base. */
-    public boolean needsStart() {
-        return (objective != null && objective.needsStartingWeights()) || model.hasLora();
+    public boolean needsInitialWeights() {
+        return (objective != null && objective.needsReferenceModel()) || model.hasLora();
     }
 
     /** Returns the number of elements in one sample. */

@@ -11,15 +11,15 @@ public final class WireProtocol {
      * The version of the control messages. Increment it whenever an older build would misinterpret a message, or could
      * not read one that it needs. Older builds log and drop unknown messages that they do not need.
      */
-    public static final int MESSAGES = 8;
+    public static final int MESSAGE_VERSION = 8;
 
     /** The version of the data-plane frames, from {@code steel-frames.xml}. */
-    public static final int FRAMES = DataFrameDecoder.SCHEMA_VERSION;
+    public static final int FRAME_VERSION = DataFrameDecoder.SCHEMA_VERSION;
 
     private WireProtocol() {}
 
     /** Returns both versions, such as {@code 3.1}. */
     public static String version() {
-        return MESSAGES + "." + FRAMES;
+        return MESSAGE_VERSION + "." + FRAME_VERSION;
     }
 }

@@ -40,12 +40,12 @@ final class ChapterRule {
      *
      * @param requested whether a new chapter was requested
      * @param matchingWorkers the number of available workers with the run's fingerprint
-     * @param others the fingerprints of the refused workers, in order of arrival
+     * @param mismatchedFingerprints the fingerprints of the refused workers, in order of arrival
      * @param noMatchNs how long only refused workers have been available
      */
     static Decision decide(
-            boolean requested, OtherMachines policy, int matchingWorkers, List<Fingerprint> others, long noMatchNs) {
-        if (others.isEmpty()) {
+            boolean requested, OtherMachines policy, int matchingWorkers, List<Fingerprint> mismatchedFingerprints, long noMatchNs) {
+        if (mismatchedFingerprints.isEmpty()) {
             return new Stay(ReasonCode.NO_OTHER_FINGERPRINT.of());
         }
         if (!requested && policy == OtherMachines.WAIT) {
@@ -58,16 +58,16 @@ final class ChapterRule {
         if (noMatchNs < waitNs) {
             return new Stay(ReasonCode.CHAPTER_PENDING.of(waitNs / 1_000_000_000));
         }
-        Fingerprint best = mostCommon(others);
+        Fingerprint best = mostCommon(mismatchedFingerprints);
         return new Begin(
                 best, (requested ? ReasonCode.CHAPTER_ASKED : ReasonCode.CHAPTER_BY_RECIPE).of(waitNs / 1_000_000_000));
     }
 
     /** Returns the most common fingerprint. Ties go to the earliest. */
-    private static Fingerprint mostCommon(List<Fingerprint> others) {
+    private static Fingerprint mostCommon(List<Fingerprint> mismatchedFingerprints) {
         Map<Fingerprint, Integer> counts = new LinkedHashMap<>();
-        others.forEach(other -> counts.merge(other, 1, Integer::sum));
-        Fingerprint best = others.get(0);
+        mismatchedFingerprints.forEach(other -> counts.merge(other, 1, Integer::sum));
+        Fingerprint best = mismatchedFingerprints.get(0);
         for (Map.Entry<Fingerprint, Integer> entry : counts.entrySet()) {
             best = entry.getValue() > counts.get(best) ? entry.getKey() : best;
         }

@@ -29,12 +29,12 @@ final class Chapters {
     private boolean switching;
 
     /** A rollback that is recorded in the run folder but has not started, or null. */
-    private Doubt inherited;
+    private Doubt pendingRollback;
 
     Chapters(
             RunAssignment assignment,
             Chapter journalled,
-            RunPorts.History found,
+            RunPorts.History onDisk,
             RunPorts ports,
             ActorContext<RunCoordinator.Command> context,
             Consumer<RunDriver.JournalWrite> journal) {
@@ -43,11 +43,11 @@ final class Chapters {
         this.context = context;
         this.journal = journal;
         this.mismatchedWorkers = new MismatchedWorkers(assignment);
-        this.chapter = reconcile(journalled, found.chapter());
-        this.resumed = chapter.fingerprint() != null || found.recorded() > 0;
-        this.inherited = found.doubt();
+        this.chapter = reconcile(journalled, onDisk.chapter());
+        this.resumed = chapter.fingerprint() != null || onDisk.recorded() > 0;
+        this.pendingRollback = onDisk.doubt();
         if (chapter.fingerprint() != null) {
-            rollBackInherited(chapter.fingerprint());
+            startPendingRollback(chapter.fingerprint());
         }
     }
 
@@ -56,32 +56,32 @@ final class Chapters {
      *
      * @param fingerprint the chapter's fingerprint, or the first worker's if no remaining checkpoint records it
      */
-    void rollBackInherited(Fingerprint fingerprint) {
-        if (inherited == null) {
+    void startPendingRollback(Fingerprint fingerprint) {
+        if (pendingRollback == null) {
             return;
         }
         chapter = new Chapter(chapter.number(), chapter.step(), fingerprint, chapter.differs());
-        rollBack(inherited);
-        inherited = null;
+        rollBack(pendingRollback);
+        pendingRollback = null;
     }
 
     /**
      * Reconciles the chapter in the journal with the one in the run folder. The folder takes precedence because it may
      * have been copied from elsewhere. The journal supplies the fingerprint until there is a checkpoint.
      */
-    private Chapter reconcile(Chapter journalled, Chapter found) {
-        boolean same = journalled.number() == found.number() && journalled.step() == found.step();
-        Chapter known = found.fingerprint() == null && same ? journalled : found;
-        if (known.fingerprint() != null && !known.equals(journalled)) {
-            journal.accept(new RunDriver.JournalWrite(beginEvent(known), () -> {}));
+    private Chapter reconcile(Chapter journalled, Chapter onDisk) {
+        boolean same = journalled.number() == onDisk.number() && journalled.step() == onDisk.step();
+        Chapter resolved = onDisk.fingerprint() == null && same ? journalled : onDisk;
+        if (resolved.fingerprint() != null && !resolved.equals(journalled)) {
+            journal.accept(new RunDriver.JournalWrite(beginEvent(resolved), () -> {}));
         }
-        return known;
+        return resolved;
     }
 
-    private RunEvent beginEvent(Chapter known) {
-        return known.number() == 1
-                ? new RunEvent.FingerprintTaken(assignment.fence(), known.fingerprint())
-                : new RunEvent.ChapterBegun(assignment.fence(), known);
+    private RunEvent beginEvent(Chapter resolved) {
+        return resolved.number() == 1
+                ? new RunEvent.FingerprintTaken(assignment.fence(), resolved.fingerprint())
+                : new RunEvent.ChapterBegun(assignment.fence(), resolved);
     }
 
     Chapter current() {
@@ -93,9 +93,9 @@ final class Chapters {
      * workers' fingerprints then differ from the run's, which starts the chapter.
      */
     RunSetup setup() {
-        RunSetup current = assignment.setup().matching(chapter.fingerprint());
+        RunSetup current = assignment.setup().withArithmeticOf(chapter.fingerprint());
         return resumed && mismatchedWorkers.chapterRequested()
-                ? current.with(current.arithmetic().inRequestedChapter())
+                ? current.withArithmetic(current.arithmetic().inRequestedChapter())
                 : current;
     }
 
@@ -112,22 +112,22 @@ final class Chapters {
      * Returns how a worker's fingerprint differs from the chapter's, or empty if the worker is acceptable. The first
      * worker of a run sets the chapter's fingerprint.
      */
-    Optional<Reason> difference(Fingerprint offered, boolean hasRecordedSteps) {
+    Optional<Reason> checkFingerprint(Fingerprint workerFingerprint, boolean hasRecordedSteps) {
         if (chapter.fingerprint() != null) {
-            return chapter.fingerprint().mismatch(offered);
+            return chapter.fingerprint().mismatch(workerFingerprint);
         }
         if (mismatchedWorkers.chapterRequested() && hasRecordedSteps) {
             return Optional.of(ReasonCode.FINGERPRINT_UNKNOWN.of());
         }
-        chapter = new Chapter(chapter.number(), chapter.step(), offered, chapter.differs());
+        chapter = new Chapter(chapter.number(), chapter.step(), workerFingerprint, chapter.differs());
         journal.accept(new RunDriver.JournalWrite(beginEvent(chapter), () -> {}));
         return Optional.empty();
     }
 
     /** Rolls back to the last known-good state and starts a new chapter there. */
-    void rollBack(Doubt doubt) {
+    void rollBack(Doubt rollback) {
         switchChapter(
-                ports.rollBack(chapter, doubt.trusted(), doubt.reason().english()),
+                ports.rollBack(chapter, rollback.trusted(), rollback.reason().english()),
                 ReasonCode.STEPS_RECOMPUTED.of(),
                 "rolling back to a trusted checkpoint");
     }
@@ -143,10 +143,10 @@ final class Chapters {
         }
     }
 
-    private void switchChapter(CompletionStage<Chapter> stage, Reason reason, String operation) {
+    private void switchChapter(CompletionStage<Chapter> future, Reason reason, String operation) {
         switching = true;
         context.pipeToSelf(
-                stage,
+                future,
                 (next, failure) -> failure == null
                         ? new RunCoordinator.ChapterBegun(next, reason)
                         : new RunCoordinator.FilesFailed(operation, failure));

@@ -24,7 +24,7 @@ final class CoordinatorHost implements RunPorts.Host {
     }
 
     @Override
-    public void stored(long step) {
+    public void onCheckpointStored(long step) {
         self.tell(new RunCoordinator.CheckpointStored(step));
     }
 
@@ -34,7 +34,7 @@ final class CoordinatorHost implements RunPorts.Host {
     }
 
     @Override
-    public void waiting(Reason reason) {
+    public void onStorageBlocked(Reason reason) {
         self.tell(new RunCoordinator.FilesWait(reason));
     }
 

@@ -21,13 +21,13 @@ final class DataWaits {
     private final Consumer<RunNotice> events;
 
     /** The longest wait for each unrecorded step. Bounded, because members pause when too many steps are unrecorded. */
-    private final TreeMap<Long, Long> waitsNs = new TreeMap<>();
+    private final TreeMap<Long, Long> maxWaitNsByStep = new TreeMap<>();
 
     private long generation;
     private boolean slow;
-    private int steps;
-    private long stepsNs;
-    private long waitedNs;
+    private int windowSteps;
+    private long windowDurationNs;
+    private long windowWaitNs;
 
     DataWaits(Consumer<RunNotice> events) {
         this.events = events;
@@ -37,44 +37,44 @@ final class DataWaits {
     void generation(long number) {
         generation = number;
         slow = false;
-        waitsNs.clear();
+        maxWaitNsByStep.clear();
         startWindow();
     }
 
-    void waited(long inGeneration, long step, long waitNs) {
+    void recordWait(long inGeneration, long step, long waitNs) {
         if (inGeneration == generation) {
-            waitsNs.merge(step, waitNs, Math::max);
+            maxWaitNsByStep.merge(step, waitNs, Math::max);
         }
     }
 
     /** Returns a copy of the step whose data wait is the longest of any member. */
     StableStep record(StableStep step) {
-        long maxWaitNs = Math.max(step.blocksWaitNs(), waitsNs.getOrDefault(step.step(), 0L));
-        waitsNs.headMap(step.step(), true).clear();
+        long maxWaitNs = Math.max(step.blocksWaitNs(), maxWaitNsByStep.getOrDefault(step.step(), 0L));
+        maxWaitNsByStep.headMap(step.step(), true).clear();
         if (step.durationNs() > 0) {
-            steps++;
-            stepsNs += step.durationNs();
-            waitedNs += Math.min(maxWaitNs, step.durationNs());
+            windowSteps++;
+            windowDurationNs += step.durationNs();
+            windowWaitNs += Math.min(maxWaitNs, step.durationNs());
         }
-        if (steps >= WINDOW_STEPS && stepsNs >= WINDOW_NS) {
+        if (windowSteps >= WINDOW_STEPS && windowDurationNs >= WINDOW_NS) {
             evaluateWindow(step.step());
         }
         return new StableStep(step.decision(), step.durationNs(), maxWaitNs);
     }
 
     private void evaluateWindow(long step) {
-        long percent = 100 * waitedNs / stepsNs;
+        long percent = 100 * windowWaitNs / windowDurationNs;
         if (slow ? percent < STEADY_PERCENT : percent >= SLOW_PERCENT) {
             slow = !slow;
             RunNotice.Type type = slow ? RunNotice.Type.DATA_SLOW : RunNotice.Type.DATA_STEADY;
-            events.accept(RunNotice.of(type, generation, "", step, ReasonCode.DATA_WAIT.of(percent, steps)));
+            events.accept(RunNotice.of(type, generation, "", step, ReasonCode.DATA_WAIT.of(percent, windowSteps)));
         }
         startWindow();
     }
 
     private void startWindow() {
-        steps = 0;
-        stepsNs = 0;
-        waitedNs = 0;
+        windowSteps = 0;
+        windowDurationNs = 0;
+        windowWaitNs = 0;
     }
 }

@@ -29,8 +29,8 @@ final class MismatchedWorkers {
     }
 
     /** Drops refused slots that no longer exist. */
-    void updateSlots(Set<ActorRef<ToSlot>> present) {
-        refused.keySet().retainAll(present);
+    void updateSlots(Set<ActorRef<ToSlot>> liveSlots) {
+        refused.keySet().retainAll(liveSlots);
     }
 
     /** Whether a new chapter has been requested. */

@@ -37,20 +37,20 @@ public record RunAssignment(
     }
 
     /** Returns a copy that never switches to workers with another fingerprint. */
-    public RunAssignment withinChapter() {
+    public RunAssignment withFixedFingerprint() {
         return new RunAssignment(setup, plan, workers, fence, ClusterSpec.OtherMachines.WAIT, false);
     }
 
     /** Returns a copy for a run that began with this numerics version. */
-    public RunAssignment begunWith(Arithmetic arithmetic) {
-        return new RunAssignment(setup.with(arithmetic), plan, workers, fence, otherMachines, newChapter);
+    public RunAssignment withInitialArithmetic(Arithmetic arithmetic) {
+        return new RunAssignment(setup.withArithmetic(arithmetic), plan, workers, fence, otherMachines, newChapter);
     }
 
     /**
      * Creates the assignment for a training recipe. Only the number of claimed slots limits the number of members, so
      * the run can be rescaled while it trains.
      *
-     * @param checkpoints the absolute path of the run's checkpoint folder
+     * @param checkpointDir the absolute path of the run's checkpoint folder
      * @param weightsDigestEvery the steps between weight digests
      * @param snapshotDue whether to save the state after a given step
      * @param validationBatches the micro-batches per validation, or 0 for no validation
@@ -58,7 +58,7 @@ public record RunAssignment(
     public static RunAssignment of(
             RunId run,
             RunSpec.Training spec,
-            String checkpoints,
+            String checkpointDir,
             int weightsDigestEvery,
             LongPredicate snapshotDue,
             int validationBatches,
@@ -70,18 +70,18 @@ public record RunAssignment(
                 spec.train(),
                 spec.data().sequenceLength(),
                 spec.model().init() == null ? "" : spec.model().init(),
-                checkpoints,
+                checkpointDir,
                 spec.checkpoint().everySteps(),
                 validationBatches,
                 spec.objective(),
                 spec.cluster().threadsPerWorker(),
                 Arithmetic.NEWEST);
-        int[] elements = BucketPlan.of(ParameterTable.of(spec.model().spec())).buckets().stream()
+        int[] bucketSizes = BucketPlan.of(ParameterTable.of(spec.model().spec())).buckets().stream()
                 .mapToInt(Bucket::length)
                 .toArray();
         RunPlanSettings plan = new RunPlanSettings(
                 spec.train().leaves(),
-                elements,
+                bucketSizes,
                 spec.cluster().minWorkers(),
                 Integer.MAX_VALUE,
                 spec.cluster().replicas(),

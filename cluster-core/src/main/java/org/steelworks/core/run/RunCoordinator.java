@@ -185,17 +185,17 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
                 .onCommand(command -> driver == null && finalUpdate == null, (state, command) -> Effect()
                         .stash())
                 .onCommand(command -> driver == null || finalUpdate != null, this::onAfterEnd)
-                .onCommand(Asked.class, this::onAsked)
+                .onCommand(Asked.class, this::onSchedulerCommand)
                 .onCommand(GetStatus.class, (state, get) -> Effect().reply(get.replyTo(), driver.status()))
                 .onCommand(Slots.class, (state, slots) -> process(() -> driver.onSlots(slots.present())))
                 .onCommand(
                         SlotMessage.class,
                         (state, slotMessage) -> process(() -> driver.onSlotMessage(slotMessage.message())))
-                .onCommand(DataWait.class, (state, data) -> process(() -> driver.onDataWait()))
+                .onCommand(DataWait.class, (state, data) -> process(() -> driver.onDataChangePending()))
                 .onCommand(FeedMoved.class, (state, moved) -> process(() -> driver.onFeedMoved(moved.reason())))
                 .onCommand(
                         DataPlaced.class,
-                        (state, data) -> process(() -> driver.onDataPlaced(data.place(), data.effect())))
+                        (state, data) -> process(() -> driver.onDataChangeScheduled(data.place(), data.effect())))
                 .onCommand(Recorded.class, (state, recorded) -> process(() -> driver.onRecorded(recorded.outcome())))
                 .onCommand(
                         ChapterBegun.class,
@@ -204,7 +204,7 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
                 .onCommand(FeedFailed.class, (state, failed) -> process(() -> driver.onFeedFailed(failed.reason())))
                 .onCommand(
                         ShardDamaged.class, (state, damaged) -> process(() -> driver.onShardDamaged(damaged.reason())))
-                .onCommand(FilesWait.class, (state, files) -> process(() -> driver.onFilesWait(files.reason())))
+                .onCommand(FilesWait.class, (state, files) -> process(() -> driver.onStorageBlocked(files.reason())))
                 .onCommand(CheckpointStored.class, (state, done) -> process(() -> driver.onStored(done.step())))
                 .onCommand(CheckpointPublished.class, (state, done) -> process(() -> driver.onPublished(done.step())))
                 .onCommand(
@@ -212,7 +212,7 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
                         (state, failed) -> process(() -> driver.onPublishFailed(failed.step(), failed.why())))
                 .onCommand(Tick.class, (state, tick) -> process(() -> driver.onTick()))
                 .onCommand(Flush.class, (state, flush) -> process(() -> {}))
-                .onCommand(FilesFailed.class, this::onFilesFailed)
+                .onCommand(FilesFailed.class, this::onStorageFailed)
                 .build();
     }
 
@@ -273,14 +273,14 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
 
     // ---- running
 
-    private Effect<RunEvent, RunState> onAsked(RunState state, Asked asked) {
-        if (asked.command() instanceof RunCommand.Scale scale) {
+    private Effect<RunEvent, RunState> onSchedulerCommand(RunState state, Asked request) {
+        if (request.command() instanceof RunCommand.Scale scale) {
             return process(() -> driver.onScale(scale.workers()));
         }
-        return process(asked.command() instanceof RunCommand.Stop ? driver::onStop : driver::onSuspend);
+        return process(request.command() instanceof RunCommand.Stop ? driver::onStop : driver::onSuspend);
     }
 
-    private Effect<RunEvent, RunState> onFilesFailed(RunState state, FilesFailed failed) {
+    private Effect<RunEvent, RunState> onStorageFailed(RunState state, FilesFailed failed) {
         throw new IllegalStateException(
                 "run " + run() + ": " + failed.what() + " failed: " + message(failed.failure()), failed.failure());
     }
@@ -289,14 +289,14 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
     private Effect<RunEvent, RunState> process(Runnable input) {
         input.run();
         driver.publishChanges();
-        List<RunDriver.JournalWrite> steps = driver.takeJournalWrites();
-        if (steps.isEmpty()) {
+        List<RunDriver.JournalWrite> writes = driver.takeJournalWrites();
+        if (writes.isEmpty()) {
             return Effect().none();
         }
         List<RunEvent> events = new ArrayList<>();
-        steps.forEach(step -> events.add(step.event()));
+        writes.forEach(write -> events.add(write.event()));
         return Effect().persist(events).thenRun(state -> {
-            steps.forEach(step -> step.then().run());
+            writes.forEach(write -> write.onDurable().run());
             driver.publishChanges();
             if (state.ended() != null) {
                 finalUpdate = driver.result();

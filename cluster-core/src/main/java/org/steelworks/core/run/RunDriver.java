@@ -40,7 +40,7 @@ final class RunDriver implements CoordinatorPort {
     private static final long WAITING_REPORT_DELAY_NS = 2_000_000_000L;
 
     /** An event to journal, and the action to run once it is durable. */
-    record JournalWrite(RunEvent event, Runnable then) {}
+    record JournalWrite(RunEvent event, Runnable onDurable) {}
 
     private final RunAssignment assignment;
     private final RunId run;
@@ -49,28 +49,28 @@ final class RunDriver implements CoordinatorPort {
     private final ActorRef<RunUpdate> parent;
     private final ActorContext<RunCoordinator.Command> context;
     private final Logger log;
-    private final CoordinatorMachine machine;
+    private final CoordinatorMachine stateMachine;
     private final SlotTable slots = new SlotTable();
-    private final List<JournalWrite> steps = new ArrayList<>();
-    private final DataWaits waits = new DataWaits(this::event);
+    private final List<JournalWrite> pendingJournalWrites = new ArrayList<>();
+    private final DataWaits dataStalls = new DataWaits(this::publishEvent);
     private final long startNs;
     private final Chapters chapters;
     private final WorkerRoster roster;
 
     private GenerationPlan pendingPlan;
-    private int pendingPlacements;
+    private int pendingDataChanges;
     private long submittedStep;
     private long durableStep;
     private long servedGeneration;
     private boolean stopRequested;
     private boolean stopPending;
     private boolean suspending;
-    private long withoutWorkersNs = -1;
-    private Reason damage = Reason.NONE;
-    private Reason filesWait = Reason.NONE;
-    private Reason reportedWait = Reason.NONE;
+    private long withoutWorkersSinceNs = -1;
+    private Reason shardCorruption = Reason.NONE;
+    private Reason storageBlockedReason = Reason.NONE;
+    private Reason reportedWaitReason = Reason.NONE;
     private RunUpdate result;
-    private RunUpdate.Regrouped reportedGroup;
+    private RunUpdate.Regrouped reportedMembership;
 
     RunDriver(
             RunAssignment assignment,
@@ -89,26 +89,26 @@ final class RunDriver implements CoordinatorPort {
         this.context = context;
         this.log = context.getLog();
         this.startNs = nowNs();
-        this.chapters = new Chapters(assignment, state.chapter(), history, ports, context, steps::add);
+        this.chapters = new Chapters(assignment, state.chapter(), history, ports, context, pendingJournalWrites::add);
         this.submittedStep = history.recorded();
         this.durableStep = history.recorded();
-        this.machine = new CoordinatorMachine(assignment.plan(), this, history.recorded(), history.published());
-        this.roster = new WorkerRoster(assignment, slots, machine, chapters, inbox, this::event, log);
+        this.stateMachine = new CoordinatorMachine(assignment.plan(), this, history.recorded(), history.published());
+        this.roster = new WorkerRoster(assignment, slots, stateMachine, chapters, inbox, this::publishEvent, log);
         this.stopRequested = state.stopRequested();
         if (state.plan() != null) {
             boolean feedMoved = state.feed() != null && !state.feed().equals(feed.endpoint());
-            machine.takeover().recover(state.plan(), state.stopRequested(), feedMoved);
+            stateMachine.takeover().recover(state.plan(), state.stopRequested(), feedMoved);
         }
-        machine.takeover().data(history.data(), history.dataWait());
+        stateMachine.takeover().data(history.data(), history.dataWait());
         if (history.validationMissing()) {
-            machine.takeover().validationMissing(history.recorded());
+            stateMachine.takeover().markValidationMissing(history.recorded());
         }
         this.stopPending = state.stopRequested();
         if (history.recorded() > 0) {
             parent.tell(new RunUpdate.Continues(history.recorded(), 0));
         }
-        if (!feed.reason().isEmpty()) {
-            event(feedNotice(feed.reason()));
+        if (!feed.placementReason().isEmpty()) {
+            publishEvent(feedNotice(feed.placementReason()));
         }
     }
 
@@ -119,12 +119,12 @@ final class RunDriver implements CoordinatorPort {
     // ---- queries from the actor
 
     boolean hasJournalWrites() {
-        return !steps.isEmpty();
+        return !pendingJournalWrites.isEmpty();
     }
 
     List<JournalWrite> takeJournalWrites() {
-        List<JournalWrite> taken = List.copyOf(steps);
-        steps.clear();
+        List<JournalWrite> taken = List.copyOf(pendingJournalWrites);
+        pendingJournalWrites.clear();
         return taken;
     }
 
@@ -134,88 +134,88 @@ final class RunDriver implements CoordinatorPort {
     }
 
     RunStatus status() {
-        GenerationPlan plan = machine.plan();
+        GenerationPlan plan = stateMachine.plan();
         return new RunStatus(
                 run,
-                machine.phase(),
-                machine.number(),
+                stateMachine.phase(),
+                stateMachine.generationNumber(),
                 plan == null ? List.of() : plan.generation().members(),
                 slots.heldCount(),
-                Math.max(0, machine.accepted()),
+                Math.max(0, stateMachine.lastAcceptedStep()),
                 assignment.setup().train().device().key(),
-                !reportedWait.isEmpty()
-                        ? reportedWait.english()
+                !reportedWaitReason.isEmpty()
+                        ? reportedWaitReason.english()
                         : plan == null ? "waiting for workers" : plan.reason());
     }
 
     /** Publishes state changes to the data loader, storage and the parent actor. Called after each input. */
     void publishChanges() {
-        GenerationPlan plan = machine.plan();
-        boolean active = machine.phase() == CoordinatorMachine.Phase.FORMING
-                || machine.phase() == CoordinatorMachine.Phase.RUNNING;
+        GenerationPlan plan = stateMachine.plan();
+        boolean active = stateMachine.phase() == CoordinatorMachine.Phase.FORMING
+                || stateMachine.phase() == CoordinatorMachine.Phase.RUNNING;
         if (plan != null && active && servedGeneration != plan.generation().number()) {
             servedGeneration = plan.generation().number();
-            waits.generation(servedGeneration);
-            ports.generation(plan, chapters.current().fingerprint(), slots.peakFlops());
+            dataStalls.generation(servedGeneration);
+            ports.onNewGeneration(plan, chapters.current().fingerprint(), slots.peakFlops());
             ActorRef<RunCoordinator.Command> self = context.getSelf();
             feed.serve(run, plan, endpoints(plan), reason -> self.tell(new RunCoordinator.FeedFailed(reason)));
         }
         reportWaiting();
-        reportGroup();
+        reportMembership();
     }
 
-    private void reportGroup() {
-        GenerationPlan plan = machine.plan();
+    private void reportMembership() {
+        GenerationPlan plan = stateMachine.plan();
         List<String> members = plan == null
                 ? List.of()
                 : plan.generation().members().stream()
-                        .filter(machine::isRegistered)
+                        .filter(stateMachine::isRegistered)
                         .map(member -> member.worker().toString())
                         .toList();
-        RunUpdate.Regrouped now = new RunUpdate.Regrouped(
+        RunUpdate.Regrouped membership = new RunUpdate.Regrouped(
                 plan == null ? 0 : plan.generation().number(),
                 members,
                 assignment.setup().train().device().key());
-        if (result == null && !now.equals(reportedGroup)) {
-            reportedGroup = now;
-            parent.tell(now);
+        if (result == null && !membership.equals(reportedMembership)) {
+            reportedMembership = membership;
+            parent.tell(membership);
         }
     }
 
     /** Reports the recorded steps that the run loses by continuing from {@code step}. */
     private void reportRollback(long step) {
-        long reached = machine.accepted() < 0 ? durableStep : machine.accepted();
-        if (reached > step) {
-            event(RunNotice.of(
+        long reachedStep = stateMachine.lastAcceptedStep() < 0 ? durableStep : stateMachine.lastAcceptedStep();
+        if (reachedStep > step) {
+            publishEvent(RunNotice.of(
                     RunNotice.Type.ROLLBACK,
-                    machine.number(),
+                    stateMachine.generationNumber(),
                     "",
                     step,
-                    ReasonCode.ROLLED_BACK.of(reached, step, reached - step)));
-            parent.tell(new RunUpdate.Continues(step, reached - step));
+                    ReasonCode.ROLLED_BACK.of(reachedStep, step, reachedStep - step)));
+            parent.tell(new RunUpdate.Continues(step, reachedStep - step));
         }
     }
 
     private int requiredWorkers() {
-        return machine.plan() == null
+        return stateMachine.plan() == null
                 ? Math.min(assignment.plan().minWorkers(), assignment.plan().leaves())
                 : 1;
     }
 
     private void reportWaiting() {
         long now = nowNs();
-        if (result != null || machine.phase() != CoordinatorMachine.Phase.WAITING) {
-            withoutWorkersNs = -1;
-        } else if (withoutWorkersNs < 0) {
-            withoutWorkersNs = now;
+        if (result != null || stateMachine.phase() != CoordinatorMachine.Phase.WAITING) {
+            withoutWorkersSinceNs = -1;
+        } else if (withoutWorkersSinceNs < 0) {
+            withoutWorkersSinceNs = now;
         }
-        boolean lacksWorkers = withoutWorkersNs >= 0 && now - withoutWorkersNs >= WAITING_REPORT_DELAY_NS;
-        Reason reason = !filesWait.isEmpty() ? filesWait : machine.trouble();
+        boolean lacksWorkers = withoutWorkersSinceNs >= 0 && now - withoutWorkersSinceNs >= WAITING_REPORT_DELAY_NS;
+        Reason reason = !storageBlockedReason.isEmpty() ? storageBlockedReason : stateMachine.blockedReason();
         if (reason.isEmpty() && lacksWorkers) {
-            reason = slots.waitingFor(requiredWorkers());
+            reason = slots.waitReason(requiredWorkers());
         }
-        if (!reason.equals(reportedWait)) {
-            reportedWait = reason;
+        if (!reason.equals(reportedWaitReason)) {
+            reportedWaitReason = reason;
             parent.tell(new RunUpdate.Waiting(reason));
         }
     }
@@ -231,17 +231,17 @@ final class RunDriver implements CoordinatorPort {
     }
 
     void onSlotMessage(SlotProtocol.FromSlot message) {
-        if (!(message instanceof SlotProtocol.Heard heard)) {
+        if (!(message instanceof SlotProtocol.Heard forwarded)) {
             roster.onSlotMessage(message);
-        } else if (slots.held(heard.slot())) {
-            onWorkerMessage(heard.slot(), heard.message());
+        } else if (slots.held(forwarded.slot())) {
+            onWorkerMessage(forwarded.slot(), forwarded.message());
         }
     }
 
     private void onWorkerMessage(ActorRef<ToSlot> slot, WorkerProtocol.FromWorker message) {
         if (message instanceof WorkerProtocol.Offered offered && offered.run().equals(run)) {
-            chapters.rollBackInherited(offered.fingerprint());
-            if (chapters.isSwitching() && !machine.isRegistered(offered.member())) {
+            chapters.startPendingRollback(offered.fingerprint());
+            if (chapters.isSwitching() && !stateMachine.isRegistered(offered.member())) {
                 // The worker registers again when its slot is next claimed.
                 roster.release(slot, "the run begins a new chapter first");
             } else {
@@ -253,27 +253,27 @@ final class RunDriver implements CoordinatorPort {
         } else if (message instanceof WorkerProtocol.Unreached unreached
                 && unreached.run().equals(run)
                 && unreached.member().equals(slots.memberOf(slot))
-                && !machine.isStoppingWithoutTimeout()) {
+                && !stateMachine.isStoppingWithoutTimeout()) {
             roster.excludeUnreachable(slot, unreached.member(), unreached.reason());
         } else if (message instanceof WorkerProtocol.Stopped stopped
                 && stopped.run().equals(run)) {
-            machine.onStopReport(stopped.member(), stopped.number(), stopped.report(), nowNs());
+            stateMachine.onStopReport(stopped.member(), stopped.number(), stopped.report(), nowNs());
         } else if (message instanceof WorkerProtocol.Notified notice
                 && notice.run().equals(run)) {
             if (notice.notice() instanceof StepNotice.Waited waited) {
-                waits.waited(waited.generation(), waited.step(), waited.waitNs());
+                dataStalls.recordWait(waited.generation(), waited.step(), waited.waitNs());
             }
-            machine.onNotice(notice.member(), notice.notice(), nowNs());
-            if (machine.doubt() != null && maySwitchChapter()) {
-                chapters.rollBack(machine.doubt());
+            stateMachine.onNotice(notice.member(), notice.notice(), nowNs());
+            if (stateMachine.pendingRollback() != null && maySwitchChapter()) {
+                chapters.rollBack(stateMachine.pendingRollback());
             }
         } else if (message instanceof WorkerProtocol.PartReport part
                 && part.run().equals(run)
                 && servedGeneration > 0) {
-            machine.saves().onPart(part, nowNs());
+            stateMachine.saves().onPart(part, nowNs());
         } else if (message instanceof WorkerProtocol.Answered answered
                 && answered.run().equals(run)) {
-            ports.answered(answered.prompt());
+            ports.recordAnswers(answered.prompt());
         }
     }
 
@@ -282,7 +282,7 @@ final class RunDriver implements CoordinatorPort {
             return;
         }
         stopRequested = true;
-        steps.add(new JournalWrite(new RunEvent.StopRequested(assignment.fence()), () -> {
+        pendingJournalWrites.add(new JournalWrite(new RunEvent.StopRequested(assignment.fence()), () -> {
             stopPending = true;
             stopWhenDue();
         }));
@@ -301,28 +301,28 @@ final class RunDriver implements CoordinatorPort {
      * Applies a pending stop, unless the workers of a recovered plan may still be about to register with newer state.
      */
     private void stopWhenDue() {
-        boolean early = machine.phase() == CoordinatorMachine.Phase.WAITING
-                && machine.plan() != null
+        boolean inGracePeriod = stateMachine.phase() == CoordinatorMachine.Phase.WAITING
+                && stateMachine.plan() != null
                 && nowNs() - startNs < (stopRequested ? STOP_GRACE_NS : SUSPEND_GRACE_NS);
-        if (!stopPending || early) {
+        if (!stopPending || inGracePeriod) {
             return;
         }
         stopPending = false;
         if (stopRequested) {
-            machine.onStopRequested(nowNs());
+            stateMachine.onStopRequested(nowNs());
         } else {
-            machine.onSuspended(nowNs());
+            stateMachine.onSuspended(nowNs());
         }
     }
 
     void onTick() {
         roster.claim();
         stopWhenDue();
-        if (machine.phase() == CoordinatorMachine.Phase.WAITING && maySwitchChapter()) {
+        if (stateMachine.phase() == CoordinatorMachine.Phase.WAITING && maySwitchChapter()) {
             chapters.switchFingerprintIfAllowed(slots.memberCount(), nowNs());
         }
-        roster.lastingRefusals().ifPresent(refusals -> failWithoutSaving(ReasonCode.ALL_REFUSED.of(refusals)));
-        machine.onTick(nowNs());
+        roster.persistentRefusals().ifPresent(refusals -> failWithoutSaving(ReasonCode.ALL_REFUSED.of(refusals)));
+        stateMachine.onTick(nowNs());
     }
 
     private boolean maySwitchChapter() {
@@ -339,10 +339,10 @@ final class RunDriver implements CoordinatorPort {
             durableStep = next.step();
             submittedStep = next.step();
             slots.clearRefusals();
-            machine.onChapter(next.step());
-            event(RunNotice.of(
+            stateMachine.onChapter(next.step());
+            publishEvent(RunNotice.of(
                     RunNotice.Type.CHAPTER,
-                    machine.number(),
+                    stateMachine.generationNumber(),
                     "",
                     next.step(),
                     ReasonCode.CHAPTER.of(
@@ -368,7 +368,7 @@ final class RunDriver implements CoordinatorPort {
                 progress.tokensPerSecond(),
                 progress.generation(),
                 progress.workers()));
-        machine.onRecorded(progress.step(), nowNs());
+        stateMachine.onRecorded(progress.step(), nowNs());
         journalWhenRecorded();
     }
 
@@ -378,7 +378,7 @@ final class RunDriver implements CoordinatorPort {
      */
     void onFeedFailed(String reason) {
         if (result == null) {
-            machine.onFailure(ReasonCode.FEED_FAILED.of(reason), nowNs());
+            stateMachine.onFailure(ReasonCode.FEED_FAILED.of(reason), nowNs());
         }
     }
 
@@ -388,45 +388,45 @@ final class RunDriver implements CoordinatorPort {
      */
     void onShardDamaged(Reason reason) {
         if (result == null) {
-            damage = reason;
-            machine.onFailure(reason, nowNs());
+            shardCorruption = reason;
+            stateMachine.onFailure(reason, nowNs());
         }
     }
 
     /** Records why storage cannot write steps at present. An empty reason means that it can again. */
-    void onFilesWait(Reason reason) {
-        filesWait = reason;
+    void onStorageBlocked(Reason reason) {
+        storageBlockedReason = reason;
     }
 
     /** Applies a stored data change as soon as possible. */
-    void onDataWait() {
+    void onDataChangePending() {
         if (result == null) {
-            machine.onDataChanged(nowNs());
+            stateMachine.onDataChanged(nowNs());
         }
     }
 
     /** Handles a move of the data loader to another node. Members receive its address with the next generation. */
     void onFeedMoved(Reason reason) {
         if (result == null) {
-            event(feedNotice(reason));
-            machine.onFeedMoved(reason, nowNs());
+            publishEvent(feedNotice(reason));
+            stateMachine.onFeedMoved(reason, nowNs());
         }
     }
 
     private RunNotice feedNotice(Reason reason) {
-        return RunNotice.of(RunNotice.Type.FEED, machine.number(), "", Math.max(0, machine.accepted()), reason);
+        return RunNotice.of(RunNotice.Type.FEED, stateMachine.generationNumber(), "", Math.max(0, stateMachine.lastAcceptedStep()), reason);
     }
 
-    void onDataPlaced(DataPlace place, RunPorts.DataEffect effect) {
-        pendingPlacements--;
-        dataEvent(RunNotice.Type.DATA_ADDED, place, effect.added());
-        dataEvent(RunNotice.Type.DATA_MIXED, place, effect.mixed());
+    void onDataChangeScheduled(DataPlace changePoint, RunPorts.DataEffect effect) {
+        pendingDataChanges--;
+        dataEvent(RunNotice.Type.DATA_ADDED, changePoint, effect.added());
+        dataEvent(RunNotice.Type.DATA_MIXED, changePoint, effect.mixed());
         journalWhenRecorded();
     }
 
-    private void dataEvent(RunNotice.Type type, DataPlace place, String description) {
+    private void dataEvent(RunNotice.Type type, DataPlace changePoint, String description) {
         if (!description.isEmpty()) {
-            event(RunNotice.of(type, place.generation(), "", place.step(), Reason.plain(description)));
+            publishEvent(RunNotice.of(type, changePoint.generation(), "", changePoint.step(), Reason.plain(description)));
         }
     }
 
@@ -435,22 +435,22 @@ final class RunDriver implements CoordinatorPort {
             failWithoutSaving(ReasonCode.CANNOT_RESUME.of(found.reason()));
             return;
         }
-        if (machine.phase() == CoordinatorMachine.Phase.FINDING_BASE) {
+        if (stateMachine.phase() == CoordinatorMachine.Phase.FINDING_BASE) {
             reportRollback(found.base().step());
         }
-        machine.onBaseFound(found.base(), found.reason(), nowNs());
+        stateMachine.onBaseFound(found.base(), found.reason(), nowNs());
     }
 
     void onStored(long step) {
-        machine.saves().onStored(step, nowNs());
+        stateMachine.saves().onStored(step, nowNs());
     }
 
     void onPublished(long step) {
-        machine.onPublished(step, nowNs());
+        stateMachine.onPublished(step, nowNs());
     }
 
     void onPublishFailed(long step, Reason reason) {
-        machine.saves().onFailed(step, reason, nowNs());
+        stateMachine.saves().onFailed(step, reason, nowNs());
     }
 
     // ---- effects of the state machine
@@ -461,7 +461,7 @@ final class RunDriver implements CoordinatorPort {
     }
 
     @Override
-    public void plan(Member member, GenerationPlan plan) {
+    public void sendPlan(Member member, GenerationPlan plan) {
         deliver(member, new WorkerProtocol.Enter(run, plan, endpoints(plan), feed.endpoint()));
     }
 
@@ -548,13 +548,13 @@ final class RunDriver implements CoordinatorPort {
 
     private void journalWhenRecorded() {
         if (pendingPlan == null
-                || pendingPlacements > 0
+                || pendingDataChanges > 0
                 || durableStep < Math.min(submittedStep, pendingPlan.recordedThrough())) {
             return;
         }
         GenerationPlan plan = pendingPlan;
         pendingPlan = null;
-        steps.add(new JournalWrite(new RunEvent.GenerationFormed(assignment.fence(), plan, feed.endpoint()), () -> {
+        pendingJournalWrites.add(new JournalWrite(new RunEvent.GenerationFormed(assignment.fence(), plan, feed.endpoint()), () -> {
             log.info(
                     "run {} generation {}: {} from step {}, {}",
                     run,
@@ -562,17 +562,17 @@ final class RunDriver implements CoordinatorPort {
                     plan.generation().members(),
                     plan.base().step(),
                     plan.reason());
-            machine.onJournaled(plan.generation().number(), nowNs());
+            stateMachine.onJournaled(plan.generation().number(), nowNs());
         }));
     }
 
     @Override
-    public void placeData(DataPlace place) {
-        pendingPlacements++;
+    public void persistDataChangePoint(DataPlace changePoint) {
+        pendingDataChanges++;
         context.pipeToSelf(
-                ports.placeData(place),
+                ports.scheduleDataChanges(changePoint),
                 (effect, failure) -> failure == null
-                        ? new RunCoordinator.DataPlaced(place, effect)
+                        ? new RunCoordinator.DataPlaced(changePoint, effect)
                         : new RunCoordinator.FilesFailed("applying the data change", failure));
     }
 
@@ -586,17 +586,17 @@ final class RunDriver implements CoordinatorPort {
     }
 
     @Override
-    public void record(List<StableStep> steps) {
-        submittedStep = Math.max(submittedStep, steps.get(steps.size() - 1).step());
+    public void record(List<StableStep> stableSteps) {
+        submittedStep = Math.max(submittedStep, stableSteps.get(stableSteps.size() - 1).step());
         context.pipeToSelf(
-                ports.record(steps.stream().map(waits::record).toList()),
+                ports.record(stableSteps.stream().map(dataStalls::record).toList()),
                 (outcome, failure) -> failure == null
                         ? new RunCoordinator.Recorded(outcome)
                         : new RunCoordinator.FilesFailed("recording steps", failure));
     }
 
     @Override
-    public void event(RunNotice notice) {
+    public void publishEvent(RunNotice notice) {
         log.info(
                 "run {} {} generation {} step {} {}: {}",
                 run,
@@ -610,8 +610,8 @@ final class RunDriver implements CoordinatorPort {
 
     @Override
     public void ended(long step, boolean completed) {
-        if (!damage.isEmpty()) {
-            failWithoutSaving(damage);
+        if (!shardCorruption.isEmpty()) {
+            failWithoutSaving(shardCorruption);
             return;
         }
         end(step, completed, completed ? new RunUpdate.Finished(step) : new RunUpdate.Stopped(step), Reason.NONE);
@@ -625,8 +625,8 @@ final class RunDriver implements CoordinatorPort {
 
     /** Fails the run without a checkpoint, because the workers' state is absent or suspect. */
     private void failWithoutSaving(Reason reason) {
-        event(new RunNotice(
-                RunNotice.Type.FAILED, machine.number(), "", Math.max(0, machine.accepted()), reason, Double.NaN));
+        publishEvent(new RunNotice(
+                RunNotice.Type.FAILED, stateMachine.generationNumber(), "", Math.max(0, stateMachine.lastAcceptedStep()), reason, Double.NaN));
         failed(reason);
     }
 
@@ -635,7 +635,7 @@ final class RunDriver implements CoordinatorPort {
             return;
         }
         result = update;
-        steps.add(
+        pendingJournalWrites.add(
                 new JournalWrite(new RunEvent.Ended(assignment.fence(), step, completed, failure.english()), () -> {}));
         roster.close(failure.isEmpty() ? "the run has ended" : "the run failed: " + failure.english());
     }

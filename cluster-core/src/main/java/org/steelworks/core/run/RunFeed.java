@@ -16,7 +16,7 @@ public interface RunFeed {
     Endpoint endpoint();
 
     /** Explains the feed's location for the event log. Empty for the default, the coordinator's own node. */
-    Reason reason();
+    Reason placementReason();
 
     /**
      * Starts serving a generation and stops serving older ones. A restarted coordinator repeats this call.

@@ -79,13 +79,13 @@ public interface RunPorts {
          * Reports that a checkpoint is on this node's disk, and that storage can accept parts of the next one.
          * Thread-safe.
          */
-        void stored(long step);
+        void onCheckpointStored(long step);
 
         /** Reports that a checkpoint is valid and on disk. Thread-safe. */
         void published(long step);
 
         /** Reports why steps cannot be written to disk, or an empty reason once they can. Thread-safe. */
-        void waiting(Reason reason);
+        void onStorageBlocked(Reason reason);
 
         /** Reports that the checkpoint of this step failed. Thread-safe. */
         void publishFailed(long step, Reason reason);
@@ -102,7 +102,7 @@ public interface RunPorts {
      *
      * @param peakFlops the peak FLOP/s of one member's device, or NaN if unknown
      */
-    void generation(GenerationPlan plan, Fingerprint fingerprint, double peakFlops);
+    void onNewGeneration(GenerationPlan plan, Fingerprint fingerprint, double peakFlops);
 
     /** Writes steps, in order; completes once they are durable. */
     CompletionStage<Outcome> record(List<StableStep> steps);
@@ -114,12 +114,12 @@ public interface RunPorts {
     void flush();
 
     /**
-     * Schedules the pending data changes after {@code place.step()}, or after the ledger's last step if that is later.
+     * Schedules the pending data changes after {@code changePoint.step()}, or after the ledger's last step if that is later.
      * The feed serves the changed data from the next generation on.
      *
      * @return a description of the changes, once they are durable
      */
-    CompletionStage<DataEffect> placeData(DataPlace place);
+    CompletionStage<DataEffect> scheduleDataChanges(DataPlace changePoint);
 
     /**
      * Finds the newest valid checkpoint of a chapter, whose fingerprint must be known. The first chapter falls back to
@@ -159,7 +159,7 @@ public interface RunPorts {
     void abandonSave(long step);
 
     /** Records answers that the model generated. They may arrive in any order and more than once. */
-    void answered(AnsweredPrompt prompt);
+    void recordAnswers(AnsweredPrompt prompt);
 
     /** Makes everything durable and closes the files. Must be the last call, and is idempotent. */
     CompletionStage<Done> close();

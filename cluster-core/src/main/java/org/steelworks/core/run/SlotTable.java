@@ -32,7 +32,7 @@ final class SlotTable {
 
     private static final int MAX_BACKOFF_DOUBLINGS = 5;
     /** How long a claimed slot may have no member, for example during a process restart, before a spare is claimed. */
-    static final long ABSENT_NS = 10_000_000_000L;
+    static final long ABSENCE_TIMEOUT_NS = 10_000_000_000L;
 
     private enum Claim {
         FREE,
@@ -45,8 +45,8 @@ final class SlotTable {
     private static final class Slot {
         private final ActorRef<ToSlot> ref;
         private Claim claim = Claim.FREE;
-        private long askedNs;
-        private long sinceNs;
+        private long lastClaimSentNs;
+        private long stateSinceNs;
         private WorkerId worker;
         private Member member;
         private Reason refusal = Reason.NONE;
@@ -59,7 +59,7 @@ final class SlotTable {
 
         void transitionTo(Claim next, long nowNs) {
             claim = next;
-            sinceNs = nowNs;
+            stateSinceNs = nowNs;
             backoffNs = BACKOFF_NS;
             refusal = Reason.NONE;
             if (next != Claim.HELD) {
@@ -68,7 +68,7 @@ final class SlotTable {
         }
 
         boolean countsTowardsLimit(long nowNs) {
-            return claim == Claim.ASKED || (claim == Claim.HELD && (member != null || nowNs - sinceNs < ABSENT_NS));
+            return claim == Claim.ASKED || (claim == Claim.HELD && (member != null || nowNs - stateSinceNs < ABSENCE_TIMEOUT_NS));
         }
     }
 
@@ -94,13 +94,13 @@ final class SlotTable {
     /** Returns the slots to claim now so that the run has {@code limit} of them. */
     List<ActorRef<ToSlot>> toClaim(int limit, long nowNs) {
         List<ActorRef<ToSlot>> claims = new ArrayList<>();
-        for (Slot slot : inOrder()) {
-            if (slot.claim == Claim.ASKED && nowNs - slot.sinceNs >= BACKOFF_NS) {
+        for (Slot slot : sortedSlots()) {
+            if (slot.claim == Claim.ASKED && nowNs - slot.stateSinceNs >= BACKOFF_NS) {
                 slot.transitionTo(Claim.RESTING, nowNs);
-            } else if (slot.claim == Claim.ASKED && nowNs - slot.askedNs >= CLAIM_RESEND_NS) {
-                slot.askedNs = nowNs;
+            } else if (slot.claim == Claim.ASKED && nowNs - slot.lastClaimSentNs >= CLAIM_RESEND_NS) {
+                slot.lastClaimSentNs = nowNs;
                 claims.add(slot.ref);
-            } else if (slot.claim == Claim.RESTING && nowNs - slot.sinceNs >= slot.backoffNs) {
+            } else if (slot.claim == Claim.RESTING && nowNs - slot.stateSinceNs >= slot.backoffNs) {
                 slot.transitionTo(Claim.FREE, nowNs);
             }
         }
@@ -108,10 +108,10 @@ final class SlotTable {
                 - slots.values().stream()
                         .filter(s -> s.countsTowardsLimit(nowNs))
                         .count();
-        for (Slot slot : inOrder()) {
+        for (Slot slot : sortedSlots()) {
             if (vacancies > 0 && slot.claim == Claim.FREE) {
                 slot.transitionTo(Claim.ASKED, nowNs);
-                slot.askedNs = nowNs;
+                slot.lastClaimSentNs = nowNs;
                 claims.add(slot.ref);
                 vacancies--;
             }
@@ -127,7 +127,7 @@ final class SlotTable {
      */
     List<ActorRef<ToSlot>> surplus(int limit, Set<WorkerId> holders, long nowNs) {
         List<Slot> held = new ArrayList<>(
-                inOrder().stream().filter(slot -> slot.claim == Claim.HELD).toList());
+                sortedSlots().stream().filter(slot -> slot.claim == Claim.HELD).toList());
         long activeCount =
                 held.stream().filter(slot -> slot.countsTowardsLimit(nowNs)).count();
         List<ActorRef<ToSlot>> surplus = new ArrayList<>();
@@ -148,7 +148,7 @@ final class SlotTable {
     }
 
     /** Records that a slot accepted the claim. Returns false if the slot is no longer listed. */
-    boolean claimed(ActorRef<ToSlot> ref, WorkerId worker, long nowNs) {
+    boolean markClaimed(ActorRef<ToSlot> ref, WorkerId worker, long nowNs) {
         Slot slot = slots.get(ref);
         if (slot == null) {
             return false;
@@ -179,7 +179,7 @@ final class SlotTable {
     }
 
     /** Excludes a slot whose worker is incompatible with this run. */
-    void refused(ActorRef<ToSlot> ref, Reason reason, long nowNs) {
+    void markRefused(ActorRef<ToSlot> ref, Reason reason, long nowNs) {
         Slot slot = slots.get(ref);
         if (slot != null) {
             slot.transitionTo(Claim.REFUSED, nowNs);
@@ -191,7 +191,7 @@ final class SlotTable {
     void clearRefusals() {
         for (Slot slot : slots.values()) {
             if (slot.claim == Claim.REFUSED) {
-                slot.transitionTo(Claim.FREE, slot.sinceNs);
+                slot.transitionTo(Claim.FREE, slot.stateSinceNs);
             }
         }
     }
@@ -207,7 +207,7 @@ final class SlotTable {
     }
 
     /** Records the worker process that has registered in a held slot. */
-    void setMember(ActorRef<ToSlot> ref, Member member, Endpoint endpoint, double peak) {
+    void setMember(ActorRef<ToSlot> ref, Member member, Endpoint endpoint, double devicePeakFlops) {
         Slot slot = slots.get(ref);
         if (slot.member != null && !slot.member.equals(member)) {
             endpoints.remove(slot.member);
@@ -219,8 +219,8 @@ final class SlotTable {
         }
         slot.member = member;
         endpoints.put(member, endpoint);
-        if (Double.isNaN(peakFlops) || peak > peakFlops) {
-            peakFlops = peak;
+        if (Double.isNaN(peakFlops) || devicePeakFlops > peakFlops) {
+            peakFlops = devicePeakFlops;
         }
     }
 
@@ -236,7 +236,7 @@ final class SlotTable {
         Slot slot = find(member);
         if (slot != null) {
             slot.member = null;
-            slot.sinceNs = nowNs;
+            slot.stateSinceNs = nowNs;
         }
     }
 
@@ -262,7 +262,7 @@ final class SlotTable {
 
     /** Returns the slots that are held or have a pending claim. */
     List<ActorRef<ToSlot>> claims() {
-        return inOrder().stream()
+        return sortedSlots().stream()
                 .filter(slot -> slot.claim == Claim.HELD || slot.claim == Claim.ASKED)
                 .map(slot -> slot.ref)
                 .toList();
@@ -274,17 +274,17 @@ final class SlotTable {
     }
 
     /** Returns the reasons if every slot is refused, otherwise an empty reason. */
-    Reason allRefused() {
+    Reason refusalsIfAllRefused() {
         boolean all = !slots.isEmpty() && slots.values().stream().allMatch(slot -> slot.claim == Claim.REFUSED);
         return all ? refusals() : Reason.NONE;
     }
 
     private Reason refusals() {
-        return Reason.all(inOrder().stream().map(slot -> slot.refusal).toList());
+        return Reason.combine(sortedSlots().stream().map(slot -> slot.refusal).toList());
     }
 
     /** Describes what a run without enough workers is waiting for. */
-    Reason waitingFor(int needed) {
+    Reason waitReason(int needed) {
         if (slots.isEmpty()) {
             return ReasonCode.NO_SLOTS.of();
         }
@@ -305,7 +305,7 @@ final class SlotTable {
         return null;
     }
 
-    private List<Slot> inOrder() {
+    private List<Slot> sortedSlots() {
         List<Slot> all = new ArrayList<>(slots.values());
         all.sort(Comparator.comparing(slot -> slot.ref.path().toString()));
         return all;

@@ -22,7 +22,7 @@ import org.steelworks.core.run.machine.RunNotice;
  */
 final class WorkerRoster {
     /** If every slot stays refused for this long, the run fails instead of waiting for compatible workers. */
-    private static final long REFUSED_NS = 5_000_000_000L;
+    private static final long ALL_REFUSED_TIMEOUT_NS = 5_000_000_000L;
 
     private final RunAssignment assignment;
     private final SlotTable slots;
@@ -32,8 +32,8 @@ final class WorkerRoster {
     private final Consumer<RunNotice> events;
     private final Logger log;
     private final RunId run;
-    private int limit;
-    private long refusedNs = -1;
+    private int maxWorkers;
+    private long allRefusedSinceNs = -1;
     private boolean closed;
 
     WorkerRoster(
@@ -52,7 +52,7 @@ final class WorkerRoster {
         this.events = events;
         this.log = log;
         this.run = assignment.setup().run();
-        this.limit = bounded(assignment.workers());
+        this.maxWorkers = clampWorkerCount(assignment.workers());
     }
 
     void onSlots(Set<ActorRef<ToSlot>> present) {
@@ -64,15 +64,15 @@ final class WorkerRoster {
     }
 
     void onScale(int workers) {
-        int next = bounded(workers);
-        if (next != limit) {
-            log.info("run {} continues with up to {} workers instead of {}", run, next, limit);
-            limit = next;
+        int next = clampWorkerCount(workers);
+        if (next != maxWorkers) {
+            log.info("run {} continues with up to {} workers instead of {}", run, next, maxWorkers);
+            maxWorkers = next;
             claim();
         }
     }
 
-    private int bounded(int workers) {
+    private int clampWorkerCount(int workers) {
         return Math.max(1, Math.min(workers, assignment.plan().leaves()));
     }
 
@@ -83,11 +83,11 @@ final class WorkerRoster {
         long now = nowNs();
         Set<WorkerId> holders = machine.possibleHolders();
         // A slot reports its worker ID only when claimed, so any slot may belong to a missing holder.
-        boolean searching = !holders.isEmpty() && machine.phase() == CoordinatorMachine.Phase.WAITING;
-        for (ActorRef<ToSlot> slot : slots.toClaim(searching ? Integer.MAX_VALUE : limit, now)) {
+        boolean searchingForHolders = !holders.isEmpty() && machine.phase() == CoordinatorMachine.Phase.WAITING;
+        for (ActorRef<ToSlot> slot : slots.toClaim(searchingForHolders ? Integer.MAX_VALUE : maxWorkers, now)) {
             slot.tell(new SlotProtocol.Claim(chapters.setup(), inbox));
         }
-        for (ActorRef<ToSlot> slot : slots.surplus(limit, holders, now)) {
+        for (ActorRef<ToSlot> slot : slots.surplus(maxWorkers, holders, now)) {
             Member member = slots.memberOf(slot);
             if (member != null && machine.isRegistered(member)) {
                 // Drain the member first, because it may hold the last copy of a bucket.
@@ -109,7 +109,7 @@ final class WorkerRoster {
     /** Handles a slot's message about itself or its process. */
     void onSlotMessage(SlotProtocol.FromSlot message) {
         if (message instanceof SlotProtocol.Claimed claimed) {
-            if (!slots.claimed(claimed.slot(), claimed.worker(), nowNs())) {
+            if (!slots.markClaimed(claimed.slot(), claimed.worker(), nowNs())) {
                 log.debug("slot {} answered but is not listed", claimed.worker());
             }
         } else if (message instanceof SlotProtocol.Busy busy) {
@@ -145,15 +145,15 @@ final class WorkerRoster {
         if (chapters.isSwitching()) {
             return;
         }
-        Optional<Reason> difference = chapters.difference(offered.fingerprint(), hasRecordedSteps);
+        Optional<Reason> difference = chapters.checkFingerprint(offered.fingerprint(), hasRecordedSteps);
         if (difference.isPresent()) {
             chapters.mismatchedWorkers().refused(slot, offered.fingerprint());
             ChapterRule.Decision decision = chapters.mismatchedWorkers().decide(slots.memberCount(), nowNs());
             refuse(slot, offered.member(), difference.get().and(decision.reason()));
             return;
         }
-        Member older = slots.memberOf(slot);
-        if (older != null && older.incarnation() > offered.member().incarnation()) {
+        Member currentMember = slots.memberOf(slot);
+        if (currentMember != null && currentMember.incarnation() > offered.member().incarnation()) {
             return;
         }
         slots.setMember(slot, offered.member(), offered.endpoint(), offered.peakFlops());
@@ -162,7 +162,7 @@ final class WorkerRoster {
 
     void refuse(ActorRef<ToSlot> slot, Member member, Reason reason) {
         exclude(member, reason);
-        slots.refused(slot, reason, nowNs());
+        slots.markRefused(slot, reason, nowNs());
         slot.tell(new SlotProtocol.Release(run, reason.english()));
     }
 
@@ -180,24 +180,24 @@ final class WorkerRoster {
         machine.onExited(member, reason, nowNs());
         events.accept(new RunNotice(
                 RunNotice.Type.EXPELLED,
-                machine.number(),
+                machine.generationNumber(),
                 member.worker().toString(),
-                Math.max(0, machine.accepted()),
+                Math.max(0, machine.lastAcceptedStep()),
                 ReasonCode.REFUSED.of(reason),
                 Double.NaN));
     }
 
-    /** Returns the refusal reasons once every slot has been refused for {@link #REFUSED_NS}, otherwise empty. */
-    Optional<Reason> lastingRefusals() {
-        boolean waits = machine.phase() == CoordinatorMachine.Phase.WAITING
+    /** Returns the refusal reasons once every slot has been refused for {@link #ALL_REFUSED_TIMEOUT_NS}, otherwise empty. */
+    Optional<Reason> persistentRefusals() {
+        boolean isWaiting = machine.phase() == CoordinatorMachine.Phase.WAITING
                 && !chapters.isSwitching()
                 && !chapters.mismatchedWorkers().mayJoin();
-        Reason refusals = waits ? slots.allRefused() : Reason.NONE;
+        Reason refusals = isWaiting ? slots.refusalsIfAllRefused() : Reason.NONE;
         if (refusals.isEmpty() || closed) {
-            refusedNs = -1;
-        } else if (refusedNs < 0) {
-            refusedNs = nowNs();
-        } else if (nowNs() - refusedNs >= REFUSED_NS) {
+            allRefusedSinceNs = -1;
+        } else if (allRefusedSinceNs < 0) {
+            allRefusedSinceNs = nowNs();
+        } else if (nowNs() - allRefusedSinceNs >= ALL_REFUSED_TIMEOUT_NS) {
             return Optional.of(refusals);
         }
         return Optional.empty();

@@ -7,12 +7,12 @@ import java.util.TreeMap;
 /** Prefetches the token blocks of a member's leaves for the current step and the next few. */
 final class BlockWindow {
     /** The number of steps to prefetch after the current one. */
-    private static final int BLOCKS_AHEAD = 2;
+    private static final int PREFETCH_STEPS = 2;
 
     private final MemberContext context;
     private final StepPort port;
     /** Leaves whose tokens are in memory, by step. */
-    private final NavigableMap<Long, BitSet> blocks = new TreeMap<>();
+    private final NavigableMap<Long, BitSet> receivedLeavesByStep = new TreeMap<>();
 
     BlockWindow(MemberContext context, StepPort port) {
         this.context = context;
@@ -20,31 +20,31 @@ final class BlockWindow {
     }
 
     void request() {
-        long last = Math.min(context.plan().lastStep(), context.current().step + BLOCKS_AHEAD);
-        port.requestBlocks(context.generation(), context.current().step, last, context.range());
+        long last = Math.min(context.plan().lastStep(), context.current().step + PREFETCH_STEPS);
+        port.requestBlocks(context.generation(), context.current().step, last, context.leafRange());
     }
 
-    boolean arePresent() {
-        BitSet present = blocks.get(context.current().step);
+    boolean hasCurrentStep() {
+        BitSet present = receivedLeavesByStep.get(context.current().step);
         return present != null
-                && present.nextClearBit(context.range().from())
-                        >= context.range().to();
+                && present.nextClearBit(context.leafRange().from())
+                        >= context.leafRange().to();
     }
 
     /** Returns false for a block outside the window, which is ignored. */
     boolean add(long step, int leaf) {
-        boolean inside = step >= context.current().step && step <= context.current().step + BLOCKS_AHEAD;
-        if (inside) {
-            blocks.computeIfAbsent(step, s -> new BitSet()).set(leaf);
+        boolean inWindow = step >= context.current().step && step <= context.current().step + PREFETCH_STEPS;
+        if (inWindow) {
+            receivedLeavesByStep.computeIfAbsent(step, s -> new BitSet()).set(leaf);
         }
-        return inside;
+        return inWindow;
     }
 
     void dropOld() {
-        blocks.headMap(context.current().step).clear();
+        receivedLeavesByStep.headMap(context.current().step).clear();
     }
 
     void clear() {
-        blocks.clear();
+        receivedLeavesByStep.clear();
     }
 }

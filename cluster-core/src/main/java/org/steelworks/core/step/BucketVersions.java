@@ -12,8 +12,8 @@ import java.util.function.IntPredicate;
  * refilled safely only after those writes finish.
  */
 final class BucketVersions {
-    private final long[] state;
-    private final long[] weights;
+    private final long[] stateVersions;
+    private final long[] weightsVersion;
     private final BitSet updating = new BitSet();
     private final BitSet loadingState = new BitSet();
     private final BitSet loadingWeights = new BitSet();
@@ -21,79 +21,79 @@ final class BucketVersions {
     private boolean draining;
 
     BucketVersions(int buckets) {
-        this.state = new long[buckets];
-        this.weights = new long[buckets];
-        Arrays.fill(state, -1);
-        Arrays.fill(weights, -1);
+        this.stateVersions = new long[buckets];
+        this.weightsVersion = new long[buckets];
+        Arrays.fill(stateVersions, -1);
+        Arrays.fill(weightsVersion, -1);
     }
 
     int count() {
-        return state.length;
+        return stateVersions.length;
     }
 
     boolean hasState(int bucket, long step) {
-        return state[bucket] == step;
+        return stateVersions[bucket] == step;
     }
 
     boolean hasWeights(int bucket, long step) {
-        return weights[bucket] == step;
+        return weightsVersion[bucket] == step;
     }
 
     /** Returns the step of a bucket's compute weights, or -1 if they are invalid. */
-    long weights(int bucket) {
-        return weights[bucket];
+    long weightsVersion(int bucket) {
+        return weightsVersion[bucket];
     }
 
     /** Returns the buckets whose optimizer state is at {@code step}. */
-    BitSet statesOf(long step) {
-        return of(state, step);
+    BitSet bucketsWithStateAt(long step) {
+        return matchingBuckets(stateVersions, step);
     }
 
     /**
      * Returns the buckets that have the state of {@code step}, or will have it once pending updates and loads finish.
      */
-    BitSet expectedStatesOf(long step) {
-        BitSet expected = of(state, step);
+    BitSet bucketsExpectingStateAt(long step) {
+        BitSet expected = matchingBuckets(stateVersions, step);
         expected.or(updating);
         expected.or(loadingState);
         return expected;
     }
 
     /** Returns the buckets that have the weights of {@code step}, or will have them once pending updates finish. */
-    BitSet expectedWeightsOf(long step) {
-        BitSet expected = of(weights, step);
+    BitSet bucketsExpectingWeightsAt(long step) {
+        BitSet expected = matchingBuckets(weightsVersion, step);
         expected.or(updating);
         return expected;
     }
 
     /** Returns the buckets whose compute weights are not at {@code step}. */
-    BitSet withoutWeightsOf(long step) {
-        BitSet without = of(weights, step);
-        without.flip(0, weights.length);
-        return without;
+    BitSet bucketsWithoutWeightsAt(long step) {
+        BitSet missing = matchingBuckets(weightsVersion, step);
+        missing.flip(0, weightsVersion.length);
+        return missing;
     }
 
-    private static BitSet of(long[] versions, long step) {
-        BitSet of = new BitSet();
+    private static BitSet matchingBuckets(long[] versions, long step) {
+        BitSet matchingBuckets = new BitSet();
         for (int b = 0; b < versions.length; b++) {
-            of.set(b, versions[b] == step);
+            matchingBuckets.set(b, versions[b] == step);
         }
-        return of;
+        return matchingBuckets;
     }
 
     void setStateVersion(int bucket, long step) {
-        state[bucket] = step;
-        weights[bucket] = step;
+        stateVersions[bucket] = step;
+        weightsVersion[bucket] = step;
     }
 
     void setWeightsVersion(int bucket, long step) {
-        weights[bucket] = step;
+        weightsVersion[bucket] = step;
     }
 
     /** Invalidates the state of buckets that do not match {@code kept}. */
-    void keepStateOf(IntPredicate kept) {
-        for (int b = 0; b < state.length; b++) {
-            state[b] = kept.test(b) ? state[b] : -1;
+    void retainState(IntPredicate kept) {
+        for (int b = 0; b < stateVersions.length; b++) {
+            stateVersions[b] = kept.test(b) ? stateVersions[b] : -1;
         }
     }
 
@@ -103,8 +103,8 @@ final class BucketVersions {
     }
 
     void invalidateAll() {
-        Arrays.fill(state, -1);
-        Arrays.fill(weights, -1);
+        Arrays.fill(stateVersions, -1);
+        Arrays.fill(weightsVersion, -1);
         updating.clear();
         loadingState.clear();
         loadingWeights.clear();
@@ -142,7 +142,7 @@ final class BucketVersions {
         return true;
     }
 
-    void loaded(int bucket, boolean withState, long step) {
+    void finishLoad(int bucket, boolean withState, long step) {
         if (withState) {
             loadingState.clear(bucket);
             setStateVersion(bucket, step);
@@ -172,7 +172,7 @@ final class BucketVersions {
      *
      * @param lost the buckets that could not be updated
      */
-    void updated(int[] buckets, BitSet lost, long step) {
+    void finishUpdate(int[] buckets, BitSet lost, long step) {
         for (int b : buckets) {
             setStateVersion(b, lost.get(b) ? -1 : step);
         }
@@ -184,7 +184,7 @@ final class BucketVersions {
      *
      * @return whether this completes draining
      */
-    boolean writeEnded() {
+    boolean finishWrite() {
         pendingWrites--;
         boolean drained = draining && pendingWrites == 0;
         draining &= !drained;

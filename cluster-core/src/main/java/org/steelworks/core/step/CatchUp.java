@@ -14,14 +14,14 @@ final class CatchUp {
     private final MemberContext context;
     private final StepProgress progress;
     private final BucketVersions buckets;
-    private final RepairTimer repair;
+    private final RepairTimer resendTimer;
     private final StepPort port;
 
-    CatchUp(MemberContext context, StepProgress progress, BucketVersions buckets, RepairTimer repair, StepPort port) {
+    CatchUp(MemberContext context, StepProgress progress, BucketVersions buckets, RepairTimer resendTimer, StepPort port) {
         this.context = context;
         this.progress = progress;
         this.buckets = buckets;
-        this.repair = repair;
+        this.resendTimer = resendTimer;
         this.port = port;
     }
 
@@ -36,21 +36,21 @@ final class CatchUp {
         }
         List<Integer> loadStates = new ArrayList<>();
         List<Integer> loadWeights = new ArrayList<>();
-        MissingItems missing = new MissingItems(context.members());
-        BitSet notFetched = notFetched();
+        MissingItems missing = new MissingItems(context.memberCount());
+        BitSet remoteBuckets = remoteBuckets();
         for (int b = 0; b < buckets.count(); b++) {
-            int source = notFetched.get(b)
+            int source = remoteBuckets.get(b)
                     ? context.exchange().sender(context.index(), b)
                     : context.plan().sources()[b];
             if (buckets.isUpdating(b) || (source >= 0 && buckets.isLoading(b))) {
                 continue;
             }
-            if (context.keeps(b)) {
-                if (!buckets.hasState(b, progress.decided())) {
-                    loadOrRequest(source, b, loadStates, missing, Item.state(progress.decided(), b));
+            if (context.updatesLocally(b)) {
+                if (!buckets.hasState(b, progress.decidedStep())) {
+                    loadOrRequest(source, b, loadStates, missing, Item.state(progress.decidedStep(), b));
                 }
-            } else if (!buckets.hasWeights(b, progress.decided())) {
-                loadOrRequest(source, b, loadWeights, missing, Item.weights(progress.decided(), b));
+            } else if (!buckets.hasWeights(b, progress.decidedStep())) {
+                loadOrRequest(source, b, loadWeights, missing, Item.weights(progress.decidedStep(), b));
             }
         }
         if (startLoads) {
@@ -60,15 +60,15 @@ final class CatchUp {
                 port.load(context.generation(), context.plan().base(), loadStates, loadWeights);
             }
         }
-        missing.ask(port);
-        repair.onRequestSent(nowNs);
+        missing.sendRequests(port);
+        resendTimer.onRequestSent(nowNs);
     }
 
     /**
      * Returns the checkpoint buckets that this machine does not download, because none of its members holds them. Their
      * weights come from peers, as they do after an optimizer step.
      */
-    private BitSet notFetched() {
+    private BitSet remoteBuckets() {
         if (context.plan().base().source() != Base.Source.CHECKPOINT) {
             return new BitSet();
         }
@@ -94,13 +94,13 @@ final class CatchUp {
     boolean isComplete() {
         return !buckets.isUpdating()
                 && !buckets.isLoading()
-                && buckets.withoutWeightsOf(progress.decided()).isEmpty()
-                && statesAtDecided();
+                && buckets.bucketsWithoutWeightsAt(progress.decidedStep()).isEmpty()
+                && hasAllOptimizerState();
     }
 
-    private boolean statesAtDecided() {
+    private boolean hasAllOptimizerState() {
         for (int b = 0; b < buckets.count(); b++) {
-            if (context.keeps(b) && !buckets.hasState(b, progress.decided())) {
+            if (context.updatesLocally(b) && !buckets.hasState(b, progress.decidedStep())) {
                 return false;
             }
         }

@@ -27,7 +27,7 @@ final class DeferredRequests {
     }
 
     /** Passes the requests for {@code step} to {@code send}, then drops them and all older ones. */
-    void applied(long step, BiConsumer<Integer, Item> send) {
+    void onApplied(long step, BiConsumer<Integer, Item> send) {
         for (Iterator<Request> iterator = requests.iterator(); iterator.hasNext(); ) {
             Request request = iterator.next();
             if (request.item.step() <= step) {

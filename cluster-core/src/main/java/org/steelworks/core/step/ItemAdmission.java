@@ -41,17 +41,17 @@ final class ItemAdmission {
     private boolean claimState(Item item, Phase phase) {
         int b = item.bucket();
         if (phase == Phase.STEPPING) {
-            return context.late().lacks(b)
-                    && item.step() == progress.decided()
-                    && buckets.hasWeights(b, progress.decided());
+            return context.stateFetcher().lacks(b)
+                    && item.step() == progress.decidedStep()
+                    && buckets.hasWeights(b, progress.decidedStep());
         }
         boolean accepted = phase == Phase.CATCHING_UP
                 && !buckets.isDraining()
-                && item.step() == progress.decided()
-                && context.keeps(b)
+                && item.step() == progress.decidedStep()
+                && context.updatesLocally(b)
                 && !buckets.isUpdating(b)
                 && !buckets.isLoading(b)
-                && !buckets.hasState(b, progress.decided());
+                && !buckets.hasState(b, progress.decidedStep());
         if (accepted) {
             buckets.invalidate(b);
         }
@@ -62,15 +62,15 @@ final class ItemAdmission {
         int b = item.bucket();
         // After sending Prepared, the member no longer needs these weights, and the next step's may be overwriting
         // them.
-        boolean lacks = phase == Phase.CATCHING_UP
-                ? !buckets.hasWeights(b, progress.decided())
-                : buckets.weights(b) < progress.decided() && !context.isPrepared();
+        boolean needsWeights = phase == Phase.CATCHING_UP
+                ? !buckets.hasWeights(b, progress.decidedStep())
+                : buckets.weightsVersion(b) < progress.decidedStep() && !context.isPrepared();
         // A pending update produces these weights itself, and would be applied on top of the received ones.
         boolean forDecidedStep =
-                item.step() == progress.decided() && lacks && !buckets.isUpdating(b) && !buckets.isLoading(b);
+                item.step() == progress.decidedStep() && needsWeights && !buckets.isUpdating(b) && !buckets.isLoading(b);
         boolean forCurrentStep =
                 item.step() == context.current().step && context.isPrepared() && !buckets.hasWeights(b, item.step());
-        boolean accepted = !buckets.isDraining() && (forDecidedStep || forCurrentStep) && !context.keeps(b);
+        boolean accepted = !buckets.isDraining() && (forDecidedStep || forCurrentStep) && !context.updatesLocally(b);
         if (accepted) {
             buckets.invalidate(b);
         }
@@ -79,20 +79,20 @@ final class ItemAdmission {
 
     /** Returns the items that this member is waiting for, by peer. */
     MissingItems missing() {
-        MissingItems missing = new MissingItems(context.members());
+        MissingItems missing = new MissingItems(context.memberCount());
         for (int b = 0; b < buckets.count(); b++) {
             int primary = context.primary(b);
-            if (!context.keeps(b) && !buckets.hasWeights(b, progress.decided()) && !context.isPrepared()) {
+            if (!context.updatesLocally(b) && !buckets.hasWeights(b, progress.decidedStep()) && !context.isPrepared()) {
                 missing.add(
-                        context.late().lacks(b) ? primary : context.exchange().sender(context.index(), b),
-                        Item.weights(progress.decided(), b));
+                        context.stateFetcher().lacks(b) ? primary : context.exchange().sender(context.index(), b),
+                        Item.weights(progress.decidedStep(), b));
             }
-            if (context.current().leaves != null) {
+            if (context.current().leafResults != null) {
                 reductions.addMissing(missing, b);
             }
         }
         if (context.isPrepared()) {
-            for (int peer = 0; peer < context.members(); peer++) {
+            for (int peer = 0; peer < context.memberCount(); peer++) {
                 if (!context.current().preparedBy(peer)) {
                     missing.add(peer, Item.prepared(context.current().step));
                 }

@@ -12,7 +12,7 @@ final class ItemSender {
     private final StepPort port;
     private final DeferredRequests deferredRequests = new DeferredRequests();
     /** The weights that the running optimizer step has already updated. */
-    private final Set<Item> updated = new HashSet<>();
+    private final Set<Item> updatedWeights = new HashSet<>();
 
     private Prepared lastPrepared;
 
@@ -23,24 +23,24 @@ final class ItemSender {
         this.port = port;
     }
 
-    void generationEnded() {
+    void onGenerationEnded() {
         deferredRequests.clear();
-        updated.clear();
+        updatedWeights.clear();
         lastPrepared = null;
     }
 
-    void sendPrepared(Prepared share) {
-        lastPrepared = share;
-        for (int peer = 0; peer < context.members(); peer++) {
+    void sendPrepared(Prepared prepared) {
+        lastPrepared = prepared;
+        for (int peer = 0; peer < context.memberCount(); peer++) {
             if (peer != context.index()) {
-                port.sendPrepared(peer, share);
+                port.sendPrepared(peer, prepared);
             }
         }
     }
 
     /** Sends a bucket's weights as soon as the optimizer has updated them. */
     void onUpdated(long step, int bucket) {
-        updated.add(Item.weights(step, bucket));
+        updatedWeights.add(Item.weights(step, bucket));
         sendWeights(step, bucket);
     }
 
@@ -57,7 +57,7 @@ final class ItemSender {
                 if (lastPrepared != null && lastPrepared.step() == item.step()) {
                     port.sendPrepared(peer, lastPrepared);
                 }
-            } else if (!sendIfAvailable(peer, item) && item.step() >= progress.decided()) {
+            } else if (!sendIfAvailable(peer, item) && item.step() >= progress.decidedStep()) {
                 deferredRequests.add(peer, item);
             }
         }
@@ -65,29 +65,29 @@ final class ItemSender {
 
     /** Answers requests that came before the update of {@code step} was done. */
     void onApplied(long step) {
-        updated.clear();
-        deferredRequests.applied(step, this::sendIfAvailable);
+        updatedWeights.clear();
+        deferredRequests.onApplied(step, this::sendIfAvailable);
     }
 
     private boolean sendIfAvailable(int peer, Item item) {
-        boolean available = has(item);
+        boolean available = isAvailable(item);
         if (available) {
             port.send(peer, item);
         }
         return available;
     }
 
-    private boolean has(Item item) {
+    private boolean isAvailable(Item item) {
         int b = item.bucket();
         if (b < 0 || b >= buckets.count()) {
             return false;
         }
         return switch (item.kind()) {
-            case GRADIENT -> context.current().ownRoots.contains(item);
+            case GRADIENT -> context.current().localRoots.contains(item);
             case REDUCED ->
                 item.step() == context.current().step
                         && context.current().reduced.get(b);
-            case WEIGHTS -> updated.contains(item) || (buckets.hasWeights(b, item.step()) && !buckets.isUpdating(b));
+            case WEIGHTS -> updatedWeights.contains(item) || (buckets.hasWeights(b, item.step()) && !buckets.isUpdating(b));
             case STATE -> buckets.hasState(b, item.step()) && !buckets.isUpdating(b);
             case PREPARED -> false;
         };

@@ -24,7 +24,7 @@ final class LateState {
     static final int MAX_STEPS_WITHOUT_PROGRESS = 3;
     private static final long RETRY_INTERVAL_NS = 400_000_000L;
 
-    private final BitSet lacking = new BitSet();
+    private final BitSet missingBuckets = new BitSet();
     /** The time of the last state request for each bucket, since the last decision. */
     private final Map<Integer, Long> requestedAtNs = new HashMap<>();
 
@@ -32,59 +32,59 @@ final class LateState {
     private int stepsWithoutProgress;
 
     /** @param hasState whether a bucket's state is at the plan's base step, or will be once pending updates finish */
-    void enter(GenerationPlan plan, int selfIndex, IntPredicate hasState) {
-        lacking.clear();
-        for (int b = 0; b < plan.generation().buckets(); b++) {
-            boolean late = plan.sources()[b] >= 0 && plan.generation().primary(b) != selfIndex && !hasState.test(b);
-            lacking.set(b, late && plan.generation().holds(selfIndex, b));
+    void enterGeneration(GenerationPlan plan, int selfIndex, IntPredicate hasState) {
+        missingBuckets.clear();
+        for (int b = 0; b < plan.generation().bucketCount(); b++) {
+            boolean needsFetch = plan.sources()[b] >= 0 && plan.generation().primary(b) != selfIndex && !hasState.test(b);
+            missingBuckets.set(b, needsFetch && plan.generation().holds(selfIndex, b));
         }
-        hadMissingState = !lacking.isEmpty();
+        hadMissingState = !missingBuckets.isEmpty();
         stepsWithoutProgress = 0;
         requestedAtNs.clear();
     }
 
     boolean lacks(int bucket) {
-        return lacking.get(bucket);
+        return missingBuckets.get(bucket);
     }
 
     boolean isComplete() {
-        return lacking.isEmpty();
+        return missingBuckets.isEmpty();
     }
 
     /** Returns whether this generation started with missing state and all of it has arrived. */
-    boolean settled() {
-        return hadMissingState && lacking.isEmpty();
+    boolean hasCaughtUp() {
+        return hadMissingState && missingBuckets.isEmpty();
     }
 
     /** Returns whether the next decision must wait for a bucket's state. */
     boolean blocksDecision() {
-        return !lacking.isEmpty() && stepsWithoutProgress >= MAX_STEPS_WITHOUT_PROGRESS;
+        return !missingBuckets.isEmpty() && stepsWithoutProgress >= MAX_STEPS_WITHOUT_PROGRESS;
     }
 
-    void decided() {
+    void onDecided() {
         stepsWithoutProgress++;
         requestedAtNs.clear();
     }
 
-    void arrived(int bucket) {
-        lacking.clear(bucket);
+    void onStateArrived(int bucket) {
+        missingBuckets.clear(bucket);
         stepsWithoutProgress = 0;
     }
 
     /**
      * Requests the last decided step's state of a few buckets from their primaries.
      *
-     * @param ready whether a bucket's weights are at that step
+     * @param hasWeights whether a bucket's weights are at that step
      */
-    void requestStates(GenerationPlan plan, long decided, IntPredicate ready, StepPort port, long nowNs) {
+    void requestStates(GenerationPlan plan, long decidedStep, IntPredicate hasWeights, StepPort port, long nowNs) {
         int inFlight = 0;
-        for (int b = lacking.nextSetBit(0); b >= 0 && inFlight < MAX_IN_FLIGHT; b = lacking.nextSetBit(b + 1)) {
-            if (ready.test(b)) {
+        for (int b = missingBuckets.nextSetBit(0); b >= 0 && inFlight < MAX_IN_FLIGHT; b = missingBuckets.nextSetBit(b + 1)) {
+            if (hasWeights.test(b)) {
                 inFlight++;
                 Long lastRequestNs = requestedAtNs.get(b);
                 if (lastRequestNs == null || nowNs - lastRequestNs >= RETRY_INTERVAL_NS) {
                     requestedAtNs.put(b, nowNs);
-                    port.requestItems(plan.generation().primary(b), List.of(Item.state(decided, b)));
+                    port.requestItems(plan.generation().primary(b), List.of(Item.state(decidedStep, b)));
                 }
             }
         }
@@ -93,7 +93,7 @@ final class LateState {
     /** Asks primaries for the weights after {@code step}, which they send as soon as they have them. */
     void requestWeights(GenerationPlan plan, long step, StepPort port) {
         Map<Integer, List<Item>> byPeer = new HashMap<>();
-        lacking.stream().forEach(b -> byPeer.computeIfAbsent(plan.generation().primary(b), peer -> new ArrayList<>())
+        missingBuckets.stream().forEach(b -> byPeer.computeIfAbsent(plan.generation().primary(b), peer -> new ArrayList<>())
                 .add(Item.weights(step, b)));
         byPeer.forEach((peer, items) -> {
             for (int from = 0; from < items.size(); from += MissingItems.MAX_ITEMS) {

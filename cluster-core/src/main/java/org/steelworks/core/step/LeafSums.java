@@ -4,17 +4,17 @@ package org.steelworks.core.step;
  * The per-leaf results of a leaf range, other than its gradient, in leaf order.
  *
  * @param losses each leaf's mean loss over its micro-batches, or its summed loss if the step normalises by token
- * @param targets each leaf's number of target tokens
- * @param figures the objective's summed logging metrics, a fixed number per leaf; empty for pretraining
+ * @param targetCounts each leaf's number of target tokens
+ * @param metrics the objective's summed logging metrics, a fixed number per leaf; empty for pretraining
  */
-public record LeafSums(double[] losses, long[] targets, double[] figures) {
+public record LeafSums(double[] losses, long[] targetCounts, double[] metrics) {
     /** Creates results without logging metrics. */
-    public LeafSums(double[] losses, long[] targets) {
-        this(losses, targets, new double[0]);
+    public LeafSums(double[] losses, long[] targetCounts) {
+        this(losses, targetCounts, new double[0]);
     }
 
     /** Returns the number of logging metrics per leaf. */
-    public int figuresPerLeaf() {
-        return losses.length == 0 ? 0 : figures.length / losses.length;
+    public int metricsPerLeaf() {
+        return losses.length == 0 ? 0 : metrics.length / losses.length;
     }
 }

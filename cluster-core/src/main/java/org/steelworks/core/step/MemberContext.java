@@ -12,27 +12,27 @@ import org.steelworks.core.leaf.LeafTree;
  * them.
  */
 final class MemberContext {
-    private final LateState late = new LateState();
+    private final LateState stateFetcher = new LateState();
     private GenerationPlan plan;
     private ExchangePlan exchange;
     private int index = -1;
     private StepState current;
     private StepState next;
 
-    void enter(GenerationPlan newPlan, Member self, LeafTree tree) {
+    void enterGeneration(GenerationPlan newPlan, Member self, LeafTree tree) {
         plan = newPlan;
         exchange = new ExchangePlan(newPlan.generation(), tree);
         index = newPlan.generation().indexOf(self);
     }
 
-    void startAfter(long decided) {
-        current = new StepState(decided + 1, members());
-        next = new StepState(decided + 2, members());
+    void startAfter(long decidedStep) {
+        current = new StepState(decidedStep + 1, memberCount());
+        next = new StepState(decidedStep + 2, memberCount());
     }
 
     void advance() {
         current = next;
-        next = new StepState(current.step + 1, members());
+        next = new StepState(current.step + 1, memberCount());
     }
 
     /** Returns the current plan, or null before the first generation. */
@@ -46,8 +46,8 @@ final class MemberContext {
     }
 
     /** Returns the fetcher of optimizer state that arrives in the background during training. */
-    LateState late() {
-        return late;
+    LateState stateFetcher() {
+        return stateFetcher;
     }
 
     /** Returns this member's index, or -1 if it is not in the plan. */
@@ -59,11 +59,11 @@ final class MemberContext {
         return plan == null ? 0 : plan.generation().number();
     }
 
-    int members() {
+    int memberCount() {
         return plan.generation().members().size();
     }
 
-    LeafRange range() {
+    LeafRange leafRange() {
         return plan.generation().ranges().get(index);
     }
 
@@ -72,7 +72,7 @@ final class MemberContext {
     }
 
     int[] primaryBuckets() {
-        return plan.generation().primaryOf(index);
+        return plan.generation().bucketsReducedBy(index);
     }
 
     boolean holds(int bucket) {
@@ -82,14 +82,14 @@ final class MemberContext {
     /**
      * Whether this member runs the optimizer on a bucket: it is a replica holder and has received the bucket's state.
      */
-    boolean keeps(int bucket) {
-        return holds(bucket) && !late.lacks(bucket);
+    boolean updatesLocally(int bucket) {
+        return holds(bucket) && !stateFetcher.lacks(bucket);
     }
 
-    BitSet keptBuckets() {
+    BitSet locallyUpdatedBuckets() {
         BitSet kept = new BitSet();
-        for (int b = 0; b < plan.generation().buckets(); b++) {
-            kept.set(b, keeps(b));
+        for (int b = 0; b < plan.generation().bucketCount(); b++) {
+            kept.set(b, updatesLocally(b));
         }
         return kept;
     }

@@ -13,8 +13,8 @@ final class MissingItems {
 
     private final List<List<Item>> byPeer = new ArrayList<>();
 
-    MissingItems(int members) {
-        for (int i = 0; i < members; i++) {
+    MissingItems(int memberCount) {
+        for (int i = 0; i < memberCount; i++) {
             byPeer.add(new ArrayList<>());
         }
     }
@@ -25,7 +25,7 @@ final class MissingItems {
         }
     }
 
-    void ask(StepPort port) {
+    void sendRequests(StepPort port) {
         for (int peer = 0; peer < byPeer.size(); peer++) {
             if (!byPeer.get(peer).isEmpty()) {
                 port.requestItems(peer, List.copyOf(byPeer.get(peer)));

@@ -36,23 +36,23 @@ public final class OutcomeRule {
      */
     public Outcome decide(long step, long appliedBefore, boolean skip, List<Prepared> prepared) {
         double[] losses = new double[spec.leaves()];
-        long targets = 0;
-        double[] figures = new double[0];
-        double[] squares = new double[spec.buckets()];
-        Digest128[] parts = new Digest128[spec.buckets()];
-        for (Prepared share : prepared) {
-            LeafSums leaves = share.leaves();
-            int metricsPerLeaf = leaves.figuresPerLeaf();
+        long targetCount = 0;
+        double[] metrics = new double[0];
+        double[] gradSquaredNormByBucket = new double[spec.buckets()];
+        Digest128[] bucketDigests = new Digest128[spec.buckets()];
+        for (Prepared message : prepared) {
+            LeafSums leaves = message.leaves();
+            int metricsPerLeaf = leaves.metricsPerLeaf();
             if (metricsPerLeaf > 0) {
-                figures = figures.length == 0 ? new double[metricsPerLeaf * losses.length] : figures;
+                metrics = metrics.length == 0 ? new double[metricsPerLeaf * losses.length] : metrics;
                 System.arraycopy(
-                        leaves.figures(), 0, figures, metricsPerLeaf * share.firstLeaf(), leaves.figures().length);
+                        leaves.metrics(), 0, metrics, metricsPerLeaf * message.firstLeaf(), leaves.metrics().length);
             }
-            System.arraycopy(leaves.losses(), 0, losses, share.firstLeaf(), leaves.losses().length);
-            targets += Arrays.stream(leaves.targets()).sum();
-            for (int i = 0; i < share.buckets().length; i++) {
-                squares[share.buckets()[i]] = share.squares()[i];
-                parts[share.buckets()[i]] = share.digests()[i];
+            System.arraycopy(leaves.losses(), 0, losses, message.firstLeaf(), leaves.losses().length);
+            targetCount += Arrays.stream(leaves.targetCounts()).sum();
+            for (int i = 0; i < message.buckets().length; i++) {
+                gradSquaredNormByBucket[message.buckets()[i]] = message.squares()[i];
+                bucketDigests[message.buckets()[i]] = message.digests()[i];
             }
         }
         double loss = 0;
@@ -61,16 +61,16 @@ public final class OutcomeRule {
         }
         // The reduced gradient is the mean over leaves. If leaf losses are sums, multiplying it by leaves / targets
         // gives the gradient of the per-token mean.
-        double divisor = spec.perToken() ? targets : spec.leaves();
+        double divisor = spec.perToken() ? targetCount : spec.leaves();
         loss /= divisor;
         double meanScale = spec.leaves() / divisor;
         double squaredNorm = 0;
-        for (double bucketSquare : squares) {
-            squaredNorm += bucketSquare;
+        for (double bucketSquaredNorm : gradSquaredNormByBucket) {
+            squaredNorm += bucketSquaredNorm;
         }
         double norm = StrictMath.sqrt(squaredNorm) * meanScale;
         boolean finite = Double.isFinite(loss) && Double.isFinite(norm);
-        double clip = spec.gradClip() > 0 ? Math.min(1.0, spec.gradClip() / (norm + CLIP_EPSILON)) : 1.0;
+        double clipCoefficient = spec.gradClip() > 0 ? Math.min(1.0, spec.gradClip() / (norm + CLIP_EPSILON)) : 1.0;
         boolean apply = finite && !skip;
         Decision decision = new Decision(
                 step,
@@ -78,25 +78,25 @@ public final class OutcomeRule {
                 apply ? appliedBefore + 1 : appliedBefore,
                 loss,
                 norm,
-                clip * meanScale,
+                clipCoefficient * meanScale,
                 spec.learningRate().applyAsDouble(step),
-                spec.digestFold().apply(parts),
+                spec.digestFold().apply(bucketDigests),
                 null,
                 null,
                 null,
-                sums(figures, losses.length));
+                sums(metrics, losses.length));
         String reason = Double.isFinite(loss) ? "gradient norm " + norm : "loss " + loss;
         return new Outcome(decision, finite, reason);
     }
 
     /** Sums each logging metric in leaf order. */
-    private static List<Double> sums(double[] figures, int leaves) {
-        int metricsPerLeaf = figures.length / leaves;
+    private static List<Double> sums(double[] metrics, int leaves) {
+        int metricsPerLeaf = metrics.length / leaves;
         List<Double> sums = new ArrayList<>();
-        for (int figure = 0; figure < metricsPerLeaf; figure++) {
+        for (int metric = 0; metric < metricsPerLeaf; metric++) {
             double sum = 0;
             for (int leaf = 0; leaf < leaves; leaf++) {
-                sum += figures[leaf * metricsPerLeaf + figure];
+                sum += metrics[leaf * metricsPerLeaf + metric];
             }
             sums.add(sum);
         }
@@ -105,15 +105,15 @@ public final class OutcomeRule {
 
     /** Returns the digest of the weights before the prepared step, or null if the frames carry no weight digests. */
     Digest128 weightsDigest(List<Prepared> prepared) {
-        Digest128[] parts = new Digest128[spec.buckets()];
-        for (Prepared share : prepared) {
-            if (share.weightsDigests().length != share.buckets().length) {
+        Digest128[] bucketDigests = new Digest128[spec.buckets()];
+        for (Prepared message : prepared) {
+            if (message.weightsDigests().length != message.buckets().length) {
                 return null;
             }
-            for (int i = 0; i < share.buckets().length; i++) {
-                parts[share.buckets()[i]] = share.weightsDigests()[i];
+            for (int i = 0; i < message.buckets().length; i++) {
+                bucketDigests[message.buckets()[i]] = message.weightsDigests()[i];
             }
         }
-        return spec.digestFold().apply(parts);
+        return spec.digestFold().apply(bucketDigests);
     }
 }

@@ -16,51 +16,51 @@ import org.steelworks.core.leaf.LeafTree;
  */
 final class Reductions {
     private final MemberContext context;
-    private final int buckets;
+    private final int bucketCount;
     private final StepPort port;
     /** The number of reductions running on the device. They sum in place in the buffers of received roots. */
-    private int running;
+    private int runningCount;
     /** The number of running reductions from older generations. No root may be accepted until they finish. */
-    private int stale;
+    private int staleCount;
 
-    Reductions(MemberContext context, int buckets, StepPort port) {
+    Reductions(MemberContext context, int bucketCount, StepPort port) {
         this.context = context;
-        this.buckets = buckets;
+        this.bucketCount = bucketCount;
         this.port = port;
     }
 
-    void generationEnded() {
-        stale = running;
+    void onGenerationEnded() {
+        staleCount = runningCount;
     }
 
     /** Records that a reduction or partial sum has finished on the device, successfully or not. */
-    void ended() {
-        running--;
-        stale = Math.min(stale, running);
+    void onReductionEnded() {
+        runningCount--;
+        staleCount = Math.min(staleCount, runningCount);
     }
 
     /** Whether a peer's root is for this member, is still missing, and can be stored now. */
     boolean acceptsRoot(int peer, Item item) {
-        return stale == 0
+        return staleCount == 0
                 && context.exchange().receiver(peer, item.bucket(), item.node()) == context.index()
                 && !context.stateFor(item.step()).hasRoot(item.bucket(), item.node());
     }
 
-    void onOwnRoot(int bucket, LeafTree.Node node) {
+    void onLocalRoot(int bucket, LeafTree.Node node) {
         Item item = Item.gradient(context.current().step, bucket, node);
-        context.current().ownRoots.add(item);
+        context.current().localRoots.add(item);
         int receiver = context.exchange().receiver(context.index(), bucket, node);
         if (receiver == context.index()) {
             context.current().addRoot(bucket, node);
-            tryAdd(bucket);
+            tryReduce(bucket);
         } else {
             port.send(receiver, item);
         }
     }
 
-    void tryAddAll() {
-        for (int b = 0; b < buckets; b++) {
-            tryAdd(b);
+    void tryReduceAll() {
+        for (int b = 0; b < bucketCount; b++) {
+            tryReduce(b);
         }
     }
 
@@ -68,30 +68,30 @@ final class Reductions {
      * Starts a sum once its roots have arrived: the final reduction if this member is the bucket's primary, or the
      * machine's partial sum if it is the relay.
      */
-    void tryAdd(int bucket) {
+    void tryReduce(int bucket) {
         Set<LeafTree.Node> present = context.current().roots.get(bucket);
         if (present == null) {
             return;
         }
         if (context.primary(bucket) != context.index()) {
-            trySum(bucket, present);
+            tryRelaySum(bucket, present);
         } else if (!context.current().reducing.get(bucket)
-                && hasAll(present, context.exchange().gathered(bucket))) {
+                && hasAll(present, context.exchange().primaryInputs(bucket))) {
             context.current().reducing.set(bucket);
-            running++;
+            runningCount++;
             port.reduce(
                     context.generation(),
                     context.current().step,
                     bucket,
-                    context.exchange().gathered(bucket));
+                    context.exchange().primaryInputs(bucket));
         }
     }
 
-    private void trySum(int bucket, Set<LeafTree.Node> present) {
-        for (ExchangePlan.Sum sum : context.exchange().sums(context.index(), bucket)) {
+    private void tryRelaySum(int bucket, Set<LeafTree.Node> present) {
+        for (ExchangePlan.Sum sum : context.exchange().relaySums(context.index(), bucket)) {
             if (hasAll(present, sum.parts())
-                    && context.current().summing.add(Item.gradient(context.current().step, bucket, sum.node()))) {
-                running++;
+                    && context.current().startedRelaySums.add(Item.gradient(context.current().step, bucket, sum.node()))) {
+                runningCount++;
                 port.sum(context.generation(), context.current().step, bucket, sum);
             }
         }
@@ -103,28 +103,28 @@ final class Reductions {
 
     void onSummed(int bucket, LeafTree.Node node) {
         Item item = Item.gradient(context.current().step, bucket, node);
-        context.current().ownRoots.add(item);
+        context.current().localRoots.add(item);
         port.send(context.primary(bucket), item);
     }
 
     /** Records the squared norm and digest of a primary bucket's reduced gradient, and forwards the gradient. */
-    void onReduced(int bucket, double square, Digest128 digest) {
-        context.current().squares.put(bucket, square);
-        context.current().digests.put(bucket, digest);
+    void onReduced(int bucket, double squaredNorm, Digest128 digest) {
+        context.current().gradSquaredNormByBucket.put(bucket, squaredNorm);
+        context.current().gradientDigestByBucket.put(bucket, digest);
         forward(bucket);
     }
 
     /** Marks a bucket as reduced and sends it to the holders that get it from this member. */
     void forward(int bucket) {
         context.current().reduced.set(bucket);
-        for (int peer : context.exchange().reducedReceivers(context.index(), bucket)) {
+        for (int peer : context.exchange().reducedGradientReceivers(context.index(), bucket)) {
             port.send(peer, Item.reduced(context.current().step, bucket));
         }
     }
 
     /** Whether this member has the reduced gradient of each bucket that it holds. */
     boolean isComplete() {
-        for (int b = 0; b < buckets; b++) {
+        for (int b = 0; b < bucketCount; b++) {
             if (context.holds(b) && !context.current().reduced.get(b)) {
                 return false;
             }
@@ -136,19 +136,19 @@ final class Reductions {
     Prepared buildPrepared(Digest128[] weightDigests, ValidationLosses validationLosses) {
         StepState state = context.current();
         int[] primaryBuckets = context.primaryBuckets();
-        double[] squares = new double[primaryBuckets.length];
-        Digest128[] gradients = new Digest128[primaryBuckets.length];
+        double[] gradSquaredNorms = new double[primaryBuckets.length];
+        Digest128[] gradientDigests = new Digest128[primaryBuckets.length];
         for (int i = 0; i < primaryBuckets.length; i++) {
-            squares[i] = state.squares.get(primaryBuckets[i]);
-            gradients[i] = state.digests.get(primaryBuckets[i]);
+            gradSquaredNorms[i] = state.gradSquaredNormByBucket.get(primaryBuckets[i]);
+            gradientDigests[i] = state.gradientDigestByBucket.get(primaryBuckets[i]);
         }
         return new Prepared(
                 state.step,
                 primaryBuckets,
-                squares,
-                gradients,
-                context.range().from(),
-                state.leaves,
+                gradSquaredNorms,
+                gradientDigests,
+                context.leafRange().from(),
+                state.leafResults,
                 weightDigests,
                 validationLosses);
     }
@@ -157,9 +157,9 @@ final class Reductions {
     void addMissing(MissingItems missing, int bucket) {
         boolean primary = context.primary(bucket) == context.index();
         if (primary && !context.current().reducing.get(bucket)) {
-            addMissing(missing, bucket, context.exchange().gathered(bucket));
+            addMissing(missing, bucket, context.exchange().primaryInputs(bucket));
         }
-        for (ExchangePlan.Sum sum : context.exchange().sums(context.index(), bucket)) {
+        for (ExchangePlan.Sum sum : context.exchange().relaySums(context.index(), bucket)) {
             addMissing(missing, bucket, sum.parts());
         }
         if (!primary && context.holds(bucket) && !context.current().reduced.get(bucket)) {

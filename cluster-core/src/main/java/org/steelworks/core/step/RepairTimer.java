@@ -8,24 +8,24 @@ final class RepairTimer {
     static final long INITIAL_DELAY_NS = 50_000_000L;
     static final long MAX_DELAY_NS = 400_000_000L;
 
-    private long waitNs = INITIAL_DELAY_NS;
-    private long sinceNs;
+    private long delayNs = INITIAL_DELAY_NS;
+    private long waitingSinceNs;
 
     void reset(long nowNs) {
-        waitNs = INITIAL_DELAY_NS;
-        sinceNs = nowNs;
+        delayNs = INITIAL_DELAY_NS;
+        waitingSinceNs = nowNs;
     }
 
-    void progress(long nowNs) {
+    void onProgress(long nowNs) {
         reset(nowNs);
     }
 
-    boolean due(long nowNs) {
-        return nowNs - sinceNs >= waitNs;
+    boolean isDue(long nowNs) {
+        return nowNs - waitingSinceNs >= delayNs;
     }
 
     void onRequestSent(long nowNs) {
-        sinceNs = nowNs;
-        waitNs = Math.min(MAX_DELAY_NS, waitNs * 2);
+        waitingSinceNs = nowNs;
+        delayNs = Math.min(MAX_DELAY_NS, delayNs * 2);
     }
 }

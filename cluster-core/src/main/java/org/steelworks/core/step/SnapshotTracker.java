@@ -18,17 +18,17 @@ final class SnapshotTracker {
         requestedStep = -1;
     }
 
-    void name(long timedStep) {
+    void request(long timedStep) {
         requestedStep = timedStep;
     }
 
-    boolean isRequested(long ofStep) {
-        return ofStep == requestedStep;
+    boolean isRequested(long snapshotStep) {
+        return snapshotStep == requestedStep;
     }
 
     /** Returns whether this step's snapshot is in progress or done, and began in generation {@code minGeneration} or later. */
-    boolean has(long ofStep, long minGeneration) {
-        return step == ofStep && generation >= minGeneration;
+    boolean has(long snapshotStep, long minGeneration) {
+        return step == snapshotStep && generation >= minGeneration;
     }
 
     /** Returns whether a snapshot from before generation {@code minGeneration} is still being written. */
@@ -40,9 +40,9 @@ final class SnapshotTracker {
         return writing;
     }
 
-    void begin(long ofStep, long inGeneration) {
-        step = ofStep;
-        generation = inGeneration;
+    void begin(long snapshotStep, long snapshotGeneration) {
+        step = snapshotStep;
+        generation = snapshotGeneration;
         writing = true;
     }
 

@@ -51,10 +51,10 @@ public final class StepMachine {
     private final Member self;
     private final LeafTree tree;
     private final StepSpec spec;
-    private final OutcomeRule outcomes;
+    private final OutcomeRule outcomeRule;
     private final StepPort port;
     private final MemberContext context = new MemberContext();
-    private final RepairTimer repair = new RepairTimer();
+    private final RepairTimer resendTimer = new RepairTimer();
     private final UnrecordedSteps unrecorded = new UnrecordedSteps();
     private final WeightDigests digests = new WeightDigests();
     private final ValidationTracker validation = new ValidationTracker();
@@ -69,7 +69,7 @@ public final class StepMachine {
     private final StepReports reports;
 
     private Phase phase = Phase.IDLE;
-    private long stoppedThrough;
+    private long lastStoppedGeneration;
     private long stepStartNs;
     private long nextHeartbeatNs = Long.MIN_VALUE;
 
@@ -81,11 +81,11 @@ public final class StepMachine {
         this.self = self;
         this.spec = spec;
         this.tree = new LeafTree(spec.leaves());
-        this.outcomes = new OutcomeRule(spec);
+        this.outcomeRule = new OutcomeRule(spec);
         this.port = port;
         this.buckets = new BucketVersions(spec.buckets());
         this.progress = new StepProgress(buckets, unrecorded, validation, port);
-        this.catchUp = new CatchUp(context, progress, buckets, repair, port);
+        this.catchUp = new CatchUp(context, progress, buckets, resendTimer, port);
         this.blocks = new BlockWindow(context, port);
         this.reductions = new Reductions(context, buckets.count(), port);
         this.admission = new ItemAdmission(context, progress, buckets, reductions);
@@ -98,7 +98,7 @@ public final class StepMachine {
     }
 
     public long decided() {
-        return progress.decided();
+        return progress.decidedStep();
     }
 
     /** Number of the generation this member is in or was last in; 0 before the first. */
@@ -118,11 +118,11 @@ public final class StepMachine {
 
     /** Version of a bucket's compute weights; -1 while they are being replaced. */
     public long weightVersion(int bucket) {
-        return buckets.weights(bucket);
+        return buckets.weightsVersion(bucket);
     }
 
     /** The only place where the phase changes. */
-    private void enter(Phase next) {
+    private void setPhase(Phase next) {
         phase = next;
         if (next == Phase.STOPPED) {
             port.cancelCompute();
@@ -136,39 +136,39 @@ public final class StepMachine {
 
     // ---- inputs from the coordinator
 
-    /** Stops this member's work in generation {@code number} and earlier. Idempotent. */
-    public StopReport onStop(long number) {
-        stoppedThrough = Math.max(stoppedThrough, number);
-        if (phase != Phase.IDLE && generation() <= stoppedThrough && phase != Phase.STOPPED) {
-            enter(Phase.STOPPED);
+    /** Stops this member's work in generation {@code generationNumber} and earlier. Idempotent. */
+    public StopReport onStop(long generationNumber) {
+        lastStoppedGeneration = Math.max(lastStoppedGeneration, generationNumber);
+        if (phase != Phase.IDLE && generation() <= lastStoppedGeneration && phase != Phase.STOPPED) {
+            setPhase(Phase.STOPPED);
         }
-        return progress.report();
+        return progress.stopReport();
     }
 
-    BitSet held() {
-        return progress.held();
+    BitSet heldBuckets() {
+        return progress.heldBuckets();
     }
 
     /** Enters the plan's generation; idempotent, older plans are ignored. */
     public void onPlan(GenerationPlan newPlan, long nowNs) {
-        long number = newPlan.generation().number();
-        if (number == generation() && (phase == Phase.STEPPING || phase == Phase.FINISHING)) {
-            port.report(new StepNotice.Ready(number));
+        long generationNumber = newPlan.generation().number();
+        if (generationNumber == generation() && (phase == Phase.STEPPING || phase == Phase.FINISHING)) {
+            port.report(new StepNotice.Ready(generationNumber));
             return;
         }
-        if (number <= generation() || number <= stoppedThrough) {
+        if (generationNumber <= generation() || generationNumber <= lastStoppedGeneration) {
             return;
         }
         boolean computing = phase == Phase.STEPPING;
-        boolean outdated = newPlan.data().outdates(progress.report());
-        reductions.generationEnded();
-        sender.generationEnded();
-        context.enter(newPlan, self, tree);
+        boolean outdated = newPlan.data().outdates(progress.stopReport());
+        reductions.onGenerationEnded();
+        sender.onGenerationEnded();
+        context.enterGeneration(newPlan, self, tree);
         if (computing) {
             port.cancelCompute();
         }
         if (context.index() < 0) {
-            enter(Phase.IDLE);
+            setPhase(Phase.IDLE);
             return;
         }
         progress.adoptBase(newPlan, outdated);
@@ -178,20 +178,20 @@ public final class StepMachine {
         if (snapshots.isStale(newPlan.savesSince())) {
             port.cancelSnapshot();
         }
-        context.late().enter(newPlan, context.index(), held()::get);
+        context.stateFetcher().enterGeneration(newPlan, context.index(), heldBuckets()::get);
         onRecorded(newPlan.recordedThrough());
-        context.startAfter(progress.decided());
-        reports.generationBegins();
+        context.startAfter(progress.decidedStep());
+        reports.onGenerationStarted();
         blocks.clear();
-        enter(Phase.CATCHING_UP);
-        repair.reset(nowNs);
+        setPhase(Phase.CATCHING_UP);
+        resendTimer.reset(nowNs);
         catchUp.fetchMissing(nowNs, true);
         checkCaughtUp(nowNs);
     }
 
     /** Called when the coordinator has written all steps through {@code step} to the ledger and metrics. */
     public void onRecorded(long step) {
-        unrecorded.recorded(step);
+        unrecorded.markRecorded(step);
     }
 
     /**
@@ -200,26 +200,26 @@ public final class StepMachine {
      */
     public void onSave(long generation, long step) {
         if (generation == generation()
-                && step > progress.decided()
-                && (step > progress.prepared() || !snapshots.isWriting())) {
-            snapshots.name(step);
+                && step > progress.decidedStep()
+                && (step > progress.preparedStep() || !snapshots.isWriting())) {
+            snapshots.request(step);
         }
     }
 
     // ---- catching up
 
     private void checkCaughtUp(long nowNs) {
-        if (phase != Phase.CATCHING_UP || !catchUp.isComplete() || waitsForSnapshot()) {
+        if (phase != Phase.CATCHING_UP || !catchUp.isComplete() || isBlockedOnSnapshot()) {
             return;
         }
         GenerationPlan plan = context.plan();
-        long decided = progress.decided();
-        enter(decided >= plan.lastStep() ? Phase.FINISHING : Phase.STEPPING);
+        long decided = progress.decidedStep();
+        setPhase(decided >= plan.lastStep() ? Phase.FINISHING : Phase.STEPPING);
         port.report(new StepNotice.Ready(generation()));
         // Joining members copy state from their peers, so check that the existing replicas agree.
         boolean compareReplicas =
-                plan.base().source() == Base.Source.MEMBERS && context.members() > 1 && phase == Phase.STEPPING;
-        digest(progress.isDigested(spec) || compareReplicas);
+                plan.base().source() == Base.Source.MEMBERS && context.memberCount() > 1 && phase == Phase.STEPPING;
+        digest(progress.isWeightsDigestDue(spec) || compareReplicas);
         // A recorded step was already validated. The initial weights count as validated once step 1 is recorded.
         boolean unrecordedBase = decided == 0
                 ? plan.recordedThrough() <= 0
@@ -229,11 +229,11 @@ public final class StepMachine {
             validation.skipRest();
         }
         if (mustSaveBase()) {
-            snapshot();
+            startSnapshot();
         }
         tryValidate();
         if (phase == Phase.FINISHING) {
-            reports.finished();
+            reports.reportFinished();
         } else {
             beginStep(nowNs);
         }
@@ -241,29 +241,29 @@ public final class StepMachine {
 
     private boolean mustSaveBase() {
         return context.plan().snapshotBase()
-                && !snapshots.has(progress.decided(), context.plan().savesSince());
+                && !snapshots.has(progress.decidedStep(), context.plan().savesSince());
     }
 
-    private boolean savesAfter(long step) {
+    private boolean isSnapshotDue(long step) {
         return spec.snapshotDue().test(step) || snapshots.isRequested(step);
     }
 
     /** Whether this member is blocked until the running snapshot finishes. */
-    private boolean waitsForSnapshot() {
+    private boolean isBlockedOnSnapshot() {
         return snapshots.isWriting()
                 && switch (phase) {
                     case CATCHING_UP -> mustSaveBase();
-                    case STEPPING -> savesAfter(context.current().step);
+                    case STEPPING -> isSnapshotDue(context.current().step);
                     case FINISHING -> true;
                     case IDLE, STOPPED -> false;
                 };
     }
 
-    private void snapshot() {
+    private void startSnapshot() {
         int[] primaryBuckets = context.primaryBuckets();
         if (primaryBuckets.length > 0) {
-            snapshots.begin(progress.decided(), generation());
-            port.snapshot(generation(), progress.decided(), progress.appliedSteps(), primaryBuckets);
+            snapshots.begin(progress.decidedStep(), generation());
+            port.snapshot(generation(), progress.decidedStep(), progress.appliedSteps(), primaryBuckets);
         }
     }
 
@@ -275,31 +275,31 @@ public final class StepMachine {
     }
 
     private void scheduleValidation(boolean unrecorded) {
-        boolean due = unrecorded && spec.validationDue().test(progress.decided());
+        boolean due = unrecorded && spec.validationDue().test(progress.decidedStep());
         validation.assign(
-                due ? ValidationLosses.share(spec.validationBatches(), context.index(), context.members()) : null);
+                due ? ValidationLosses.batchRange(spec.validationBatches(), context.index(), context.memberCount()) : null);
     }
 
     /** Starts a due validation once all weights are at the decided step. */
     private void tryValidate() {
         boolean ready = phase == Phase.STEPPING || phase == Phase.FINISHING;
         if (ready
-                && validation.due()
+                && validation.canStart()
                 && !buckets.isUpdating()
                 && awaitedWeights().isEmpty()) {
-            port.validate(generation(), progress.decided(), validation.begin());
+            port.validate(generation(), progress.decidedStep(), validation.begin());
         }
     }
 
     /** Handles the loss of one validation batch, computed with the weights of {@code step}. */
     public void onValidated(long generation, long step, int batch, double loss, long nowNs) {
-        if (generation != generation() || step != progress.decided() || !validation.done(batch, loss)) {
+        if (generation != generation() || step != progress.decidedStep() || !validation.recordLoss(batch, loss)) {
             return;
         }
-        repair.reset(nowNs);
+        resendTimer.reset(nowNs);
         tryValidate();
         if (phase == Phase.FINISHING) {
-            reports.finished();
+            reports.reportFinished();
         } else if (phase == Phase.STEPPING) {
             stepStartNs = nowNs;
             tryCompute(nowNs);
@@ -311,19 +311,19 @@ public final class StepMachine {
             digests.clear();
             return;
         }
-        IntStream copies =
-                buckets.statesOf(progress.decided()).stream().filter(b -> context.primary(b) != context.index());
-        port.digestWeights(generation(), progress.decided(), digests.begin(context.primaryBuckets(), copies));
+        IntStream replicaBuckets =
+                buckets.bucketsWithStateAt(progress.decidedStep()).stream().filter(b -> context.primary(b) != context.index());
+        port.digestWeights(generation(), progress.decidedStep(), digests.begin(context.primaryBuckets(), replicaBuckets));
     }
 
     /** Handles the requested bucket digests of the weights after {@code step}. */
     public void onDigested(long generation, long step, Digest128[] bucketDigests, long nowNs) {
-        if (generation != generation() || step != progress.decided() || !digests.outstanding()) {
+        if (generation != generation() || step != progress.decidedStep() || !digests.isPending()) {
             return;
         }
         digests.complete(bucketDigests);
         if (phase == Phase.FINISHING) {
-            reports.finished();
+            reports.reportFinished();
         } else {
             tryPrepare(nowNs);
         }
@@ -331,17 +331,17 @@ public final class StepMachine {
 
     /** Returns the buckets whose weights for the decided step have not arrived yet. */
     private BitSet awaitedWeights() {
-        return buckets.withoutWeightsOf(progress.decided());
+        return buckets.bucketsWithoutWeightsAt(progress.decidedStep());
     }
 
     /** Handles a bucket loaded from the base. An earlier generation with the same base may have requested it. */
-    public void onLoaded(int bucket, boolean state, long nowNs) {
+    public void onLoaded(int bucket, boolean withState, long nowNs) {
         if (endWrite(nowNs)) {
             return;
         }
-        buckets.loaded(bucket, state, progress.decided());
-        if (state) {
-            context.late().arrived(bucket);
+        buckets.finishLoad(bucket, withState, progress.decidedStep());
+        if (withState) {
+            context.stateFetcher().onStateArrived(bucket);
         }
         checkCaughtUp(nowNs);
     }
@@ -349,7 +349,7 @@ public final class StepMachine {
     /** Records the end of a write. Returns true if its result was invalidated in the meantime. */
     private boolean endWrite(long nowNs) {
         boolean invalidated = buckets.isDraining();
-        if (buckets.writeEnded() && phase == Phase.CATCHING_UP) {
+        if (buckets.finishWrite() && phase == Phase.CATCHING_UP) {
             catchUp.fetchMissing(nowNs, true);
             checkCaughtUp(nowNs);
         }
@@ -360,10 +360,10 @@ public final class StepMachine {
 
     private void beginStep(long nowNs) {
         stepStartNs = nowNs;
-        repair.reset(nowNs);
+        resendTimer.reset(nowNs);
         blocks.request();
         tryCompute(nowNs);
-        tryAddAll();
+        tryReduceAll();
     }
 
     /** Called when a leaf's tokens have arrived. */
@@ -378,24 +378,24 @@ public final class StepMachine {
         StepState current = context.current();
         boolean canCompute = phase == Phase.STEPPING
                 && !current.computing
-                && !validation.outstanding()
+                && !validation.hasPendingBatches()
                 && !buckets.isUpdating()
                 && !unrecorded.isFull()
                 && current.step <= context.plan().lastStep();
-        if (canCompute && blocks.arePresent()) {
+        if (canCompute && blocks.hasCurrentStep()) {
             current.computing = true;
-            current.computingNs = nowNs;
-            current.blocksWaitNs = current.blocksMissedNs < 0 ? 0 : nowNs - current.blocksMissedNs;
-            port.compute(generation(), current.step, context.range(), awaitedWeights());
-        } else if (canCompute && current.blocksMissedNs < 0) {
-            current.blocksMissedNs = nowNs;
+            current.computeStartNs = nowNs;
+            current.dataWaitNs = current.waitingForDataSinceNs < 0 ? 0 : nowNs - current.waitingForDataSinceNs;
+            port.compute(generation(), current.step, context.leafRange(), awaitedWeights());
+        } else if (canCompute && current.waitingForDataSinceNs < 0) {
+            current.waitingForDataSinceNs = nowNs;
         }
     }
 
     /** Called when a bucket's partial gradient sum over one subtree of this member's leaves is ready. */
     public void onRootReady(long generation, long step, int bucket, LeafTree.Node node) {
         if (isComputing(generation, step)) {
-            reductions.onOwnRoot(bucket, node);
+            reductions.onLocalRoot(bucket, node);
         }
     }
 
@@ -404,33 +404,33 @@ public final class StepMachine {
         if (!isComputing(generation, step)) {
             return;
         }
-        context.current().leaves = leaves;
-        reports.computed(nowNs - context.current().computingNs);
-        repair.reset(nowNs);
+        context.current().leafResults = leaves;
+        reports.reportComputed(nowNs - context.current().computeStartNs);
+        resendTimer.reset(nowNs);
         tryPrepare(nowNs);
     }
 
-    private void tryAddAll() {
+    private void tryReduceAll() {
         if (phase == Phase.STEPPING) {
-            reductions.tryAddAll();
+            reductions.tryReduceAll();
         }
     }
 
     /** Called when this relay has summed its machine's roots, so the sum can be sent to the primary. */
     public void onSummed(long generation, long step, int bucket, LeafTree.Node node) {
-        reductions.ended();
+        reductions.onReductionEnded();
         if (isComputing(generation, step)) {
             reductions.onSummed(bucket, node);
         }
     }
 
     /** Called when one of this member's primary buckets has been reduced. */
-    public void onReduced(long generation, long step, int bucket, double square, Digest128 digest, long nowNs) {
-        reductions.ended();
+    public void onReduced(long generation, long step, int bucket, double squaredNorm, Digest128 digest, long nowNs) {
+        reductions.onReductionEnded();
         if (!isComputing(generation, step)) {
             return;
         }
-        reductions.onReduced(bucket, square, digest);
+        reductions.onReduced(bucket, squaredNorm, digest);
         tryPrepare(nowNs);
     }
 
@@ -440,30 +440,30 @@ public final class StepMachine {
      * next generation.
      */
     public void onReductionLost() {
-        reductions.ended();
+        reductions.onReductionEnded();
     }
 
     private void tryPrepare(long nowNs) {
         if (phase != Phase.STEPPING
-                || context.current().leaves == null
-                || digests.outstanding()
+                || context.current().leafResults == null
+                || digests.isPending()
                 || context.isPrepared()
-                || context.late().blocksDecision()
-                || waitsForSnapshot()
+                || context.stateFetcher().blocksDecision()
+                || isBlockedOnSnapshot()
                 || !reductions.isComplete()) {
             return;
         }
-        Prepared share = reductions.buildPrepared(digests.primaryDigests(), validation.losses());
-        context.current().prepared[context.index()] = share;
+        Prepared prepared = reductions.buildPrepared(digests.primaryDigests(), validation.losses());
+        context.current().prepared[context.index()] = prepared;
         // Only held buckets will be updated, so drop other optimizer state left over from older generations.
-        buckets.keepStateOf(context::holds);
-        if (progress.decided() == context.plan().base().step()) {
+        buckets.retainState(context::holds);
+        if (progress.decidedStep() == context.plan().base().step()) {
             port.retainState(context.plan().generation().heldBy(context.index()));
         }
-        progress.prepare(context.current().step, generation());
-        repair.reset(nowNs);
-        sender.sendPrepared(share);
-        context.late().requestWeights(context.plan(), context.current().step, port);
+        progress.markPrepared(context.current().step, generation());
+        resendTimer.reset(nowNs);
+        sender.sendPrepared(prepared);
+        context.stateFetcher().requestWeights(context.plan(), context.current().step, port);
         tryDecide(nowNs);
     }
 
@@ -472,28 +472,28 @@ public final class StepMachine {
             return;
         }
         StepState current = context.current();
-        List<Prepared> shares = Arrays.asList(current.prepared);
-        if (reports.copyDiffers(shares)) {
+        List<Prepared> preparedMessages = Arrays.asList(current.prepared);
+        if (reports.reportReplicaMismatch(preparedMessages)) {
             return;
         }
         boolean skipped = context.plan().skipStep() == current.step;
-        OutcomeRule.Outcome outcome = outcomes.decide(current.step, progress.appliedSteps(), skipped, shares);
+        OutcomeRule.Outcome outcome = outcomeRule.decide(current.step, progress.appliedSteps(), skipped, preparedMessages);
         if (!outcome.finite() && !skipped) {
-            reports.nonFinite(outcome);
+            reports.reportNonFinite(outcome);
             return;
         }
         Double validationLoss =
-                ValidationLosses.mean(shares.stream().map(Prepared::validation).toList());
+                ValidationLosses.mean(preparedMessages.stream().map(Prepared::validation).toList());
         unrecorded.addMeasurements(
-                progress.decided(), progress.isDigested(spec) ? outcomes.weightsDigest(shares) : null, validationLoss);
-        Decision outcomeDecision = progress.decided() == 0
+                progress.decidedStep(), progress.isWeightsDigestDue(spec) ? outcomeRule.weightsDigest(preparedMessages) : null, validationLoss);
+        Decision outcomeDecision = progress.decidedStep() == 0
                 ? outcome.decision().withValidationLossBefore(validationLoss)
                 : outcome.decision();
         long durationNs = nowNs - stepStartNs;
-        progress.decide(current.step, generation(), outcomeDecision);
-        reports.stable();
-        context.late().decided();
-        progress.apply(new StableStep(outcomeDecision, durationNs, current.blocksWaitNs), context.keptBuckets());
+        progress.markDecided(current.step, generation(), outcomeDecision);
+        reports.reportStable();
+        context.stateFetcher().onDecided();
+        progress.apply(new StableStep(outcomeDecision, durationNs, current.dataWaitNs), context.locallyUpdatedBuckets());
         // Request validation now, not after the update. A member without buckets has no update and would start the next
         // step first.
         scheduleValidation(true);
@@ -504,7 +504,7 @@ public final class StepMachine {
         context.advance();
         blocks.dropOld();
         stepStartNs = nowNs;
-        repair.reset(nowNs);
+        resendTimer.reset(nowNs);
         if (context.current().step <= context.plan().lastStep()) {
             blocks.request();
         }
@@ -515,7 +515,7 @@ public final class StepMachine {
      * updating.
      */
     public void onUpdated(long step, int bucket) {
-        if (phase == Phase.STEPPING && step == progress.decided()) {
+        if (phase == Phase.STEPPING && step == progress.decidedStep()) {
             sender.onUpdated(step, bucket);
         }
     }
@@ -531,33 +531,33 @@ public final class StepMachine {
         if (endWrite(nowNs)) {
             return;
         }
-        buckets.updated(updated, lost, step);
+        buckets.finishUpdate(updated, lost, step);
         sender.onApplied(step);
         if (phase == Phase.CATCHING_UP) {
             catchUp.fetchMissing(nowNs, false);
             checkCaughtUp(nowNs);
-        } else if (phase == Phase.STEPPING && step == progress.decided() && lost.isEmpty()) {
+        } else if (phase == Phase.STEPPING && step == progress.decidedStep() && lost.isEmpty()) {
             afterUpdate(step, nowNs);
         }
     }
 
     private void afterUpdate(long step, long nowNs) {
         // Digest the weights before they are overwritten.
-        digest(progress.isDigested(spec));
-        if (savesAfter(step)) {
-            snapshot();
+        digest(progress.isWeightsDigestDue(spec));
+        if (isSnapshotDue(step)) {
+            startSnapshot();
         }
-        if (progress.decided() >= context.plan().lastStep()) {
-            enter(Phase.FINISHING);
+        if (progress.decidedStep() >= context.plan().lastStep()) {
+            setPhase(Phase.FINISHING);
             tryValidate();
-            reports.finished();
+            reports.reportFinished();
             return;
         }
-        if (context.late().settled()) {
+        if (context.stateFetcher().hasCaughtUp()) {
             port.report(new StepNotice.Settled(generation()));
         }
         tryCompute(nowNs);
-        tryAddAll();
+        tryReduceAll();
     }
 
     // ---- frames from peers
@@ -584,8 +584,8 @@ public final class StepMachine {
     /** Called while items are arriving, to postpone resend requests. */
     public void onArriving(long nowNs) {
         // A background state transfer does not show that the step's own items are arriving.
-        if (phase != Phase.STEPPING || context.late().isComplete()) {
-            repair.progress(nowNs);
+        if (phase != Phase.STEPPING || context.stateFetcher().isComplete()) {
+            resendTimer.onProgress(nowNs);
         }
     }
 
@@ -596,7 +596,7 @@ public final class StepMachine {
         }
         int b = item.bucket();
         if (item.kind() != ItemKind.STATE || phase == Phase.CATCHING_UP) {
-            repair.progress(nowNs);
+            resendTimer.onProgress(nowNs);
         }
         switch (item.kind()) {
             case GRADIENT -> {
@@ -604,7 +604,7 @@ public final class StepMachine {
                 if (state.step == item.step()) {
                     state.addRoot(b, item.node());
                     if (phase == Phase.STEPPING) {
-                        reductions.tryAdd(b);
+                        reductions.tryReduce(b);
                     }
                 }
             }
@@ -616,7 +616,7 @@ public final class StepMachine {
             }
             case WEIGHTS -> {
                 buckets.setWeightsVersion(b, item.step());
-                if (item.step() == progress.decided()) {
+                if (item.step() == progress.decidedStep()) {
                     port.weightsArrived(b);
                 }
                 sender.sendWeights(item.step(), b);
@@ -625,7 +625,7 @@ public final class StepMachine {
             }
             case STATE -> {
                 buckets.setStateVersion(b, item.step());
-                context.late().arrived(b);
+                context.stateFetcher().onStateArrived(b);
                 checkCaughtUp(nowNs);
                 tryPrepare(nowNs);
             }
@@ -633,12 +633,12 @@ public final class StepMachine {
         }
     }
 
-    public void onPrepared(int peer, Prepared share, long nowNs) {
-        if (!claim(peer, Item.prepared(share.step()))) {
+    public void onPrepared(int peer, Prepared prepared, long nowNs) {
+        if (!claim(peer, Item.prepared(prepared.step()))) {
             return;
         }
-        context.stateFor(share.step()).prepared[peer] = share;
-        repair.progress(nowNs);
+        context.stateFor(prepared.step()).prepared[peer] = prepared;
+        resendTimer.onProgress(nowNs);
         tryDecide(nowNs);
     }
 
@@ -657,57 +657,57 @@ public final class StepMachine {
             nextHeartbeatNs = nowNs + HEARTBEAT_NS;
             port.report(heartbeat());
         }
-        if (phase == Phase.CATCHING_UP && repair.due(nowNs)) {
+        if (phase == Phase.CATCHING_UP && resendTimer.isDue(nowNs)) {
             catchUp.fetchMissing(nowNs, false);
         } else if (phase == Phase.STEPPING) {
             tickStepping(nowNs);
-        } else if (phase == Phase.FINISHING && repair.due(nowNs)) {
-            repair.onRequestSent(nowNs);
+        } else if (phase == Phase.FINISHING && resendTimer.isDue(nowNs)) {
+            resendTimer.onRequestSent(nowNs);
             if (validation.isScheduled()) {
-                admission.missing().ask(port);
+                admission.missing().sendRequests(port);
             }
-            reports.finished();
-        } else if (phase == Phase.STOPPED && repair.due(nowNs)) {
+            reports.reportFinished();
+        } else if (phase == Phase.STOPPED && resendTimer.isDue(nowNs)) {
             // If the coordinator died after sending Stop, the new coordinator still treats this generation as running.
-            repair.onRequestSent(nowNs);
+            resendTimer.onRequestSent(nowNs);
             port.report(new StepNotice.Overdue(generation(), context.current().step, List.of()));
         }
     }
 
     private StepNotice.Heartbeat heartbeat() {
-        Progress device = port.progress();
+        Progress deviceProgress = port.progress();
         boolean stepping = phase == Phase.STEPPING
                 && context.current().step <= context.plan().lastStep();
-        if (device.activity() == Activity.IDLE && waitsForSnapshot()) {
-            device = device.withActivity(Activity.SAVING);
-        } else if (device.activity() == Activity.IDLE && stepping && !blocks.arePresent()) {
-            device = device.withActivity(Activity.WAITING_FOR_DATA);
+        if (deviceProgress.activity() == Activity.IDLE && isBlockedOnSnapshot()) {
+            deviceProgress = deviceProgress.withActivity(Activity.SAVING);
+        } else if (deviceProgress.activity() == Activity.IDLE && stepping && !blocks.hasCurrentStep()) {
+            deviceProgress = deviceProgress.withActivity(Activity.WAITING_FOR_DATA);
         }
         boolean inGeneration = phase == Phase.STEPPING || phase == Phase.FINISHING;
         long savedThrough = inGeneration
-                ? snapshots.savedThrough(buckets.isUpdating() ? progress.decided() - 1 : progress.decided())
+                ? snapshots.savedThrough(buckets.isUpdating() ? progress.decidedStep() - 1 : progress.decidedStep())
                 : -1;
-        boolean waits = inGeneration && !device.activity().isWork() && (stepping || validation.due());
+        boolean isWaitingForPeers = inGeneration && !deviceProgress.activity().isWork() && (stepping || validation.canStart());
         return new StepNotice.Heartbeat(
-                generation(), device, savedThrough, waits ? admission.missing().peers() : List.of());
+                generation(), deviceProgress, savedThrough, isWaitingForPeers ? admission.missing().peers() : List.of());
     }
 
     private void tickStepping(long nowNs) {
         if (context.current().step > context.plan().lastStep()) {
             return;
         }
-        if (repair.due(nowNs)) {
-            repair.onRequestSent(nowNs);
-            admission.missing().ask(port);
-            if (!blocks.arePresent()) {
+        if (resendTimer.isDue(nowNs)) {
+            resendTimer.onRequestSent(nowNs);
+            admission.missing().sendRequests(port);
+            if (!blocks.hasCurrentStep()) {
                 blocks.request();
             }
         }
-        reports.repeatStable(nowNs);
+        reports.resendStable(nowNs);
         tryCompute(nowNs);
         if (!context.isPrepared()) {
-            long decided = progress.decided();
-            context.late().requestStates(context.plan(), decided, b -> buckets.hasWeights(b, decided), port, nowNs);
+            long decided = progress.decidedStep();
+            context.stateFetcher().requestStates(context.plan(), decided, b -> buckets.hasWeights(b, decided), port, nowNs);
         }
     }
 }

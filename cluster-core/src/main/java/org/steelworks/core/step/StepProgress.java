@@ -14,13 +14,13 @@ final class StepProgress {
     private final ValidationTracker validation;
     private final StepPort port;
 
-    private long decided = -1;
+    private long decidedStep = -1;
     private long appliedSteps;
-    private long decidedIn;
-    private long prepared = -1;
-    private long preparedIn;
+    private long decidedGeneration;
+    private long preparedStep = -1;
+    private long preparedGeneration;
     /** The newest generation whose base was adopted, or 0 before the first. */
-    private long enteredIn;
+    private long enteredGeneration;
 
     private Decision decision;
     /** The checkpoint or initial weights that buckets were last loaded from, or null. */
@@ -33,12 +33,12 @@ final class StepProgress {
         this.port = port;
     }
 
-    long decided() {
-        return decided;
+    long decidedStep() {
+        return decidedStep;
     }
 
-    long prepared() {
-        return prepared;
+    long preparedStep() {
+        return preparedStep;
     }
 
     long appliedSteps() {
@@ -47,25 +47,25 @@ final class StepProgress {
 
     /** The last decided step, or null if this member does not know its decision. */
     StableStep lastStep() {
-        boolean known = decision != null && decision.step() == decided;
-        return known ? unrecorded.lastOr(decided, decision).of(decision) : null;
+        boolean known = decision != null && decision.step() == decidedStep;
+        return known ? unrecorded.lastOrUnmeasured(decidedStep, decision).withDecision(decision) : null;
     }
 
     /** Whether a weights digest is due for the last decided step. */
-    boolean isDigested(StepSpec spec) {
-        return decided > 0 && decided % spec.weightsDigestEvery() == 0;
+    boolean isWeightsDigestDue(StepSpec spec) {
+        return decidedStep > 0 && decidedStep % spec.weightsDigestEvery() == 0;
     }
 
-    StopReport report() {
+    StopReport stopReport() {
         return new StopReport(
-                decided,
+                decidedStep,
                 appliedSteps,
-                decidedIn,
-                prepared,
-                preparedIn,
-                held(),
-                decided < 0 ? new BitSet() : buckets.expectedWeightsOf(decided),
-                enteredIn,
+                decidedGeneration,
+                preparedStep,
+                preparedGeneration,
+                heldBuckets(),
+                decidedStep < 0 ? new BitSet() : buckets.bucketsExpectingWeightsAt(decidedStep),
+                enteredGeneration,
                 decision,
                 unrecorded.decisions());
     }
@@ -73,8 +73,8 @@ final class StepProgress {
     /**
      * Returns the buckets whose optimizer state will be at the last decided step once pending updates and loads finish.
      */
-    BitSet held() {
-        return decided < 0 ? new BitSet() : buckets.expectedStatesOf(decided);
+    BitSet heldBuckets() {
+        return decidedStep < 0 ? new BitSet() : buckets.bucketsExpectingStateAt(decidedStep);
     }
 
     /**
@@ -84,44 +84,44 @@ final class StepProgress {
      */
     void adoptBase(GenerationPlan plan, boolean outdated) {
         Base base = plan.base();
-        long target = base.step();
+        long baseStep = base.step();
         boolean fromMembers = base.source() == Base.Source.MEMBERS;
         Decision baseDecision = plan.decision();
         boolean missedDecision =
-                !outdated && decided == target - 1 && prepared == target && preparedIn == plan.decidedIn();
+                !outdated && decidedStep == baseStep - 1 && preparedStep == baseStep && preparedGeneration == plan.decidedIn();
         if (fromMembers && missedDecision && baseDecision != null) {
-            apply(StableStep.unmeasured(baseDecision), buckets.statesOf(decided));
-            decidedIn = plan.decidedIn();
-        } else if (!fromMembers || decided != target || outdated) {
+            apply(StableStep.unmeasured(baseDecision), buckets.bucketsWithStateAt(decidedStep));
+            decidedGeneration = plan.decidedIn();
+        } else if (!fromMembers || decidedStep != baseStep || outdated) {
             // Finished and pending loads of an earlier generation stay valid if the base is the same.
-            if (decided != target || outdated || !base.equals(loadedFrom)) {
+            if (decidedStep != baseStep || outdated || !base.equals(loadedFrom)) {
                 buckets.invalidateAll();
                 validation.reset();
             }
             loadedFrom = fromMembers ? null : base;
             decision = baseDecision;
-            decidedIn = plan.decidedIn();
+            decidedGeneration = plan.decidedIn();
             unrecorded.clear();
         }
-        decided = target;
-        prepared = target;
-        enteredIn = plan.generation().number();
+        decidedStep = baseStep;
+        preparedStep = baseStep;
+        enteredGeneration = plan.generation().number();
         appliedSteps = base.appliedSteps();
-        if (baseDecision != null && target > plan.recordedThrough() && unrecorded.last() < target) {
+        if (baseDecision != null && baseStep > plan.recordedThrough() && unrecorded.last() < baseStep) {
             decision = baseDecision;
-            decidedIn = plan.decidedIn();
+            decidedGeneration = plan.decidedIn();
             unrecorded.add(StableStep.unmeasured(baseDecision));
         }
     }
 
-    void prepare(long step, long generation) {
-        prepared = step;
-        preparedIn = generation;
+    void markPrepared(long step, long generation) {
+        preparedStep = step;
+        preparedGeneration = generation;
     }
 
-    void decide(long step, long generation, Decision outcome) {
-        decided = step;
-        decidedIn = generation;
+    void markDecided(long step, long generation, Decision outcome) {
+        decidedStep = step;
+        decidedGeneration = generation;
         appliedSteps = outcome.appliedSteps();
     }
 

@@ -18,7 +18,7 @@ final class StepReports {
     private final ValidationTracker validation;
     private final StepPort port;
     /** The minimum compute time per step since the last speed report. */
-    private long leavesNs = Long.MAX_VALUE;
+    private long minComputeNs = Long.MAX_VALUE;
 
     private long stableSentNs;
 
@@ -39,21 +39,21 @@ final class StepReports {
         this.port = port;
     }
 
-    void generationBegins() {
-        leavesNs = Long.MAX_VALUE;
+    void onGenerationStarted() {
+        minComputeNs = Long.MAX_VALUE;
     }
 
     /** Reports the speed of this member every few steps, and any wait for data. */
-    void computed(long durationNs) {
+    void reportComputed(long durationNs) {
         // Member 0 reports its data wait as part of its stable steps.
-        if (context.index() != 0 && context.current().blocksWaitNs > 0) {
+        if (context.index() != 0 && context.current().dataWaitNs > 0) {
             port.report(new StepNotice.Waited(
-                    context.generation(), context.current().step, context.current().blocksWaitNs));
+                    context.generation(), context.current().step, context.current().dataWaitNs));
         }
-        leavesNs = Math.min(leavesNs, durationNs);
-        if (context.members() > 1 && context.current().step % SPEED_REPORT_INTERVAL == 0) {
-            port.report(new StepNotice.Computed(context.generation(), context.current().step, leavesNs));
-            leavesNs = Long.MAX_VALUE;
+        minComputeNs = Math.min(minComputeNs, durationNs);
+        if (context.memberCount() > 1 && context.current().step % SPEED_REPORT_INTERVAL == 0) {
+            port.report(new StepNotice.Computed(context.generation(), context.current().step, minComputeNs));
+            minComputeNs = Long.MAX_VALUE;
         }
     }
 
@@ -61,34 +61,34 @@ final class StepReports {
      * Reports the stable steps, from member 0 only. A step is stable, and can no longer be lost, once every Prepared of
      * the next step has arrived.
      */
-    void stable() {
+    void reportStable() {
         if (context.index() != 0) {
             return;
         }
         port.report(new StepNotice.Stable(
-                context.generation(), progress.decided(), unrecorded.through(progress.decided() - 1)));
+                context.generation(), progress.decidedStep(), unrecorded.through(progress.decidedStep() - 1)));
     }
 
-    void repeatStable(long nowNs) {
+    void resendStable(long nowNs) {
         if (nowNs - stableSentNs > RESEND_STABLE_NS) {
             stableSentNs = nowNs;
-            stable();
+            reportStable();
         }
     }
 
     /** Reports the first replica whose digest differs from its primary's, and returns whether there is one. */
-    boolean copyDiffers(List<Prepared> shares) {
-        for (int peer = 0; peer < shares.size(); peer++) {
-            int bucket = digests.firstMismatch(shares.get(peer));
+    boolean reportReplicaMismatch(List<Prepared> preparedMessages) {
+        for (int peer = 0; peer < preparedMessages.size(); peer++) {
+            int bucket = digests.firstMismatch(preparedMessages.get(peer));
             if (bucket >= 0) {
-                port.report(new StepNotice.Differs(context.generation(), progress.decided(), bucket, peer));
+                port.report(new StepNotice.Differs(context.generation(), progress.decidedStep(), bucket, peer));
                 return true;
             }
         }
         return false;
     }
 
-    void nonFinite(OutcomeRule.Outcome outcome) {
+    void reportNonFinite(OutcomeRule.Outcome outcome) {
         if (!context.current().reportedNonFinite) {
             context.current().reportedNonFinite = true;
             port.report(new StepNotice.NonFinite(
@@ -100,17 +100,17 @@ final class StepReports {
     }
 
     /** Reports the last step once its digests and its validation are complete. */
-    void finished() {
-        if (digests.outstanding() || validation.outstanding()) {
+    void reportFinished() {
+        if (digests.isPending() || validation.hasPendingBatches()) {
             return;
         }
-        stable();
+        reportStable();
         port.report(new StepNotice.Finished(
                 context.generation(),
-                progress.decided(),
+                progress.decidedStep(),
                 progress.lastStep(),
                 Arrays.stream(context.primaryBuckets()).boxed().toList(),
-                progress.isDigested(spec) ? List.of(digests.primaryDigests()) : List.of(),
+                progress.isWeightsDigestDue(spec) ? List.of(digests.primaryDigests()) : List.of(),
                 validation.losses()));
     }
 }

@@ -14,28 +14,28 @@ final class StepState {
     /** The partial gradient sums (subtree roots) available for each bucket, whether computed locally or received. */
     final Map<Integer, Set<LeafTree.Node>> roots = new HashMap<>();
     /** The subtree roots that this member computed or summed, and can resend. */
-    final Set<Item> ownRoots = new HashSet<>();
+    final Set<Item> localRoots = new HashSet<>();
     /** The relay sums that this member has started or finished. */
-    final Set<Item> summing = new HashSet<>();
+    final Set<Item> startedRelaySums = new HashSet<>();
 
     final BitSet reducing = new BitSet();
     final BitSet reduced = new BitSet();
-    final Map<Integer, Double> squares = new HashMap<>();
-    final Map<Integer, Digest128> digests = new HashMap<>();
+    final Map<Integer, Double> gradSquaredNormByBucket = new HashMap<>();
+    final Map<Integer, Digest128> gradientDigestByBucket = new HashMap<>();
     final Prepared[] prepared;
     boolean computing;
-    long computingNs;
+    long computeStartNs;
     /** The time at which the step became blocked only on token blocks, or negative if it has not. */
-    long blocksMissedNs = -1;
+    long waitingForDataSinceNs = -1;
     /** How long the step waited for token blocks. */
-    long blocksWaitNs;
+    long dataWaitNs;
 
-    LeafSums leaves;
+    LeafSums leafResults;
     boolean reportedNonFinite;
 
-    StepState(long step, int members) {
+    StepState(long step, int memberCount) {
         this.step = step;
-        this.prepared = new Prepared[members];
+        this.prepared = new Prepared[memberCount];
     }
 
     void addRoot(int bucket, LeafTree.Node node) {
@@ -52,8 +52,8 @@ final class StepState {
     }
 
     boolean allPrepared() {
-        for (Prepared share : prepared) {
-            if (share == null) {
+        for (Prepared message : prepared) {
+            if (message == null) {
                 return false;
             }
         }

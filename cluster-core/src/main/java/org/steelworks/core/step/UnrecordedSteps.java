@@ -32,7 +32,7 @@ final class UnrecordedSteps {
     }
 
     /** Drops the steps through {@code step}, which are now in the ledger and metrics. */
-    void recorded(long step) {
+    void markRecorded(long step) {
         while (!steps.isEmpty() && steps.peekFirst().step() <= step) {
             steps.removeFirst();
         }
@@ -52,7 +52,7 @@ final class UnrecordedSteps {
     }
 
     /** Returns the newest step if it is {@code step}, or else an unmeasured step built from the decision. */
-    StableStep lastOr(long step, Decision decision) {
+    StableStep lastOrUnmeasured(long step, Decision decision) {
         return last() == step ? steps.peekLast() : StableStep.unmeasured(decision);
     }
 

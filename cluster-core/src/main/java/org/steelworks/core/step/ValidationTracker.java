@@ -13,12 +13,12 @@ import org.steelworks.core.leaf.LeafRange;
 final class ValidationTracker {
     private final Map<Integer, Double> lossByBatch = new HashMap<>();
     /** The batches that this member has to report, or null if no validation is due. */
-    private LeafRange share;
+    private LeafRange assignedBatches;
 
-    private LeafRange running;
+    private LeafRange runningBatches;
     private boolean skipped;
     /** All assigned batches before this index have a cached loss. */
-    private int next;
+    private int nextBatch;
 
     /** Clears the cached losses because the weights have changed. */
     void reset() {
@@ -32,69 +32,69 @@ final class ValidationTracker {
      * @param batches the batches for the current generation, or null if no validation is due
      */
     void assign(LeafRange batches) {
-        share = batches;
-        next = batches == null ? 0 : batches.from();
-        running = null;
+        assignedBatches = batches;
+        nextBatch = batches == null ? 0 : batches.from();
+        runningBatches = null;
         skipped = false;
     }
 
     /** Skips the remaining batches because the run is stopping. */
     void skipRest() {
-        skipped = outstanding();
+        skipped = hasPendingBatches();
     }
 
     /** Whether the members validate the last decided step, even if this one has no batches or has finished them. */
     boolean isScheduled() {
-        return share != null;
+        return assignedBatches != null;
     }
 
     /** Whether batches are still to be computed and none is running. */
-    boolean due() {
-        return running == null && outstanding();
+    boolean canStart() {
+        return runningBatches == null && hasPendingBatches();
     }
 
-    boolean outstanding() {
-        return share != null && !skipped && (running != null || firstUnknown() < share.to());
+    boolean hasPendingBatches() {
+        return assignedBatches != null && !skipped && (runningBatches != null || firstUncachedBatch() < assignedBatches.to());
     }
 
-    private int firstUnknown() {
-        while (next < share.to() && lossByBatch.containsKey(next)) {
-            next++;
+    private int firstUncachedBatch() {
+        while (nextBatch < assignedBatches.to() && lossByBatch.containsKey(nextBatch)) {
+            nextBatch++;
         }
-        return next;
+        return nextBatch;
     }
 
     /** Starts the first range of batches whose losses are not known. */
     LeafRange begin() {
-        int from = firstUnknown();
+        int from = firstUncachedBatch();
         int to = from;
-        while (to < share.to() && !lossByBatch.containsKey(to)) {
+        while (to < assignedBatches.to() && !lossByBatch.containsKey(to)) {
             to++;
         }
-        running = new LeafRange(from, to);
-        return running;
+        runningBatches = new LeafRange(from, to);
+        return runningBatches;
     }
 
     /** Records a batch's loss. Returns whether it completes the running range. */
-    boolean done(int batch, double loss) {
-        if (running == null) {
+    boolean recordLoss(int batch, double loss) {
+        if (runningBatches == null) {
             return false;
         }
         lossByBatch.put(batch, loss);
-        running = batch == running.to() - 1 ? null : running;
-        return running == null;
+        runningBatches = batch == runningBatches.to() - 1 ? null : runningBatches;
+        return runningBatches == null;
     }
 
     /** Returns the losses of the assigned batches. Call only when none is outstanding. */
     ValidationLosses losses() {
-        if (share == null) {
+        if (assignedBatches == null) {
             return ValidationLosses.NONE;
         }
         return skipped
                 ? ValidationLosses.SKIPPED
                 : new ValidationLosses(
-                        share.from(),
-                        IntStream.range(share.from(), share.to())
+                        assignedBatches.from(),
+                        IntStream.range(assignedBatches.from(), assignedBatches.to())
                                 .mapToObj(lossByBatch::get)
                                 .toList());
     }

@@ -17,37 +17,37 @@ final class WeightDigests {
     private Digest128[] primaryDigests = NONE;
     private int[] requestedBuckets = {};
     private int primaryCount;
-    private boolean outstanding;
+    private boolean isPending;
 
     /** Discards the digests of an earlier step. */
     void clear() {
         primaryDigests = NONE;
         replicaDigests.clear();
-        outstanding = false;
+        isPending = false;
     }
 
     /**
      * Starts a new round of digests.
      *
-     * @param primary this member's primary buckets
-     * @param copied the buckets that it holds as replicas
+     * @param primaryBuckets this member's primary buckets
+     * @param replicaBuckets the buckets that it holds as replicas
      * @return all these buckets, in the order in which their digests are expected
      */
-    int[] begin(int[] primary, IntStream copied) {
+    int[] begin(int[] primaryBuckets, IntStream replicaBuckets) {
         clear();
-        outstanding = true;
-        primaryCount = primary.length;
-        requestedBuckets = IntStream.concat(Arrays.stream(primary), copied).toArray();
+        isPending = true;
+        primaryCount = primaryBuckets.length;
+        requestedBuckets = IntStream.concat(Arrays.stream(primaryBuckets), replicaBuckets).toArray();
         return requestedBuckets;
     }
 
     /** Returns whether digests are still being computed. */
-    boolean outstanding() {
-        return outstanding;
+    boolean isPending() {
+        return isPending;
     }
 
     void complete(Digest128... digests) {
-        outstanding = false;
+        isPending = false;
         primaryDigests = Arrays.copyOf(digests, primaryCount);
         for (int i = primaryCount; i < digests.length; i++) {
             replicaDigests.put(requestedBuckets[i], digests[i]);
@@ -59,12 +59,12 @@ final class WeightDigests {
         return primaryDigests;
     }
 
-    /** Returns the first bucket whose replica differs from the primary's digest in {@code share}, or -1. */
-    int firstMismatch(Prepared share) {
-        for (int i = 0; i < share.weightsDigests().length; i++) {
-            Digest128 copy = replicaDigests.get(share.buckets()[i]);
-            if (copy != null && !copy.equals(share.weightsDigests()[i])) {
-                return share.buckets()[i];
+    /** Returns the first bucket whose replica differs from the primary's digest in {@code prepared}, or -1. */
+    int firstMismatch(Prepared prepared) {
+        for (int i = 0; i < prepared.weightsDigests().length; i++) {
+            Digest128 replicaDigest = replicaDigests.get(prepared.buckets()[i]);
+            if (replicaDigest != null && !replicaDigest.equals(prepared.weightsDigests()[i])) {
+                return prepared.buckets()[i];
             }
         }
         return -1;

@@ -10,40 +10,40 @@ import org.steelworks.core.frame.FrameKey;
  */
 final class Arrival {
     final FrameKey key;
-    final int total;
+    final int totalBytes;
 
     /** The item's bytes received in complete records. Accessed only on the connection's thread. */
-    int received;
+    int receivedBytes;
 
     /** The destination buffer, or null if the item is to be discarded. */
-    private volatile ByteBuffer memory;
+    private volatile ByteBuffer buffer;
 
-    Arrival(FrameKey key, int total) {
+    Arrival(FrameKey key, int totalBytes) {
         this.key = key;
-        this.total = total;
+        this.totalBytes = totalBytes;
     }
 
     void grant(ByteBuffer destination) {
-        memory = destination;
+        buffer = destination;
     }
 
     /** Revokes the destination buffer and returns it. */
     synchronized ByteBuffer revoke() {
-        ByteBuffer granted = memory;
-        memory = null;
+        ByteBuffer granted = buffer;
+        buffer = null;
         return granted;
     }
 
-    boolean isWanted() {
-        return memory != null;
+    boolean hasBuffer() {
+        return buffer != null;
     }
 
     /**
      * Returns a slice of the destination buffer, or null if there is no buffer. Valid only while the caller holds the
      * monitor.
      */
-    ByteBuffer part(int offset, int length) {
-        ByteBuffer granted = memory;
+    ByteBuffer slice(int offset, int length) {
+        ByteBuffer granted = buffer;
         return granted == null ? null : granted.slice(granted.position() + offset, length);
     }
 }

@@ -16,71 +16,71 @@ import org.steelworks.core.frame.FrameKey;
  */
 final class Arrivals {
     private final TcpSink sink;
-    private final Executor owner;
+    private final Executor ownerExecutor;
     private final int maxConnections;
     private final AtomicInteger connections = new AtomicInteger();
     private final AtomicLong reads = new AtomicLong();
     /** Keyed by {@link FrameKey#withoutSender}. Accessed only on the owner's thread. */
-    private final Map<FrameKey, Arrival> granted = new HashMap<>();
+    private final Map<FrameKey, Arrival> activeTransfers = new HashMap<>();
 
-    Arrivals(TcpSink sink, Executor owner, int maxConnections) {
+    Arrivals(TcpSink sink, Executor ownerExecutor, int maxConnections) {
         this.sink = sink;
-        this.owner = owner;
+        this.ownerExecutor = ownerExecutor;
         this.maxConnections = maxConnections;
     }
 
     // ---- the connections' threads
 
-    /** Counts a connection until {@link #leave}, and returns whether it is within the limit. */
-    boolean admit() {
+    /** Counts a connection until {@link #unregisterConnection}, and returns whether it is within the limit. */
+    boolean registerConnection() {
         return connections.incrementAndGet() <= maxConnections;
     }
 
-    void leave() {
+    void unregisterConnection() {
         connections.decrementAndGet();
     }
 
-    /** Requests a destination buffer from the sink, then runs {@code answered}. Both happen on the owner thread. */
-    void offer(Arrival arrival, Runnable answered) {
-        owner.execute(() -> {
-            ByteBuffer memory = isReceiving(arrival.key) ? null : sink.destination(arrival.key, arrival.total);
-            if (memory != null) {
-                granted.put(arrival.key.withoutSender(), arrival);
-                arrival.grant(memory);
+    /** Requests a destination buffer from the sink, then runs {@code callback}. Both happen on the owner thread. */
+    void requestBuffer(Arrival transfer, Runnable callback) {
+        ownerExecutor.execute(() -> {
+            ByteBuffer buffer = isReceiving(transfer.key) ? null : sink.destination(transfer.key, transfer.totalBytes);
+            if (buffer != null) {
+                activeTransfers.put(transfer.key.withoutSender(), transfer);
+                transfer.grant(buffer);
             }
-            answered.run();
+            callback.run();
         });
     }
 
-    void progressed() {
+    void recordRead() {
         reads.incrementAndGet();
     }
 
-    void ended(Arrival arrival, boolean complete) {
-        owner.execute(() -> end(arrival, complete));
+    void onTransferEnded(Arrival transfer, boolean complete) {
+        ownerExecutor.execute(() -> end(transfer, complete));
     }
 
     // ---- the owner's thread
 
-    private void end(Arrival arrival, boolean complete) {
-        if (!granted.remove(arrival.key.withoutSender(), arrival)) {
+    private void end(Arrival transfer, boolean complete) {
+        if (!activeTransfers.remove(transfer.key.withoutSender(), transfer)) {
             return;
         }
         if (complete) {
-            sink.onComplete(arrival.key, arrival.revoke());
+            sink.onComplete(transfer.key, transfer.revoke());
         } else {
-            sink.onAbandoned(arrival.key, arrival.revoke());
+            sink.onAbandoned(transfer.key, transfer.revoke());
         }
     }
 
     boolean isReceiving(FrameKey key) {
-        return !granted.isEmpty() && granted.containsKey(key.withoutSender());
+        return !activeTransfers.isEmpty() && activeTransfers.containsKey(key.withoutSender());
     }
 
     void abandon(Predicate<FrameKey> filter) {
-        for (Arrival arrival : List.copyOf(granted.values())) {
-            if (filter.test(arrival.key)) {
-                end(arrival, false);
+        for (Arrival transfer : List.copyOf(activeTransfers.values())) {
+            if (filter.test(transfer.key)) {
+                end(transfer, false);
             }
         }
     }

@@ -21,7 +21,7 @@ abstract class Connection implements IoThread.Handler {
     static final int STALL_TICKS = STALL_SECONDS * IoThread.TICKS_PER_SECOND;
 
     /** The maximum number of records that a connection transfers before the thread serves the next connection. */
-    static final int BURST = 4;
+    static final int MAX_RECORDS_PER_TURN = 4;
 
     private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
 
@@ -69,13 +69,13 @@ abstract class Connection implements IoThread.Handler {
         return closed;
     }
 
-    final void waitFor(int interest) {
+    final void setInterestOps(int interest) {
         key.interestOps(interest);
     }
 
     /** Reads the available bytes without blocking, and returns their count. */
-    final int read(ByteBuffer into) throws IOException {
-        int bytes = channel.read(into);
+    final int read(ByteBuffer destination) throws IOException {
+        int bytes = channel.read(destination);
         if (bytes < 0) {
             throw new EOFException("the other end closed the connection");
         }
@@ -83,7 +83,7 @@ abstract class Connection implements IoThread.Handler {
     }
 
     /** Writes a handshake message, which always fits the buffer of a new socket. */
-    final void writeWhole(ByteBuffer message) throws IOException {
+    final void writeFully(ByteBuffer message) throws IOException {
         channel.write(message);
         if (message.hasRemaining()) {
             throw new IOException("the socket has no room for the handshake");

@@ -11,20 +11,20 @@ import org.steelworks.core.frame.FrameKey;
 final class Departure {
     final FrameKey key;
     final ByteBuffer bytes;
-    final TcpLink.Done done;
+    final TcpLink.Done callback;
 
     /** The item's bytes already packed into records. Accessed only on the connection's thread. */
-    int sent;
+    int sentBytes;
 
     /** The stream offset at which the item's last record ends. Accessed only on the connection's thread. */
-    long end;
+    long endOffset;
 
     private volatile boolean cancelled;
 
-    Departure(FrameKey key, ByteBuffer bytes, TcpLink.Done done) {
+    Departure(FrameKey key, ByteBuffer bytes, TcpLink.Done callback) {
         this.key = key;
         this.bytes = bytes;
-        this.done = done;
+        this.callback = callback;
     }
 
     /** Cancels the send. The caller may overwrite the buffer as soon as this returns. */

@@ -28,34 +28,34 @@ final class Handshake {
     private static final int NONCE_BYTES = 16;
     private static final int PROOF_BYTES = 32;
 
-    static final int GREETING = MAGIC.length + NONCE_BYTES;
-    static final int REQUEST = NONCE_BYTES + PROOF_BYTES;
-    static final int ANSWER = PROOF_BYTES;
+    static final int GREETING_BYTES = MAGIC.length + NONCE_BYTES;
+    static final int REQUEST_BYTES = NONCE_BYTES + PROOF_BYTES;
+    static final int RESPONSE_BYTES = PROOF_BYTES;
 
-    private static final List<SecretKeySpec> PUBLIC = List.of(new SecretKeySpec(MAGIC, "HmacSHA256"));
-    private static final SecureRandom SOURCE = new SecureRandom();
+    private static final List<SecretKeySpec> DEFAULT_SECRETS = List.of(new SecretKeySpec(MAGIC, "HmacSHA256"));
+    private static final SecureRandom RANDOM = new SecureRandom();
 
     private static final byte SENDER = 1;
     private static final byte RECEIVER = 2;
     private static final byte RECORDS = 3;
 
     private final Supplier<List<SecretKeySpec>> secrets;
-    private final int stream;
+    private final int streamId;
     private final byte[] receiverNonce = new byte[NONCE_BYTES];
     private final byte[] senderNonce = new byte[NONCE_BYTES];
 
     /**
      * @param secrets the cluster's current secrets, or an empty list
-     * @param stream id of the receiving process
+     * @param streamId id of the receiving process
      */
-    Handshake(Supplier<List<SecretKeySpec>> secrets, int stream) {
+    Handshake(Supplier<List<SecretKeySpec>> secrets, int streamId) {
         this.secrets = secrets;
-        this.stream = stream;
+        this.streamId = streamId;
     }
 
     ByteBuffer greeting() {
-        SOURCE.nextBytes(receiverNonce);
-        return ByteBuffer.allocate(GREETING).put(MAGIC).put(receiverNonce).flip();
+        RANDOM.nextBytes(receiverNonce);
+        return ByteBuffer.allocate(GREETING_BYTES).put(MAGIC).put(receiverNonce).flip();
     }
 
     ByteBuffer request(ByteBuffer greeting) throws IOException {
@@ -63,21 +63,21 @@ final class Handshake {
             throw new IOException("another program listens on that port");
         }
         greeting.get(MAGIC.length, receiverNonce);
-        SOURCE.nextBytes(senderNonce);
-        return ByteBuffer.allocate(REQUEST).put(senderNonce).put(proof(SENDER)).flip();
+        RANDOM.nextBytes(senderNonce);
+        return ByteBuffer.allocate(REQUEST_BYTES).put(senderNonce).put(proof(SENDER)).flip();
     }
 
-    boolean accepts(ByteBuffer request) {
+    boolean verifyRequest(ByteBuffer request) {
         request.get(0, senderNonce);
-        return isProof(SENDER, request, NONCE_BYTES);
+        return isValidProof(SENDER, request, NONCE_BYTES);
     }
 
-    ByteBuffer answer(boolean accepted) {
-        return ByteBuffer.wrap(accepted ? proof(RECEIVER) : new byte[ANSWER]);
+    ByteBuffer response(boolean accepted) {
+        return ByteBuffer.wrap(accepted ? proof(RECEIVER) : new byte[RESPONSE_BYTES]);
     }
 
-    void verify(ByteBuffer answer) throws IOException {
-        if (!isProof(RECEIVER, answer, 0)) {
+    void verifyResponse(ByteBuffer response) throws IOException {
+        if (!isValidProof(RECEIVER, response, 0)) {
             throw new IOException("the process at that port has another data key, or is another worker");
         }
     }
@@ -85,25 +85,25 @@ final class Handshake {
     /**
      * Returns the cipher for this connection's records, or null if the cluster has no secret. Call after the handshake.
      */
-    RecordSeal seal() {
+    RecordSeal createCipher() {
         return secrets.get().isEmpty()
                 ? null
                 : new RecordSeal(secrets, (secret, epoch) -> new SecretKeySpec(mac(secret, RECORDS, epoch), "AES"));
     }
 
-    private List<SecretKeySpec> current() {
+    private List<SecretKeySpec> currentSecrets() {
         List<SecretKeySpec> configured = secrets.get();
-        return configured.isEmpty() ? PUBLIC : configured;
+        return configured.isEmpty() ? DEFAULT_SECRETS : configured;
     }
 
     private byte[] proof(byte role) {
-        return mac(current().get(0), role, 0);
+        return mac(currentSecrets().get(0), role, 0);
     }
 
-    private boolean isProof(byte role, ByteBuffer message, int offset) {
-        byte[] given = new byte[PROOF_BYTES];
-        message.get(offset, given);
-        return current().stream().anyMatch(secret -> MessageDigest.isEqual(given, mac(secret, role, 0)));
+    private boolean isValidProof(byte role, ByteBuffer message, int offset) {
+        byte[] receivedProof = new byte[PROOF_BYTES];
+        message.get(offset, receivedProof);
+        return currentSecrets().stream().anyMatch(secret -> MessageDigest.isEqual(receivedProof, mac(secret, role, 0)));
     }
 
     /** The input is longer than the salts from which UDP frames derive their keys, so the two never share a key. */
@@ -116,7 +116,7 @@ final class Handshake {
             mac.update(receiverNonce);
             mac.update(senderNonce);
             return mac.doFinal(ByteBuffer.allocate(Integer.BYTES + Long.BYTES)
-                    .putInt(stream)
+                    .putInt(streamId)
                     .putLong(epoch)
                     .array());
         } catch (GeneralSecurityException e) {

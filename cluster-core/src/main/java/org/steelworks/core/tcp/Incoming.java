@@ -17,36 +17,36 @@ final class Incoming extends Connection {
             ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(RecordHeader.MAX_BODY));
 
     private final Arrivals arrivals;
-    private final RecordSeal seal;
+    private final RecordSeal cipher;
     private final ByteBuffer headerBytes = ByteBuffer.allocate(RecordHeader.LENGTH);
     private final ByteBuffer acknowledgement = ByteBuffer.allocate(Long.BYTES).limit(0);
     /**
      * The partially received items. Slot 0 holds step data, and slot 1 holds optimizer state, whose transfer step data
      * can preempt.
      */
-    private final Arrival[] unfinished = new Arrival[2];
+    private final Arrival[] partialItems = new Arrival[2];
 
-    private ByteBuffer sealedBody;
-    private long records;
+    private ByteBuffer encryptedBody;
+    private long recordCount;
     /** The header of the record whose body is being read, or null. */
     private RecordHeader header;
 
     private int bodyBytes;
-    private boolean waitsForOwner;
-    private long consumed;
-    private long acknowledged;
-    private long consumedAtTick;
+    private boolean awaitingBuffer;
+    private long bytesRead;
+    private long bytesAcknowledged;
+    private long bytesReadAtLastTick;
     private int idleTicks;
 
-    /** @param seal the record cipher, or null if encryption is off */
-    Incoming(IoThread thread, Arrivals arrivals, RecordSeal seal) {
+    /** @param cipher the record cipher, or null if encryption is off */
+    Incoming(IoThread thread, Arrivals arrivals, RecordSeal cipher) {
         super(thread);
         this.arrivals = arrivals;
-        this.seal = seal;
+        this.cipher = cipher;
     }
 
     void start(SocketChannel socket) throws IOException {
-        boolean admitted = arrivals.admit();
+        boolean admitted = arrivals.registerConnection();
         attach(socket, SelectionKey.OP_READ);
         if (!admitted) {
             throw new IOException("this worker has as many connections as steel.aeron.stream-sessions allows");
@@ -55,7 +55,7 @@ final class Incoming extends Connection {
 
     @Override
     public void onReady() throws IOException {
-        for (int i = 0; i < BURST && !waitsForOwner; i++) {
+        for (int i = 0; i < MAX_RECORDS_PER_TURN && !awaitingBuffer; i++) {
             if ((header == null && !readHeader()) || !readBody()) {
                 return;
             }
@@ -69,96 +69,96 @@ final class Incoming extends Connection {
 
     /** Returns whether the body can be read now. */
     private boolean readHeader() throws IOException {
-        consumed += read(headerBytes);
+        bytesRead += read(headerBytes);
         if (headerBytes.hasRemaining()) {
             return false;
         }
-        header = RecordHeader.decode(headerBytes.clear().array(), records++, seal);
+        header = RecordHeader.decode(headerBytes.clear().array(), recordCount++, cipher);
         bodyBytes = 0;
-        Arrival previous = unfinished[slot()];
+        Arrival previous = partialItems[slot()];
         if (header.offset() > 0) {
             if (previous == null
                     || !previous.key.equals(header.key())
-                    || previous.total != header.total()
-                    || previous.received != header.offset()) {
+                    || previous.totalBytes != header.total()
+                    || previous.receivedBytes != header.offset()) {
                 throw new IOException("a record does not continue its item");
             }
             return true;
         }
         if (previous != null) {
             // The sender cancelled the previous item.
-            arrivals.ended(previous, false);
+            arrivals.onTransferEnded(previous, false);
         }
-        unfinished[slot()] = new Arrival(header.key(), header.total());
-        waitsForOwner = true;
-        waitFor(0);
-        arrivals.offer(unfinished[slot()], () -> thread.execute(this, this::resume));
+        partialItems[slot()] = new Arrival(header.key(), header.total());
+        awaitingBuffer = true;
+        setInterestOps(0);
+        arrivals.requestBuffer(partialItems[slot()], () -> thread.execute(this, this::resume));
         return false;
     }
 
     private void resume() throws IOException {
         if (!isClosed()) {
-            waitsForOwner = false;
-            waitFor(SelectionKey.OP_READ);
+            awaitingBuffer = false;
+            setInterestOps(SelectionKey.OP_READ);
             onReady();
         }
     }
 
     /** Returns whether the body is complete and verified, or was skipped. */
     private boolean readBody() throws IOException {
-        Arrival arrival = unfinished[slot()];
-        int length = seal == null ? header.length() : RecordSeal.sealedLength(header.length());
+        Arrival arrival = partialItems[slot()];
+        int length = cipher == null ? header.length() : RecordSeal.encryptedLength(header.length());
         synchronized (arrival) {
-            ByteBuffer part = arrival.part(header.offset(), header.length());
-            int bytes = read(target(part, length));
-            consumed += bytes;
+            ByteBuffer destination = arrival.slice(header.offset(), header.length());
+            int bytes = read(readBuffer(destination, length));
+            bytesRead += bytes;
             bodyBytes += bytes;
-            if (part != null && bytes > 0) {
-                arrivals.progressed();
+            if (destination != null && bytes > 0) {
+                arrivals.recordRead();
             }
-            if (part != null && bodyBytes == length) {
-                verify(part.clear());
+            if (destination != null && bodyBytes == length) {
+                verify(destination.clear());
             }
         }
         return bodyBytes == length;
     }
 
-    private ByteBuffer target(ByteBuffer part, int length) {
-        if (part == null) {
+    private ByteBuffer readBuffer(ByteBuffer destination, int length) {
+        if (destination == null) {
             return DISCARD.get().clear().limit(Math.min(RecordHeader.MAX_BODY, length - bodyBytes));
         }
-        if (seal == null) {
-            return part.position(bodyBytes);
+        if (cipher == null) {
+            return destination.position(bodyBytes);
         }
-        if (sealedBody == null) {
-            sealedBody = ByteBuffer.allocateDirect(RecordSeal.sealedLength(RecordHeader.MAX_BODY));
+        if (encryptedBody == null) {
+            encryptedBody = ByteBuffer.allocateDirect(RecordSeal.encryptedLength(RecordHeader.MAX_BODY));
         }
-        return sealedBody.limit(length).position(bodyBytes);
+        return encryptedBody.limit(length).position(bodyBytes);
     }
 
-    private void verify(ByteBuffer part) throws IOException {
-        if (seal != null) {
-            seal.openBody(sealedBody.flip(), part);
-        } else if (RecordHeader.checksum(part) != header.checksum()) {
+    private void verify(ByteBuffer destination) throws IOException {
+        if (cipher != null) {
+            cipher.decryptBody(encryptedBody.flip(), destination);
+        } else if (RecordHeader.checksum(destination) != header.checksum()) {
             throw new IOException("a record is damaged");
         }
     }
 
     private void endRecord() throws IOException {
-        Arrival arrival = unfinished[slot()];
-        arrival.received += header.length();
+        Arrival arrival = partialItems[slot()];
+        arrival.receivedBytes += header.length();
         if (header.isLast()) {
-            unfinished[slot()] = null;
-            arrivals.ended(arrival, true);
+            partialItems[slot()] = null;
+            arrivals.onTransferEnded(arrival, true);
             acknowledge();
         }
         header = null;
     }
 
     private void acknowledge() throws IOException {
-        if (!acknowledgement.hasRemaining() && acknowledged < consumed) {
-            acknowledged = consumed;
-            acknowledgement.clear().putLong(consumed).flip();
+        if (!acknowledgement.hasRemaining() && bytesAcknowledged < bytesRead) {
+            bytesAcknowledged = bytesRead;
+            acknowledgement.clear().putLong(bytesRead).flip();
         }
         if (acknowledgement.hasRemaining()) {
             channel().write(acknowledgement);
@@ -168,25 +168,25 @@ final class Incoming extends Connection {
     @Override
     public void onTick() throws IOException {
         acknowledge();
-        boolean expects = !waitsForOwner && (isWanted(unfinished[0]) || isWanted(unfinished[1]));
-        idleTicks = expects && consumed == consumedAtTick ? idleTicks + 1 : 0;
-        consumedAtTick = consumed;
+        boolean expectsData = !awaitingBuffer && (isWanted(partialItems[0]) || isWanted(partialItems[1]));
+        idleTicks = expectsData && bytesRead == bytesReadAtLastTick ? idleTicks + 1 : 0;
+        bytesReadAtLastTick = bytesRead;
         if (idleTicks >= STALL_TICKS) {
             throw new IOException("the connection stalled in the middle of an item");
         }
     }
 
     private static boolean isWanted(Arrival arrival) {
-        return arrival != null && arrival.isWanted();
+        return arrival != null && arrival.hasBuffer();
     }
 
     @Override
     void onClosed(String reason) {
-        for (Arrival arrival : unfinished) {
+        for (Arrival arrival : partialItems) {
             if (arrival != null) {
-                arrivals.ended(arrival, false);
+                arrivals.onTransferEnded(arrival, false);
             }
         }
-        arrivals.leave();
+        arrivals.unregisterConnection();
     }
 }

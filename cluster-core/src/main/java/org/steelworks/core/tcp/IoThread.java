@@ -20,7 +20,7 @@ final class IoThread implements AutoCloseable {
     static final int TICKS_PER_SECOND = 10;
 
     private static final long TICK_MS = 1000 / TICKS_PER_SECOND;
-    private static final long CLOSE_MS = 5000;
+    private static final long CLOSE_TIMEOUT_MS = 5000;
 
     /** Handles the events of one socket. The handler is closed if it throws an {@link IOException}. */
     interface Handler {
@@ -70,11 +70,11 @@ final class IoThread implements AutoCloseable {
     }
 
     void execute(Handler handler, Action action) {
-        tasks.add(() -> attempt(handler, action));
+        tasks.add(() -> runOrClose(handler, action));
         selector.wakeup();
     }
 
-    private static void attempt(Handler handler, Action action) {
+    private static void runOrClose(Handler handler, Action action) {
         try {
             action.run();
         } catch (IOException e) {
@@ -84,18 +84,18 @@ final class IoThread implements AutoCloseable {
 
     private void run(Consumer<Throwable> onFatalError) {
         try (selector) {
-            long tickedNs = System.nanoTime();
+            long lastTickNs = System.nanoTime();
             while (running) {
                 selector.select(
                         key -> {
                             if (key.isValid() && key.attachment() instanceof Handler handler) {
-                                attempt(handler, handler::onReady);
+                                runOrClose(handler, handler::onReady);
                             }
                         },
                         TICK_MS);
                 runTasks();
-                if (System.nanoTime() - tickedNs >= TICK_MS * 1_000_000) {
-                    tickedNs = System.nanoTime();
+                if (System.nanoTime() - lastTickNs >= TICK_MS * 1_000_000) {
+                    lastTickNs = System.nanoTime();
                     tick();
                 }
             }
@@ -115,7 +115,7 @@ final class IoThread implements AutoCloseable {
     private void tick() {
         for (Handler handler : List.copyOf(handlers)) {
             if (handlers.contains(handler)) {
-                attempt(handler, handler::onTick);
+                runOrClose(handler, handler::onTick);
             }
         }
     }
@@ -126,7 +126,7 @@ final class IoThread implements AutoCloseable {
         running = false;
         selector.wakeup();
         try {
-            thread.join(CLOSE_MS);
+            thread.join(CLOSE_TIMEOUT_MS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

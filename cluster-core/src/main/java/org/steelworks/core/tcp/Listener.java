@@ -29,9 +29,9 @@ final class Listener implements IoThread.Handler {
     private final IoThread thread;
     private final InetSocketAddress address;
     private final Supplier<Handshake> handshakes;
-    private final BiConsumer<SocketChannel, RecordSeal> authenticated;
-    private final Runnable refused;
-    private final Set<Caller> callers = new LinkedHashSet<>();
+    private final BiConsumer<SocketChannel, RecordSeal> onAuthenticated;
+    private final Runnable onRejected;
+    private final Set<Caller> pendingConnections = new LinkedHashSet<>();
     /** Null while the port cannot be opened. */
     private ServerSocketChannel server;
 
@@ -43,14 +43,14 @@ final class Listener implements IoThread.Handler {
             InetSocketAddress address,
             ServerSocketChannel bound,
             Supplier<Handshake> handshakes,
-            BiConsumer<SocketChannel, RecordSeal> authenticated,
-            Runnable refused) {
+            BiConsumer<SocketChannel, RecordSeal> onAuthenticated,
+            Runnable onRejected) {
         this.thread = thread;
         this.address = address;
         this.server = bound;
         this.handshakes = handshakes;
-        this.authenticated = authenticated;
-        this.refused = refused;
+        this.onAuthenticated = onAuthenticated;
+        this.onRejected = onRejected;
     }
 
     /** Binds with SO_REUSEADDR, so a restarted worker can reuse its port while old connections are still closing. */
@@ -88,16 +88,16 @@ final class Listener implements IoThread.Handler {
         if (socket == null) {
             return;
         }
-        if (callers.size() == MAX_UNAUTHENTICATED) {
-            callers.iterator().next().close("too many connections have not authenticated");
+        if (pendingConnections.size() == MAX_UNAUTHENTICATED) {
+            pendingConnections.iterator().next().close("too many connections have not authenticated");
         }
-        Caller caller = new Caller();
-        callers.add(caller);
+        Caller connection = new Caller();
+        pendingConnections.add(connection);
         try {
-            caller.attach(socket, SelectionKey.OP_READ);
-            caller.writeWhole(caller.handshake.greeting());
+            connection.attach(socket, SelectionKey.OP_READ);
+            connection.writeFully(connection.handshake.greeting());
         } catch (IOException e) {
-            caller.close(String.valueOf(e.getMessage()));
+            connection.close(String.valueOf(e.getMessage()));
         }
     }
 
@@ -121,7 +121,7 @@ final class Listener implements IoThread.Handler {
     /** A connection that has not authenticated yet. */
     private final class Caller extends Connection {
         private final Handshake handshake = handshakes.get();
-        private final ByteBuffer request = ByteBuffer.allocate(Handshake.REQUEST);
+        private final ByteBuffer request = ByteBuffer.allocate(Handshake.REQUEST_BYTES);
         private int ticks;
 
         Caller() {
@@ -134,15 +134,15 @@ final class Listener implements IoThread.Handler {
             if (request.hasRemaining()) {
                 return;
             }
-            boolean accepted = handshake.accepts(request);
-            writeWhole(handshake.answer(accepted));
+            boolean accepted = handshake.verifyRequest(request);
+            writeFully(handshake.response(accepted));
             if (!accepted) {
                 // Close gracefully so that the rejection reaches the sender.
                 channel().setOption(StandardSocketOptions.SO_LINGER, -1);
                 throw new IOException("the sender has another data key, or wants another worker");
             }
-            callers.remove(this);
-            authenticated.accept(detach(), handshake.seal());
+            pendingConnections.remove(this);
+            onAuthenticated.accept(detach(), handshake.createCipher());
         }
 
         @Override
@@ -154,8 +154,8 @@ final class Listener implements IoThread.Handler {
 
         @Override
         void onClosed(String reason) {
-            callers.remove(this);
-            refused.run();
+            pendingConnections.remove(this);
+            onRejected.run();
         }
     }
 }

@@ -40,19 +40,19 @@ final class Outgoing extends Connection {
     private final Observer observer;
     private final Queue<Departure> stepItems = new ConcurrentLinkedQueue<>();
     private final Queue<Departure> stateItems = new ConcurrentLinkedQueue<>();
-    private final AtomicBoolean signalled = new AtomicBoolean();
+    private final AtomicBoolean writeScheduled = new AtomicBoolean();
     private final Deque<Departure> unacknowledged = new ArrayDeque<>();
 
     private State state = State.CONNECTING;
-    private ByteBuffer input = ByteBuffer.allocate(Handshake.GREETING);
-    private RecordSeal seal;
-    private ByteBuffer sealedBody;
+    private ByteBuffer input = ByteBuffer.allocate(Handshake.GREETING_BYTES);
+    private RecordSeal cipher;
+    private ByteBuffer encryptedBody;
     /** Header and body of the record that is being written, or null. */
     private ByteBuffer[] record;
 
-    private long records;
-    private long produced;
-    private long acknowledged;
+    private long recordCount;
+    private long bytesProduced;
+    private long bytesAcknowledged;
     private int idleTicks;
 
     Outgoing(IoThread thread, Handshake handshake, Observer observer) {
@@ -84,9 +84,9 @@ final class Outgoing extends Connection {
     /** Queues an item. The connection must be open. Thread-safe. */
     void send(Departure item) {
         (item.key.kind() == FrameKind.STATE ? stateItems : stepItems).add(item);
-        if (signalled.compareAndSet(false, true)) {
+        if (writeScheduled.compareAndSet(false, true)) {
             thread.execute(this, () -> {
-                signalled.set(false);
+                writeScheduled.set(false);
                 if (!isClosed()) {
                     write();
                 }
@@ -101,7 +101,7 @@ final class Outgoing extends Connection {
                 return;
             }
             state = State.AWAITING_GREETING;
-            waitFor(SelectionKey.OP_READ);
+            setInterestOps(SelectionKey.OP_READ);
         }
         while (read(input) > 0 && !input.hasRemaining()) {
             onMessage();
@@ -113,12 +113,12 @@ final class Outgoing extends Connection {
 
     private void onMessage() throws IOException {
         if (state == State.AWAITING_GREETING) {
-            writeWhole(handshake.request(input));
-            input = ByteBuffer.allocate(Handshake.ANSWER);
+            writeFully(handshake.request(input));
+            input = ByteBuffer.allocate(Handshake.RESPONSE_BYTES);
             state = State.AWAITING_ANSWER;
         } else if (state == State.AWAITING_ANSWER) {
-            handshake.verify(input);
-            seal = handshake.seal();
+            handshake.verifyResponse(input);
+            cipher = handshake.createCipher();
             input = ByteBuffer.allocate(Long.BYTES);
             state = State.OPEN;
             idleTicks = 0;
@@ -129,20 +129,20 @@ final class Outgoing extends Connection {
     }
 
     private void onAcknowledged(long bytes) throws IOException {
-        if (bytes <= acknowledged || bytes > produced) {
+        if (bytes <= bytesAcknowledged || bytes > bytesProduced) {
             throw new IOException("an acknowledgement is damaged");
         }
-        acknowledged = bytes;
+        bytesAcknowledged = bytes;
         idleTicks = 0;
-        while (!unacknowledged.isEmpty() && unacknowledged.peekFirst().end <= bytes) {
+        while (!unacknowledged.isEmpty() && unacknowledged.peekFirst().endOffset <= bytes) {
             observer.onDelivered(unacknowledged.removeFirst());
         }
     }
 
     private void write() throws IOException {
-        for (int i = 0; i < BURST; i++) {
+        for (int i = 0; i < MAX_RECORDS_PER_TURN; i++) {
             if (record == null && !nextRecord()) {
-                waitFor(SelectionKey.OP_READ);
+                setInterestOps(SelectionKey.OP_READ);
                 return;
             }
             channel().write(record);
@@ -151,7 +151,7 @@ final class Outgoing extends Connection {
             }
             record = null;
         }
-        waitFor(SelectionKey.OP_READ | SelectionKey.OP_WRITE);
+        setInterestOps(SelectionKey.OP_READ | SelectionKey.OP_WRITE);
     }
 
     /** Returns false if nothing is queued. */
@@ -162,7 +162,7 @@ final class Outgoing extends Connection {
             if (item == null) {
                 return false;
             }
-            if (item.isCancelled() || append(item)) {
+            if (item.isCancelled() || buildRecord(item)) {
                 queue.remove();
             }
         }
@@ -173,15 +173,15 @@ final class Outgoing extends Connection {
      * Builds the item's next record, and returns whether it is the last one. An unencrypted body is sent directly from
      * the caller's buffer. If the item is later cancelled and overwritten, the receiver detects a checksum mismatch.
      */
-    private boolean append(Departure item) {
+    private boolean buildRecord(Departure item) {
         int total = item.bytes.capacity();
-        int length = Math.min(RecordHeader.MAX_BODY, total - item.sent);
-        ByteBuffer body = item.bytes.slice(item.sent, length);
+        int length = Math.min(RecordHeader.MAX_BODY, total - item.sentBytes);
+        ByteBuffer body = item.bytes.slice(item.sentBytes, length);
         int checksum = 0;
-        if (seal == null) {
+        if (cipher == null) {
             checksum = RecordHeader.checksum(body);
         } else {
-            body = encrypted(body);
+            body = encrypt(body);
         }
         if (item.isCancelled()) {
             // The owner may have overwritten the bytes just read. Send an empty record, because its nonces are already
@@ -190,29 +190,29 @@ final class Outgoing extends Connection {
             length = 0;
             checksum = 0;
         }
-        byte[] header = new RecordHeader(item.key, total, item.sent, length, checksum).encode(records++, seal);
+        byte[] header = new RecordHeader(item.key, total, item.sentBytes, length, checksum).encode(recordCount++, cipher);
         record = new ByteBuffer[] {ByteBuffer.wrap(header), body};
-        produced += header.length + body.remaining();
-        item.sent += length;
-        if (item.sent == total) {
-            item.end = produced;
+        bytesProduced += header.length + body.remaining();
+        item.sentBytes += length;
+        if (item.sentBytes == total) {
+            item.endOffset = bytesProduced;
             unacknowledged.addLast(item);
         }
-        return item.sent == total;
+        return item.sentBytes == total;
     }
 
-    private ByteBuffer encrypted(ByteBuffer body) {
-        if (sealedBody == null) {
-            sealedBody = ByteBuffer.allocateDirect(RecordSeal.sealedLength(RecordHeader.MAX_BODY));
+    private ByteBuffer encrypt(ByteBuffer body) {
+        if (encryptedBody == null) {
+            encryptedBody = ByteBuffer.allocateDirect(RecordSeal.encryptedLength(RecordHeader.MAX_BODY));
         }
-        seal.sealBody(records, body, sealedBody.clear());
-        return sealedBody.flip();
+        cipher.encryptBody(recordCount, body, encryptedBody.clear());
+        return encryptedBody.flip();
     }
 
     @Override
     public void onTick() throws IOException {
         boolean open = state == State.OPEN;
-        idleTicks = open && acknowledged == produced ? 0 : idleTicks + 1;
+        idleTicks = open && bytesAcknowledged == bytesProduced ? 0 : idleTicks + 1;
         if (open && idleTicks >= STALL_TICKS) {
             throw new IOException("the connection stalled for " + STALL_SECONDS + " s");
         }

@@ -25,9 +25,9 @@ import org.steelworks.core.frame.FrameKind;
  * @param checksum CRC32C of the body; 0 if it is encrypted
  */
 record RecordHeader(FrameKey key, int total, int offset, int length, int checksum) {
-    private static final int FIELDS = 64;
+    private static final int FIELD_BYTES = 64;
 
-    static final int LENGTH = FIELDS + RecordSeal.TAG;
+    static final int LENGTH = FIELD_BYTES + RecordSeal.TAG_BYTES;
 
     /** The maximum body size. A body stays in the L2 cache between the socket call and the checksum or cipher. */
     static final int MAX_BODY = 256 << 10;
@@ -37,36 +37,36 @@ record RecordHeader(FrameKey key, int total, int offset, int length, int checksu
     }
 
     /**
-     * @param number the record's sequence number on its connection
-     * @param seal the cipher that encrypted the body, or null
+     * @param sequenceNumber the record's sequence number on its connection
+     * @param cipher the cipher that encrypted the body, or null
      */
-    byte[] encode(long number, RecordSeal seal) {
+    byte[] encode(long sequenceNumber, RecordSeal cipher) {
         ByteBuffer bytes = ByteBuffer.allocate(LENGTH).order(ByteOrder.LITTLE_ENDIAN);
         bytes.putInt(key.kind().code()).putInt(total).putInt(offset).putInt(length);
         bytes.putLong(key.runTag()).putLong(key.generation()).putLong(key.step());
         bytes.putInt(key.sender()).putInt(key.bucket()).putInt(key.nodeLevel()).putInt(key.nodeIndex());
         bytes.putInt(key.leaf()).putInt(checksum);
-        if (seal == null) {
-            bytes.putLong(number).putLong(crc(bytes.array()));
+        if (cipher == null) {
+            bytes.putLong(sequenceNumber).putLong(crc(bytes.array()));
         } else {
-            seal.sealHeader(bytes.array(), FIELDS);
+            cipher.encryptHeader(bytes.array(), FIELD_BYTES);
         }
         return bytes.array();
     }
 
     /** @throws IOException if the header is invalid or does not have the expected sequence number */
-    static RecordHeader decode(byte[] header, long number, RecordSeal seal) throws IOException {
-        ByteBuffer bytes = ByteBuffer.wrap(seal == null ? header : seal.openHeader(number, header))
+    static RecordHeader decode(byte[] header, long sequenceNumber, RecordSeal cipher) throws IOException {
+        ByteBuffer bytes = ByteBuffer.wrap(cipher == null ? header : cipher.decryptHeader(sequenceNumber, header))
                 .order(ByteOrder.LITTLE_ENDIAN);
-        if (seal == null && (bytes.getLong(FIELDS) != number || bytes.getLong(FIELDS + Long.BYTES) != crc(header))) {
+        if (cipher == null && (bytes.getLong(FIELD_BYTES) != sequenceNumber || bytes.getLong(FIELD_BYTES + Long.BYTES) != crc(header))) {
             throw new IOException("a record is damaged or out of order");
         }
         FrameKind kind = FrameKind.ofCode(bytes.getInt());
         int total = bytes.getInt();
         int offset = bytes.getInt();
         int length = bytes.getInt();
-        boolean inside = offset >= 0 && length >= 0 && length <= MAX_BODY && (long) offset + length <= total;
-        if (kind == null || !kind.bulk() || !inside) {
+        boolean inBounds = offset >= 0 && length >= 0 && length <= MAX_BODY && (long) offset + length <= total;
+        if (kind == null || !kind.bulk() || !inBounds) {
             throw new IOException("a record has an invalid kind or length");
         }
         FrameKey key = new FrameKey(

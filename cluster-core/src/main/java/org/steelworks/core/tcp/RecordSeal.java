@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * continue across keys. Not thread-safe.
  */
 final class RecordSeal {
-    static final int TAG = 16;
+    static final int TAG_BYTES = 16;
 
     /** At most 64 GiB for each key. */
     static final long RECORDS_PER_KEY = 1L << 18;
@@ -53,20 +53,20 @@ final class RecordSeal {
 
     /** Derives the connection's key. */
     interface Keys {
-        SecretKeySpec of(SecretKeySpec secret, long epoch);
+        SecretKeySpec derive(SecretKeySpec secret, long epoch);
     }
 
-    private final Supplier<List<SecretKeySpec>> source;
-    private final Keys keys;
+    private final Supplier<List<SecretKeySpec>> secretSupplier;
+    private final Keys keyDeriver;
     private final Cipher cipher = cipher();
     private List<SecretKeySpec> secrets = List.of();
     private long epoch = -1;
     private SecretKeySpec key;
-    private long record;
+    private long recordNumber;
 
-    RecordSeal(Supplier<List<SecretKeySpec>> source, Keys keys) {
-        this.source = source;
-        this.keys = keys;
+    RecordSeal(Supplier<List<SecretKeySpec>> secretSupplier, Keys keyDeriver) {
+        this.secretSupplier = secretSupplier;
+        this.keyDeriver = keyDeriver;
     }
 
     private static Cipher cipher() {
@@ -78,51 +78,51 @@ final class RecordSeal {
     }
 
     /** Bytes of an encrypted body. */
-    static int sealedLength(int length) {
-        return length == 0 ? 0 : length + TAG;
+    static int encryptedLength(int length) {
+        return length == 0 ? 0 : length + TAG_BYTES;
     }
 
     @SuppressWarnings("ReferenceEquality") // a list is replaced only when its content changes
-    private void begin(long number) {
-        record = number;
-        List<SecretKeySpec> currentSecrets = source.get();
+    private void beginRecord(long number) {
+        recordNumber = number;
+        List<SecretKeySpec> currentSecrets = secretSupplier.get();
         if (currentSecrets != secrets || number / RECORDS_PER_KEY != epoch) {
             secrets = currentSecrets;
             epoch = number / RECORDS_PER_KEY;
-            key = keys.of(secrets.get(0), epoch);
+            key = keyDeriver.derive(secrets.get(0), epoch);
         }
     }
 
     /** Encrypts the first {@code length} bytes of the current record's header in place. */
-    void sealHeader(byte[] header, int length) {
+    void encryptHeader(byte[] header, int length) {
         crypt(Cipher.ENCRYPT_MODE, HEADER, () -> cipher.doFinal(header, 0, length, header));
     }
 
     /** Starts a record, and returns its decrypted header. During a rotation, the sender may use any of the secrets. */
-    byte[] openHeader(long number, byte[] header) throws IOException {
-        begin(number);
+    byte[] decryptHeader(long number, byte[] header) throws IOException {
+        beginRecord(number);
         byte[] plain = new byte[header.length];
-        Operation open = () -> cipher.doFinal(header, 0, header.length, plain);
-        for (int next = 0; !crypt(Cipher.DECRYPT_MODE, HEADER, open); next++) {
+        Operation decrypt = () -> cipher.doFinal(header, 0, header.length, plain);
+        for (int next = 0; !crypt(Cipher.DECRYPT_MODE, HEADER, decrypt); next++) {
             if (next == secrets.size()) {
                 throw new IOException("a record is damaged, out of order or encrypted with another data key");
             }
-            key = keys.of(secrets.get(next), epoch);
+            key = keyDeriver.derive(secrets.get(next), epoch);
         }
         return plain;
     }
 
     /** Starts a record, and appends its encrypted body to {@code out}. */
-    void sealBody(long number, ByteBuffer body, ByteBuffer out) {
-        begin(number);
+    void encryptBody(long number, ByteBuffer body, ByteBuffer out) {
+        beginRecord(number);
         if (body.hasRemaining()) {
             crypt(Cipher.ENCRYPT_MODE, BODY, () -> cipher.doFinal(body, out));
         }
     }
 
     /** Appends the current record's decrypted body to {@code out}. After a failure, that part of {@code out} is undefined. */
-    void openBody(ByteBuffer sealed, ByteBuffer out) throws IOException {
-        if (sealed.hasRemaining() && !crypt(Cipher.DECRYPT_MODE, BODY, () -> cipher.doFinal(sealed, out))) {
+    void decryptBody(ByteBuffer ciphertext, ByteBuffer out) throws IOException {
+        if (ciphertext.hasRemaining() && !crypt(Cipher.DECRYPT_MODE, BODY, () -> cipher.doFinal(ciphertext, out))) {
             throw new IOException("a record is damaged");
         }
     }
@@ -134,11 +134,11 @@ final class RecordSeal {
     /** Returns false if the tag is wrong. */
     private boolean crypt(int mode, int part, Operation operation) {
         byte[] nonce = ByteBuffer.allocate(Long.BYTES + Integer.BYTES)
-                .putLong(record)
+                .putLong(recordNumber)
                 .putInt(part)
                 .array();
         try {
-            cipher.init(mode, key, new GCMParameterSpec(Byte.SIZE * TAG, nonce));
+            cipher.init(mode, key, new GCMParameterSpec(Byte.SIZE * TAG_BYTES, nonce));
             operation.run();
             return true;
         } catch (BadPaddingException wrongTag) {

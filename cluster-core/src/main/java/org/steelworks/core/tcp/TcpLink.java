@@ -37,27 +37,27 @@ public final class TcpLink implements AutoCloseable {
 
     private final TcpTransport transport;
     private final String address;
-    private final int stream;
+    private final int streamId;
     private final int laneCount;
     private final List<Lane> lanes = new ArrayList<>();
     private final Map<FrameKey, Queued> queued = new HashMap<>();
     private int openLanes;
     /** The time at which the link was last created, opened or lost. */
-    private long changedNs;
+    private long lastStateChangeNs;
 
     private long retryAtNs;
-    private long retryNs = FIRST_RETRY_NS;
+    private long retryDelayNs = FIRST_RETRY_NS;
     private String failure = "";
     private boolean closed;
 
     private record Queued(Departure item, Lane lane) {}
 
-    TcpLink(TcpTransport transport, String address, int stream, int laneCount) {
+    TcpLink(TcpTransport transport, String address, int streamId, int laneCount) {
         this.transport = transport;
         this.address = address;
-        this.stream = stream;
+        this.streamId = streamId;
         this.laneCount = laneCount;
-        this.changedNs = transport.nowNs();
+        this.lastStateChangeNs = transport.nowNs();
         connect();
     }
 
@@ -66,8 +66,8 @@ public final class TcpLink implements AutoCloseable {
     }
 
     /** Returns the cause if the link has been down for several seconds, or else an empty string. */
-    public String outage() {
-        return isOpen() || transport.nowNs() - changedNs < OUTAGE_NS ? "" : failure;
+    public String outageReason() {
+        return isOpen() || transport.nowNs() - lastStateChangeNs < OUTAGE_NS ? "" : failure;
     }
 
     /** Whether the item is queued here, in a socket buffer or on the network. */
@@ -83,17 +83,17 @@ public final class TcpLink implements AutoCloseable {
      * Queues an item. The link must be open, and the item must not already be {@link #has in flight}.
      *
      * @param bytes the payload, from position to limit. It must not change while the peer needs it, or until
-     *     {@code done} is called
+     *     {@code callback} is called
      */
-    public void send(FrameKey key, ByteBuffer bytes, Done done) {
-        Lane emptiest = lanes.get(0);
+    public void send(FrameKey key, ByteBuffer bytes, Done callback) {
+        Lane leastLoaded = lanes.get(0);
         for (Lane lane : lanes) {
-            emptiest = lane.bytes < emptiest.bytes ? lane : emptiest;
+            leastLoaded = lane.bytes < leastLoaded.bytes ? lane : leastLoaded;
         }
-        Departure item = new Departure(key, bytes.slice(), done);
-        queued.put(key, new Queued(item, emptiest));
-        emptiest.bytes += item.bytes.capacity();
-        emptiest.connection.send(item);
+        Departure item = new Departure(key, bytes.slice(), callback);
+        queued.put(key, new Queued(item, leastLoaded));
+        leastLoaded.bytes += item.bytes.capacity();
+        leastLoaded.connection.send(item);
     }
 
     /** Drops the items that match. */
@@ -101,15 +101,15 @@ public final class TcpLink implements AutoCloseable {
         for (Queued entry : List.copyOf(queued.values())) {
             if (filter.test(entry.item.key)) {
                 entry.item.cancel();
-                end(entry, false);
+                complete(entry, false);
             }
         }
     }
 
-    private void end(Queued entry, boolean delivered) {
+    private void complete(Queued entry, boolean delivered) {
         if (queued.remove(entry.item.key, entry)) {
             entry.lane.bytes -= entry.item.bytes.capacity();
-            entry.item.done.accept(delivered);
+            entry.item.callback.accept(delivered);
         }
     }
 
@@ -133,12 +133,12 @@ public final class TcpLink implements AutoCloseable {
         if (isOpen()) {
             LOG.info("the TCP link to {} is lost: {}", address, reason);
             // Reset the backoff only if the link stayed up for a long time.
-            retryNs = nowNs - changedNs >= MAX_RETRY_NS ? FIRST_RETRY_NS : retryNs;
-            changedNs = nowNs;
+            retryDelayNs = nowNs - lastStateChangeNs >= MAX_RETRY_NS ? FIRST_RETRY_NS : retryDelayNs;
+            lastStateChangeNs = nowNs;
         }
         failure = reason;
-        retryAtNs = nowNs + retryNs;
-        retryNs = Math.min(2 * retryNs, MAX_RETRY_NS);
+        retryAtNs = nowNs + retryDelayNs;
+        retryDelayNs = Math.min(2 * retryDelayNs, MAX_RETRY_NS);
         disconnect();
     }
 
@@ -157,7 +157,7 @@ public final class TcpLink implements AutoCloseable {
 
     /** One connection. Its events are handled on the owner's thread, unless the link has dropped it by then. */
     private final class Lane implements Outgoing.Observer {
-        private final Outgoing connection = new Outgoing(transport.nextSender(), transport.handshake(stream), this);
+        private final Outgoing connection = new Outgoing(transport.nextSender(), transport.handshake(streamId), this);
         private long bytes;
 
         private void post(Runnable event) {
@@ -173,14 +173,14 @@ public final class TcpLink implements AutoCloseable {
             post(() -> {
                 openLanes++;
                 if (isOpen()) {
-                    changedNs = transport.nowNs();
+                    lastStateChangeNs = transport.nowNs();
                 }
             });
         }
 
         @Override
         public void onDelivered(Departure item) {
-            post(() -> end(new Queued(item, this), true));
+            post(() -> complete(new Queued(item, this), true));
         }
 
         @Override

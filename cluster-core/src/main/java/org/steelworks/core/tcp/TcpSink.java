@@ -15,8 +15,8 @@ public interface TcpSink {
     ByteBuffer destination(FrameKey key, int totalLength);
 
     /** Called when the whole item has been received and verified. */
-    void onComplete(FrameKey key, ByteBuffer memory);
+    void onComplete(FrameKey key, ByteBuffer buffer);
 
     /** Called when a transfer is aborted. The buffer's content is undefined, and nothing more is written to it. */
-    void onAbandoned(FrameKey key, ByteBuffer memory);
+    void onAbandoned(FrameKey key, ByteBuffer buffer);
 }

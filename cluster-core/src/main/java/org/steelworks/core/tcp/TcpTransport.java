@@ -52,9 +52,9 @@ public final class TcpTransport implements AutoCloseable {
     private final Queue<Runnable> events = new ConcurrentLinkedQueue<>();
 
     private final List<IoThread> threads = new ArrayList<>();
-    private final IoThread listening;
+    private final IoThread listenerThread;
     private final Arrivals arrivals;
-    private final AtomicLong refused = new AtomicLong();
+    private final AtomicLong rejectedConnections = new AtomicLong();
     /** Resolves names on a separate thread, because DNS can take seconds. */
     private final ExecutorService resolver = Executors.newSingleThreadExecutor(task -> {
         Thread thread = new Thread(task, "steel-tcp-resolver");
@@ -63,9 +63,9 @@ public final class TcpTransport implements AutoCloseable {
     });
 
     private volatile Thread owner = Thread.currentThread();
-    private int senderTurn;
+    private int senderIndex;
     /** The round-robin index for incoming connections. Accessed only on the listening thread. */
-    private int receiverTurn;
+    private int receiverIndex;
 
     /** Starts the threads. If the port is in use, it is opened as soon as it is free. */
     public TcpTransport(Settings settings, TcpSink sink) {
@@ -74,19 +74,19 @@ public final class TcpTransport implements AutoCloseable {
         for (int i = 0; i < settings.threads; i++) {
             threads.add(new IoThread("steel-tcp-" + i, this::onFatal));
         }
-        this.listening = new IoThread("steel-tcp-listener", this::onFatal);
+        this.listenerThread = new IoThread("steel-tcp-listener", this::onFatal);
         InetSocketAddress address = socketAddress(settings.address);
         Listener listener = new Listener(
-                listening,
+                listenerThread,
                 address,
-                bindNow(address),
+                tryBind(address),
                 () -> handshake(settings.stream),
                 this::receiveFrom,
-                refused::incrementAndGet);
-        listening.execute(listener, listener::start);
+                rejectedConnections::incrementAndGet);
+        listenerThread.execute(listener, listener::start);
     }
 
-    private static ServerSocketChannel bindNow(InetSocketAddress address) {
+    private static ServerSocketChannel tryBind(InetSocketAddress address) {
         try {
             return Listener.bind(address);
         } catch (IOException e) {
@@ -102,8 +102,8 @@ public final class TcpTransport implements AutoCloseable {
     }
 
     private void receiveFrom(SocketChannel socket, RecordSeal seal) {
-        receiverTurn = (receiverTurn + 1) % threads.size();
-        Incoming incoming = new Incoming(threads.get(receiverTurn), arrivals, seal);
+        receiverIndex = (receiverIndex + 1) % threads.size();
+        Incoming incoming = new Incoming(threads.get(receiverIndex), arrivals, seal);
         incoming.thread.execute(incoming, () -> incoming.start(socket));
     }
 
@@ -144,13 +144,13 @@ public final class TcpTransport implements AutoCloseable {
     }
 
     /** Returns and resets the count of socket reads that delivered bytes of a wanted item. */
-    public long takeReads() {
+    public long takeReadCount() {
         return arrivals.takeReads();
     }
 
     /** Returns and resets the count of connections that closed without authenticating. */
-    public long takeRefusals() {
-        return refused.getAndSet(0);
+    public long takeRejectionCount() {
+        return rejectedConnections.getAndSet(0);
     }
 
     /** Queues an event for the owner's thread. Thread-safe. */
@@ -169,8 +169,8 @@ public final class TcpTransport implements AutoCloseable {
     }
 
     IoThread nextSender() {
-        senderTurn = (senderTurn + 1) % threads.size();
-        return threads.get(senderTurn);
+        senderIndex = (senderIndex + 1) % threads.size();
+        return threads.get(senderIndex);
     }
 
     void resolve(String address, Consumer<InetSocketAddress> callback) {
@@ -181,7 +181,7 @@ public final class TcpTransport implements AutoCloseable {
     @Override
     public void close() {
         resolver.shutdownNow();
-        listening.close();
+        listenerThread.close();
         threads.forEach(IoThread::close);
     }
 }

@@ -134,7 +134,7 @@ class DataPlaneTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     @Faults({41, 59})
-    void shouldRepairWhatTheLinkLosesRepeatsDelaysAndCorrupts(boolean udp, Random random) {
+    void shouldRecoverFromLossDuplicationDelayAndCorruption(boolean udp, Random random) {
         start("force-udp = " + udp);
         LossyLink link = new LossyLink(
                 random,
@@ -178,7 +178,7 @@ class DataPlaneTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     @Faults(45)
-    void shouldReportAndBoundWhatWaitsForAReaderThatDoesNotRead(boolean udp) {
+    void shouldApplyBackPressureForAStalledReceiver(boolean udp) {
         start("force-udp = " + udp, "queued-items = 8");
         TestPeer sender = station("a", 1, LinkFaults.NONE);
         TestPeer receiver = station("b", 2, LinkFaults.NONE);

@@ -164,7 +164,7 @@ class FrameReceiverTest {
 
         for (long offset : new long[] {(location.offset() + 1) << 20, 1L << 32, Long.MAX_VALUE}) {
             LocationFrame beyond =
-                    new LocationFrame(location.pid(), location.start(), location.file(), offset, location.edition());
+                    new LocationFrame(location.pid(), location.processStartTicks(), location.fileNumber(), offset, location.fileVersion());
             assertThat(receiveLocation(key(1, 0), beyond)).isFalse();
         }
 

@@ -23,7 +23,7 @@ public final class LossyLink implements LinkFaults {
     }
 
     @Override
-    public Fate fate(PeerId peer, FrameKey key, long payloadOffset) {
+    public Fate faultFor(PeerId peer, FrameKey key, long payloadOffset) {
         Fate fate = draw();
         drawn.merge(fate, 1, Integer::sum);
         return fate;

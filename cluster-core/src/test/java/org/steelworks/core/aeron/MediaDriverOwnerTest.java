@@ -76,7 +76,7 @@ class MediaDriverOwnerTest {
 
     @Test
     @Faults(44)
-    void shouldSayWhatIsNeededWhenTheSpaceIsShort() {
+    void shouldReportTheRequiredSpaceIfTooLittleIsFree() {
         assertThatThrownBy(() -> start(1L << 60))
                 .isInstanceOf(MediaDriverRefused.class)
                 .hasMessageContaining(folder.toString())

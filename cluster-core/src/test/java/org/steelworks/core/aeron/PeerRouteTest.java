@@ -167,7 +167,7 @@ class PeerRouteTest {
 
     private static int port(TestPeer station) {
         return Integer.parseInt(
-                DataPort.portOf(station.plane().endpoint().udp()).substring(1));
+                DataPort.portSuffix(station.plane().endpoint().udp()).substring(1));
     }
 
     private static FrameKey key(int bucket) {

@@ -186,7 +186,7 @@ class SharedMemoryTest {
 
     @Test
     @Faults(44)
-    void shouldGivePrivateBuffersWhereTheFolderTakesNone() throws IOException {
+    void shouldFallBackToPrivateBuffers() throws IOException {
         SharedMemory off = new SharedMemory(false, files);
         assertThat(off.find(off.allocate(BYTES), 0, BYTES)).isNull();
         assertThat(memoryFiles()).isEmpty();

@@ -46,7 +46,7 @@ class ArithmeticTest {
         ModelSpec steel = TestModels.small()
                 .feedForward(FeedForwardSpec.steel(FeedForwardKind.SOFTMOE_V3, MlpKind.SENET, 24, 1, 6, 1))
                 .build();
-        List<ModelSpec> models = List.of(qwen2, steel, dense("llama"), qwen2.withLora(LoraSpec.onAll(qwen2, 2, 2)));
+        List<ModelSpec> models = List.of(qwen2, steel, dense("llama"), qwen2.withLora(LoraSpec.allLinear(qwen2, 2, 2)));
         ObjectiveSpec sft = new ObjectiveSpec(8, new ObjectiveSpec.Sft());
 
         assertThat(models)

@@ -37,14 +37,14 @@ class ExchangePlanTest {
         assertThat(plan.receiver(1, 0, new Node(1, 1))).isZero();
         assertThat(plan.receiver(2, 0, new Node(1, 2))).isEqualTo(2);
         assertThat(plan.receiver(3, 0, new Node(1, 3))).isEqualTo(2);
-        assertThat(plan.sums(2, 0))
+        assertThat(plan.relaySums(2, 0))
                 .containsExactly(new ExchangePlan.Sum(
                         new Node(2, 1), List.of(new Root(new Node(1, 2), 2), new Root(new Node(1, 3), 3))));
         assertThat(plan.receiver(2, 0, new Node(2, 1))).isZero();
-        assertThat(plan.gathered(0))
+        assertThat(plan.primaryInputs(0))
                 .containsExactly(new Root(new Node(1, 0), 0), new Root(new Node(1, 1), 1), new Root(new Node(2, 1), 2));
-        assertThat(plan.sums(0, 0)).isEmpty();
-        assertThat(plan.sums(3, 0)).isEmpty();
+        assertThat(plan.relaySums(0, 0)).isEmpty();
+        assertThat(plan.relaySums(3, 0)).isEmpty();
     }
 
     @Test
@@ -72,10 +72,10 @@ class ExchangePlanTest {
                         List.of(new int[] {1, 3, 0, 2})),
                 new LeafTree(4));
 
-        assertThat(all.reducedReceivers(1, 0)).containsExactly(0, 3);
-        assertThat(all.reducedReceivers(3, 0)).containsExactly(2);
-        assertThat(all.reducedReceivers(0, 0)).isEmpty();
-        assertThat(all.reducedReceivers(2, 0)).isEmpty();
+        assertThat(all.reducedGradientReceivers(1, 0)).containsExactly(0, 3);
+        assertThat(all.reducedGradientReceivers(3, 0)).containsExactly(2);
+        assertThat(all.reducedGradientReceivers(0, 0)).isEmpty();
+        assertThat(all.reducedGradientReceivers(2, 0)).isEmpty();
         assertThat(all.weightsReceivers(1, 0)).isEmpty();
     }
 
@@ -102,7 +102,7 @@ class ExchangePlanTest {
             ExchangePlan exchange = new ExchangePlan(generation, tree);
 
             BitSet covered = new BitSet();
-            for (Root root : exchange.gathered(0)) {
+            for (Root root : exchange.primaryInputs(0)) {
                 for (int leaf = root.node().first(); leaf < tree.end(root.node()); leaf++) {
                     assertThat(covered.get(leaf))
                             .as("leaf %s in %s", leaf, generation)
@@ -117,8 +117,8 @@ class ExchangePlanTest {
             for (int member = 0; member < members; member++) {
                 List<Integer> receivers = new ArrayList<>(exchange.weightsReceivers(member, 0));
                 assertThat(receivers).noneMatch(receiver -> generation.holds(receiver, 0));
-                assertThat(exchange.reducedReceivers(member, 0)).allMatch(receiver -> generation.holds(receiver, 0));
-                receivers.addAll(exchange.reducedReceivers(member, 0));
+                assertThat(exchange.reducedGradientReceivers(member, 0)).allMatch(receiver -> generation.holds(receiver, 0));
+                receivers.addAll(exchange.reducedGradientReceivers(member, 0));
                 for (int receiver : receivers) {
                     receiveCounts.merge(receiver, 1, Integer::sum);
                     assertThat(exchange.sender(receiver, 0)).isEqualTo(member);

@@ -44,7 +44,7 @@ class RecoveryPlanTest {
 
         assertThat(plan.step()).isEqualTo(7);
         assertThat(plan.appliedSteps()).isEqualTo(7);
-        assertThat(plan.has()).containsExactly(held(0), held(1));
+        assertThat(plan.bucketsByMember()).containsExactly(held(0), held(1));
     }
 
     @Test
@@ -52,7 +52,7 @@ class RecoveryPlanTest {
         RecoveryPlan plan = RecoveryPlan.of(List.of(report(7, 8, 3, 0, 1), report(6, 7, 2, 1)), null, 0, BUCKETS);
 
         assertThat(plan.step()).isEqualTo(7);
-        assertThat(plan.has()).containsExactly(held(0, 1), held());
+        assertThat(plan.bucketsByMember()).containsExactly(held(0, 1), held());
     }
 
     @Test
@@ -61,7 +61,7 @@ class RecoveryPlanTest {
                 RecoveryPlan.of(List.of(report(4, 4, 2, 0), report(3, 3, 3, 0), report(3, 3, 3, 1)), null, 0, BUCKETS);
 
         assertThat(plan.step()).isEqualTo(3);
-        assertThat(plan.has()).containsExactly(held(), held(0), held(1));
+        assertThat(plan.bucketsByMember()).containsExactly(held(), held(0), held(1));
     }
 
     @Test
@@ -83,6 +83,6 @@ class RecoveryPlanTest {
                 BUCKETS);
 
         assertThat(plan.decision()).isEqualTo(decision(7));
-        assertThat(plan.decidedIn()).isEqualTo(3);
+        assertThat(plan.decisionGeneration()).isEqualTo(3);
     }
 }

@@ -230,7 +230,7 @@ class JobSchedulerActorTest {
 
     @Test
     @Faults(62)
-    void shouldKnowASubmitAgainThatComesThroughAnotherControlNode() {
+    void shouldRecognizeADuplicateSubmittedThroughAnotherControlNode() {
         String absolute =
                 RECIPE.replace("config: ", "config: " + folder + "/").replace("path: ", "path: " + folder + "/");
         submit("k", absolute, null);

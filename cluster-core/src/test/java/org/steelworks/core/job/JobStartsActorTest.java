@@ -68,7 +68,7 @@ class JobStartsActorTest {
                 request -> {
                     launches.getRef().tell(request);
                     return Behaviors.receiveMessage(command -> {
-                        if (RunCommand.isEnd(command)) {
+                        if (RunCommand.isStopOrSuspend(command)) {
                             request.replyTo().tell(new RunUpdate.Stopped(0));
                         }
                         return Behaviors.same();

@@ -123,7 +123,7 @@ class PostgresSystemTest {
 
     @Test
     @Faults(55)
-    void shouldKeepRunsAndAcceptedJobsWhileTheServerIsAway() throws Exception {
+    void shouldKeepRunsAndAcceptedJobsDuringAnOutage() throws Exception {
         try (TrialScheduler jobs = new TrialScheduler(config(server.url()), folder)) {
             assertThat(jobs.submit("one")).isInstanceOf(JobAnswer.Accepted.class);
             RunRequest run = jobs.launched();
@@ -142,7 +142,7 @@ class PostgresSystemTest {
 
     @Test
     @Faults(30)
-    void shouldLetOneOfTwoClustersActAndTellTheOtherOne() throws Exception {
+    void shouldFenceAndNotifyOneOfTwoClustersSharingAJournal() throws Exception {
         sql("CREATE DATABASE islands");
         Config config = config(server.url().replace("/postgres", "/islands"));
         try (TrialScheduler first = new TrialScheduler(config, folder, "first")) {

@@ -90,14 +90,14 @@ class QueueRuleTest {
         List<Waiting> large = List.of(new Waiting(C, 0, 3, 5, 5, null));
         List<Waiting> tooLarge = List.of(new Waiting(C, 0, 3, 9, 9, null));
 
-        assertThat(QueueRule.widen(runs, idle, List.of(), capacity, new Shares()))
+        assertThat(QueueRule.scaleUp(runs, idle, List.of(), capacity, new Shares()))
                 .as("by priority, up to the maximum")
                 .containsExactly(new Grant(B, 3), new Grant(A, 4));
-        assertThat(QueueRule.widen(
+        assertThat(QueueRule.scaleUp(
                         runs, QueueRule.decide(large, capacity, new Shares()), large, capacity, new Shares()))
                 .as("a job waits for workers")
                 .isEmpty();
-        assertThat(QueueRule.widen(
+        assertThat(QueueRule.scaleUp(
                         runs, QueueRule.decide(tooLarge, capacity, new Shares()), tooLarge, capacity, new Shares()))
                 .as("a job waits that the cluster is too small for")
                 .hasSize(2);
@@ -113,7 +113,7 @@ class QueueRuleTest {
                 new QueueRule.Running(new JobId("r"), 9, 0, 1, 8, ada),
                 new QueueRule.Running(new JobId("s"), 0, 0, 1, 8, bob));
         Capacity capacity = new Capacity(10, 8, 2, 10);
-        Shares shares = new Shares().take(ada, 1).take(bob, 1);
+        Shares shares = new Shares().add(ada, 1).add(bob, 1);
 
         Decision decision = QueueRule.decide(queue, capacity, shares);
 
@@ -121,7 +121,7 @@ class QueueRuleTest {
         assertThat(reasonTexts(decision))
                 .containsOnly(Map.entry(
                         B, "the job waits for another run of the token 'ada', which may have 3 workers at once"));
-        assertThat(QueueRule.widen(runs, decision, queue, capacity, shares))
+        assertThat(QueueRule.scaleUp(runs, decision, queue, capacity, shares))
                 .as("what is free goes to whom it may")
                 .containsExactly(new Grant(new JobId("s"), 5));
     }

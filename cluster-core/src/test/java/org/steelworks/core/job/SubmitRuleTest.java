@@ -39,7 +39,7 @@ class SubmitRuleTest {
     private static JobTable table() {
         JobTable table = new JobTable();
         JobScheduler.Submit first = submit("used", "text", "/busy", "first");
-        table.apply(((SubmitRule.New) SubmitRule.withRecipe(table, first, recipe, SETTINGS, 1, 5)).event());
+        table.apply(((SubmitRule.New) SubmitRule.decide(table, first, recipe, SETTINGS, 1, 5)).event());
         return table;
     }
 
@@ -61,7 +61,7 @@ class SubmitRuleTest {
     @ParameterizedTest(name = "{0}")
     @MethodSource
     void refusedBeforeTheRecipeIsRead(String description, JobScheduler.Submit submit, Cause cause) {
-        assertThat(((SubmitRule.Refuse) SubmitRule.beforeRecipe(table(), submit, SETTINGS))
+        assertThat(((SubmitRule.Refuse) SubmitRule.precheck(table(), submit, SETTINGS))
                         .answer()
                         .cause())
                 .as(description)
@@ -70,11 +70,11 @@ class SubmitRuleTest {
 
     @Test
     void shouldDetectDuplicatesAndAcceptNewSubmissions() {
-        assertThat(SubmitRule.beforeRecipe(table(), submit("used", "text", "/busy", "first"), SETTINGS))
+        assertThat(SubmitRule.precheck(table(), submit("used", "text", "/busy", "first"), SETTINGS))
                 .isEqualTo(new SubmitRule.Repeated(new JobId("pretrain-0001")));
-        assertThat(SubmitRule.beforeRecipe(table(), submit("k".repeat(200), "text", null, null), SETTINGS))
+        assertThat(SubmitRule.precheck(table(), submit("k".repeat(200), "text", null, null), SETTINGS))
                 .isNull();
-        assertThat(SubmitRule.beforeRecipe(table(), submit(null, "text", "/busy", "first"), SETTINGS))
+        assertThat(SubmitRule.precheck(table(), submit(null, "text", "/busy", "first"), SETTINGS))
                 .as("without a key every submit is new")
                 .isNull();
     }
@@ -83,9 +83,9 @@ class SubmitRuleTest {
     void shouldRejectASubmissionWhenTheQueueIsFull() {
         JobTable table = table();
         JobScheduler.Submit second = submit(null, "text", null, null);
-        table.apply(((SubmitRule.New) SubmitRule.withRecipe(table, second, recipe, SETTINGS, 1, 6)).event());
+        table.apply(((SubmitRule.New) SubmitRule.decide(table, second, recipe, SETTINGS, 1, 6)).event());
 
-        assertThat(((SubmitRule.Refuse) SubmitRule.beforeRecipe(table, submit(null, "text", null, null), SETTINGS))
+        assertThat(((SubmitRule.Refuse) SubmitRule.precheck(table, submit(null, "text", null, null), SETTINGS))
                         .answer())
                 .satisfies(answer -> assertThat(answer.cause()).isEqualTo(Cause.QUEUE_FULL))
                 .satisfies(answer -> assertThat(answer.hint()).contains("steel.jobs.max-queued"));
@@ -103,7 +103,7 @@ class SubmitRuleTest {
     @MethodSource
     void refusedForItsFolder(String dir, Cause cause) {
         SubmitRule.Outcome outcome =
-                SubmitRule.withRecipe(table(), submit(null, "text", dir, null), recipe, SETTINGS, 1, 6);
+                SubmitRule.decide(table(), submit(null, "text", dir, null), recipe, SETTINGS, 1, 6);
 
         assertThat(((SubmitRule.Refuse) outcome).answer().cause()).isEqualTo(cause);
     }
@@ -111,7 +111,7 @@ class SubmitRuleTest {
     @Test
     void shouldUseRecipeValuesAndDefaultTheName() {
         JobEvent.Submitted event = ((SubmitRule.New)
-                        SubmitRule.withRecipe(table(), submit(null, "text", null, " "), recipe, SETTINGS, 7, 6))
+                        SubmitRule.decide(table(), submit(null, "text", null, " "), recipe, SETTINGS, 7, 6))
                 .event();
 
         assertThat(event.job()).isEqualTo("pretrain-0002");
@@ -129,7 +129,7 @@ class SubmitRuleTest {
     }
 
     private static SubmitRule.Outcome asked(JobTable table, JobOwner owner, Recipe recipe) {
-        SubmitRule.Outcome outcome = SubmitRule.withRecipe(
+        SubmitRule.Outcome outcome = SubmitRule.decide(
                 table,
                 new JobScheduler.Submit(null, "text", "r.yaml", "/work", null, null, 0, owner, null),
                 recipe,
@@ -147,7 +147,7 @@ class SubmitRuleTest {
         JobTable table = table();
         JobOwner ada = new JobOwner("ada", 2, 0);
         assertThat(asked(table, ada)).isInstanceOf(SubmitRule.New.class);
-        assertThat(asked(table, ada.ofStages())).as("counts with its pipeline").isInstanceOf(SubmitRule.New.class);
+        assertThat(asked(table, ada.forPipelineStages())).as("counts with its pipeline").isInstanceOf(SubmitRule.New.class);
         assertThat(asked(table, ada)).isInstanceOf(SubmitRule.New.class);
 
         assertThat(((SubmitRule.Refuse) asked(table, ada)).answer())

@@ -137,7 +137,7 @@ class LargeMessageTest {
     @Test
     void shouldLogAnOversizedMessageAtTheSender() {
         TestProbe<WireMessage> probe = receiver.createTestProbe();
-        String reason = "x".repeat(KryoSettings.MIN_LIMIT);
+        String reason = "x".repeat(KryoSettings.MIN_MESSAGE_LIMIT_BYTES);
 
         LoggingTestKit.error(WireRefusedException.class).expect(sender.system(), () -> {
             remote(probe.getRef()).tell(new WorkerProtocol.Leave(RUN, reason));

@@ -72,8 +72,8 @@ class DowningRuleTest {
         List<Downing> decide(Peer self, double gossip) {
             Map<Link, Long> view = new HashMap<>(broken);
             view.keySet()
-                    .removeIf(link -> !link.one().equals(self.name())
-                            && !link.other().equals(self.name())
+                    .removeIf(link -> !link.left().equals(self.name())
+                            && !link.right().equals(self.name())
                             && random.nextDouble() >= gossip);
             return DowningRule.decide(self, members, view, quorum, STABLE_MS);
         }

@@ -126,7 +126,7 @@ class DowningTest {
 
     @Test
     @Faults(34)
-    void aNodeSaysWhyAClusterWithPekkosResolverKeepsItOutside() {
+    void aNodeReportsWhyAClusterWithPekkosResolverRejectsIt() {
         Config older = ConfigFactory.parseString(
                 """
                 pekko.cluster {

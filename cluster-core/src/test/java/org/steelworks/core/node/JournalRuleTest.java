@@ -9,7 +9,7 @@ import org.steelworks.core.node.JournalRule.Control;
 
 class JournalRuleTest {
     private static String refusal(String node, String journal, List<Control> others) {
-        return JournalRule.refusal(new Control(node, journal, "", false), others);
+        return JournalRule.rejectionReason(new Control(node, journal, "", false), others);
     }
 
     @Test
@@ -43,27 +43,27 @@ class JournalRuleTest {
     void shouldRejectTheYoungerNodeIfJobFoldersDiffer() {
         Control younger = new Control("beta", "shared", "b2", false);
 
-        assertThat(JournalRule.refusal(younger, List.of(new Control("alpha", "shared", "a1", true))))
+        assertThat(JournalRule.rejectionReason(younger, List.of(new Control("alpha", "shared", "a1", true))))
                 .startsWith("control nodes alpha and beta have different folders under steel.jobs.dir");
-        assertThat(JournalRule.refusal(younger, List.of(new Control("alpha", "shared", "b2", true))))
+        assertThat(JournalRule.rejectionReason(younger, List.of(new Control("alpha", "shared", "b2", true))))
                 .isEmpty();
-        assertThat(JournalRule.refusal(younger, List.of(new Control("alpha", "shared", "", true))))
+        assertThat(JournalRule.rejectionReason(younger, List.of(new Control("alpha", "shared", "", true))))
                 .as("it has a folder of its own")
                 .isEmpty();
     }
 
     private static String refusal(String own, String other) {
-        return JournalRule.refusal(
+        return JournalRule.rejectionReason(
                 new Control("beta", "shared", own, false), List.of(new Control("alpha", "shared", other, true)));
     }
 
     @Test
     void shouldLetControlNodesKeepCopiesOnDisksOfTheirOwn() {
-        String path = JournalRule.copied(Path.of("/var/lib/steel/jobs"), "a1");
+        String path = JournalRule.replicatedMarker(Path.of("/var/lib/steel/jobs"), "a1");
 
-        assertThat(refusal(path, JournalRule.copied(Path.of("/var/lib/steel/jobs"), "b2")))
+        assertThat(refusal(path, JournalRule.replicatedMarker(Path.of("/var/lib/steel/jobs"), "b2")))
                 .isEmpty();
-        assertThat(refusal(path, JournalRule.copied(Path.of("/srv/jobs"), "b2")))
+        assertThat(refusal(path, JournalRule.replicatedMarker(Path.of("/srv/jobs"), "b2")))
                 .startsWith("control nodes alpha and beta have different paths in steel.jobs.dir");
         assertThat(refusal(path, path)).contains("see the same storage");
         assertThat(refusal(path, "b2")).contains("have different values of steel.jobs.copies");

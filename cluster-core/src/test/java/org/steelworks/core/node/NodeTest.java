@@ -180,7 +180,7 @@ class NodeTest {
 
     @Test
     @Faults(30)
-    void shouldFormOneClusterWhereTwoListThemselvesFirst() throws Exception {
+    void shouldFormOneClusterWhenTwoNodesListThemselvesFirst() throws Exception {
         List<Integer> ports = List.of(freePort(), freePort());
         List<CompletableFuture<Node>> starts = new ArrayList<>();
         for (int index = 0; index < 2; index++) {

@@ -19,7 +19,7 @@ class ProtocolCheckTest {
         return ConfigFactory.parseMap(Map.of("steel.node.name", node, "steel.protocol", protocol));
     }
 
-    private static Config all(Config advertised) {
+    private static Config withLocalKeys(Config advertised) {
         return advertised.withFallback(ConfigFactory.parseMap(Map.of("steel.node.dir", "/d")));
     }
 
@@ -35,7 +35,7 @@ class ProtocolCheckTest {
                 .satisfies(refusal ->
                         assertThat(refusal.reason().english()).contains("3.1").contains("4.1"));
 
-        assertThat(new ProtocolCheck().check(MEMBER, all(joining)))
+        assertThat(new ProtocolCheck().check(MEMBER, withLocalKeys(joining)))
                 .isInstanceOfSatisfying(Invalid.class, invalid -> assertThat(invalid.toString())
                         .contains("check-2 speaks protocol 3.1")
                         .contains("check-1 4.1"));
@@ -46,10 +46,10 @@ class ProtocolCheckTest {
         Config joining = advertised("check-3", "4.1");
 
         assertThat(new ProtocolCheck().check(joining, MEMBER)).isEqualTo(Valid.getInstance());
-        assertThat(new ProtocolCheck().check(MEMBER, all(joining))).isEqualTo(Valid.getInstance());
+        assertThat(new ProtocolCheck().check(MEMBER, withLocalKeys(joining))).isEqualTo(Valid.getInstance());
         assertThat(JoinRefusals.reason("check-3")).isEmpty();
         assertThat(new ProtocolCheck().check(ConfigFactory.empty(), MEMBER)).isInstanceOf(Invalid.class);
-        assertThat(new ProtocolCheck().check(ConfigFactory.empty(), all(joining)))
+        assertThat(new ProtocolCheck().check(ConfigFactory.empty(), withLocalKeys(joining)))
                 .isInstanceOf(Invalid.class);
     }
 }

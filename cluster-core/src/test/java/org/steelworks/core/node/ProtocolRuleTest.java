@@ -7,13 +7,13 @@ import org.junit.jupiter.api.Test;
 class ProtocolRuleTest {
     @Test
     void shouldAcceptEqualVersionsAndReportBothOnAMismatch() {
-        assertThat(ProtocolRule.refusal("3.1", "gpu-2", "3.1", "node-1").english())
+        assertThat(ProtocolRule.rejectionReason("3.1", "gpu-2", "3.1", "node-1").english())
                 .isEmpty();
-        assertThat(ProtocolRule.refusal("3.1", "gpu-2", "4.1", "node-1").english())
+        assertThat(ProtocolRule.rejectionReason("3.1", "gpu-2", "4.1", "node-1").english())
                 .contains("gpu-2 speaks protocol 3.1")
                 .contains("the cluster of node-1 4.1")
                 .contains("steel version");
-        assertThat(ProtocolRule.refusal("3.1", "gpu-2", "", "").english())
+        assertThat(ProtocolRule.rejectionReason("3.1", "gpu-2", "", "").english())
                 .contains("the cluster one from before there were numbers");
     }
 }

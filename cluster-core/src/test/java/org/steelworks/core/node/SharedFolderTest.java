@@ -15,17 +15,17 @@ class SharedFolderTest {
 
     @Test
     void shouldDistinguishSharedFromSeparateStorage() {
-        String first = SharedFolder.mark(dir.resolve("shared"), 1);
+        String first = SharedFolder.readOrCreateMarker(dir.resolve("shared"), 1);
 
-        assertThat(SharedFolder.mark(dir.resolve("shared"), 2)).isEqualTo(first);
-        assertThat(SharedFolder.mark(dir.resolve("other"), 3)).isNotEqualTo(first);
+        assertThat(SharedFolder.readOrCreateMarker(dir.resolve("shared"), 2)).isEqualTo(first);
+        assertThat(SharedFolder.readOrCreateMarker(dir.resolve("other"), 3)).isNotEqualTo(first);
     }
 
     @Test
     void shouldReportAnUnusableFolder() throws IOException {
         Path file = Files.writeString(dir.resolve("file"), "");
 
-        assertThatThrownBy(() -> SharedFolder.mark(file, 1))
+        assertThatThrownBy(() -> SharedFolder.readOrCreateMarker(file, 1))
                 .hasMessageStartingWith("steel.jobs.dir " + file)
                 .hasMessageContaining("is its storage mounted on this machine");
     }

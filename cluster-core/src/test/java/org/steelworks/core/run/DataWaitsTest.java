@@ -27,10 +27,10 @@ class DataWaitsTest {
     @Test
     void shouldRecordTheLongestWaitOfTheGeneration() {
         waits.generation(2);
-        waits.waited(2, 1, 70);
-        waits.waited(2, 1, 30);
-        waits.waited(1, 1, 900);
-        waits.waited(2, 2, 10);
+        waits.recordWait(2, 1, 70);
+        waits.recordWait(2, 1, 30);
+        waits.recordWait(1, 1, 900);
+        waits.recordWait(2, 2, 10);
         assertThat(next(50).blocksWaitNs()).isEqualTo(70);
         assertThat(next(50).blocksWaitNs()).isEqualTo(50);
     }

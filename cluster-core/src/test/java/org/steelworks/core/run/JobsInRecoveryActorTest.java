@@ -139,7 +139,7 @@ class JobsInRecoveryActorTest {
                     }
 
                     @Override
-                    public Reason reason() {
+                    public Reason placementReason() {
                         return Reason.NONE;
                     }
 

@@ -88,7 +88,7 @@ final class MemoryPorts implements RunPorts {
     }
 
     @Override
-    public void generation(GenerationPlan next, Fingerprint fingerprint, double peakFlops) {
+    public void onNewGeneration(GenerationPlan next, Fingerprint fingerprint, double peakFlops) {
         plan = next;
         parts.clear();
         synchronized (disk) {
@@ -137,7 +137,7 @@ final class MemoryPorts implements RunPorts {
     }
 
     @Override
-    public CompletionStage<DataEffect> placeData(DataPlace place) {
+    public CompletionStage<DataEffect> scheduleDataChanges(DataPlace place) {
         synchronized (disk) {
             disk.place = place;
             disk.dataWait = false;
@@ -187,7 +187,7 @@ final class MemoryPorts implements RunPorts {
         WorkerProtocol.Saved saved = (WorkerProtocol.Saved) part;
         Set<Integer> all = parts.computeIfAbsent(saved.step(), s -> new HashSet<>());
         saved.buckets().forEach(bucket -> all.add(bucket.bucket()));
-        if (all.size() == plan.generation().buckets()) {
+        if (all.size() == plan.generation().bucketCount()) {
             completeStep = saved.step();
             publish();
         }
@@ -216,7 +216,7 @@ final class MemoryPorts implements RunPorts {
     }
 
     @Override
-    public void answered(AnsweredPrompt prompt) {}
+    public void recordAnswers(AnsweredPrompt prompt) {}
 
     @Override
     public CompletionStage<Done> close() {

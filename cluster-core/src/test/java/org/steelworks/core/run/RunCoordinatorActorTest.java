@@ -118,7 +118,7 @@ class RunCoordinatorActorTest {
             }
 
             @Override
-            public Reason reason() {
+            public Reason placementReason() {
                 return Reason.plain(feedReason);
             }
 
@@ -466,7 +466,7 @@ class RunCoordinatorActorTest {
 
     @Test
     @Faults(58)
-    void shouldGoBackWhereCopiesOfTheStateDiffer() {
+    void shouldRollBackWhenReplicasDiverge() {
         launch(2, 1);
         worker(FINGERPRINT);
         worker(FINGERPRINT);
@@ -772,7 +772,7 @@ class RunCoordinatorActorTest {
 
         awaitRunning(1);
         synchronized (disk) {
-            disk.host.waiting(Reason.plain("the disk is full"));
+            disk.host.onStorageBlocked(Reason.plain("the disk is full"));
         }
         awaitWaiting("the disk is full"::equals);
     }

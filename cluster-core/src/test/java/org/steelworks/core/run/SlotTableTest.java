@@ -54,7 +54,7 @@ class SlotTableTest {
     }
 
     private void occupy(ActorRef<ToSlot> ref, int slot, long nowNs) {
-        assertThat(slots.claimed(ref, worker(slot), nowNs)).isTrue();
+        assertThat(slots.markClaimed(ref, worker(slot), nowNs)).isTrue();
         slots.setMember(ref, member(slot), ENDPOINT, 1e9);
     }
 
@@ -104,7 +104,7 @@ class SlotTableTest {
         slots.toClaim(3, 0);
         occupy(c, 2, SECOND);
         occupy(a, 0, SECOND);
-        assertThat(slots.claimed(b, worker(1), SECOND)).isTrue();
+        assertThat(slots.markClaimed(b, worker(1), SECOND)).isTrue();
 
         assertThat(slots.surplus(3, Set.of(), 2 * SECOND)).isEmpty();
         assertThat(slots.surplus(2, Set.of(), 2 * SECOND)).containsExactly(b);
@@ -118,7 +118,7 @@ class SlotTableTest {
         occupy(a, 0, SECOND);
 
         assertThat(slots.updateSlots(Set.of(c))).containsExactly(member(0), member(1));
-        assertThat(slots.claimed(a, worker(0), 2 * SECOND))
+        assertThat(slots.markClaimed(a, worker(0), 2 * SECOND))
                 .as("not listed any more")
                 .isFalse();
         assertThat(slots.slotOf(member(0))).isNull();
@@ -128,16 +128,16 @@ class SlotTableTest {
     void shouldReportWhatTheRunWaitsFor() {
         slots.toClaim(3, 0);
         occupy(a, 0, SECOND);
-        slots.claimed(b, worker(1), SECOND);
-        slots.refused(b, Reason.plain("another libtorch"), SECOND);
+        slots.markClaimed(b, worker(1), SECOND);
+        slots.markRefused(b, Reason.plain("another libtorch"), SECOND);
 
-        assertThat(slots.allRefused().english()).isEmpty();
-        assertThat(slots.waitingFor(2))
+        assertThat(slots.refusalsIfAllRefused().english()).isEmpty();
+        assertThat(slots.waitReason(2))
                 .hasToString(
                         "the run waits for workers: 1 of the cluster's 3 slots are ready, it needs 2; the worker was refused: "
                                 + worker(1) + ": another libtorch");
         slots.updateSlots(Set.of(b));
-        assertThat(slots.allRefused()).hasToString(worker(1) + ": another libtorch");
+        assertThat(slots.refusalsIfAllRefused()).hasToString(worker(1) + ": another libtorch");
         assertThat(slots.toClaim(1, 100 * SECOND)).as("never asked again").isEmpty();
         assertThat(List.of(slots.heldCount(), slots.claims().size())).containsExactly(0, 0);
     }
@@ -149,8 +149,8 @@ class SlotTableTest {
         occupy(a, 0, 0);
 
         slots.keptOut(a, Reason.plain("a firewall"), SECOND);
-        assertThat(slots.waitingFor(1).english()).endsWith("refused: " + worker(0) + ": a firewall");
-        assertThat(slots.allRefused().english()).as("it may be mended").isEmpty();
+        assertThat(slots.waitReason(1).english()).endsWith("refused: " + worker(0) + ": a firewall");
+        assertThat(slots.refusalsIfAllRefused().english()).as("it may be mended").isEmpty();
         assertThat(slots.toClaim(1, 60 * SECOND)).isEmpty();
         assertThat(slots.toClaim(1, 61 * SECOND)).containsExactly(a);
 

@@ -21,8 +21,8 @@ class RepairTimerTest {
         }
         long since = requests == 0 ? 0 : now;
 
-        assertThat(timer.due(since + waitMs * MS - 1)).isFalse();
-        assertThat(timer.due(since + waitMs * MS)).isTrue();
+        assertThat(timer.isDue(since + waitMs * MS - 1)).isFalse();
+        assertThat(timer.isDue(since + waitMs * MS)).isTrue();
     }
 
     @Test
@@ -30,9 +30,9 @@ class RepairTimerTest {
         timer.reset(0);
         timer.onRequestSent(50 * MS);
         timer.onRequestSent(150 * MS);
-        timer.progress(160 * MS);
+        timer.onProgress(160 * MS);
 
-        assertThat(timer.due(209 * MS)).isFalse();
-        assertThat(timer.due(210 * MS)).isTrue();
+        assertThat(timer.isDue(209 * MS)).isFalse();
+        assertThat(timer.isDue(210 * MS)).isTrue();
     }
 }

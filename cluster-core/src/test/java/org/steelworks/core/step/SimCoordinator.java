@@ -97,7 +97,7 @@ final class SimCoordinator implements CoordinatorPort {
         }
         machine.takeover().data(world.dataPlace, world.pendingDataChanges > 0);
         if (!world.ledger.isEmpty() && SimWorld.lacksValidation(world.ledger.get(world.ledger.size() - 1))) {
-            machine.takeover().validationMissing(world.ledger.size());
+            machine.takeover().markValidationMissing(world.ledger.size());
         }
         tick(++incarnation);
     }
@@ -195,7 +195,7 @@ final class SimCoordinator implements CoordinatorPort {
     String describe() {
         return machine == null
                 ? "coordinator dead"
-                : "coordinator " + machine.phase() + " number " + machine.number() + " accepted " + machine.accepted()
+                : "coordinator " + machine.phase() + " number " + machine.generationNumber() + " accepted " + machine.lastAcceptedStep()
                         + " last event " + lastEvent;
     }
 
@@ -262,14 +262,14 @@ final class SimCoordinator implements CoordinatorPort {
     }
 
     private void rollBackIfCorruptionSuspected() {
-        if (machine == null || machine.doubt() == null || startingChapter) {
+        if (machine == null || machine.pendingRollback() == null || startingChapter) {
             return;
         }
         startingChapter = true;
         long expectedIncarnation = incarnation;
         world.schedule(world.random.nextInt(30) * MS, () -> {
             if (machine != null && incarnation == expectedIncarnation) {
-                world.rollBackTo(machine.doubt().trusted());
+                world.rollBackTo(machine.pendingRollback().trusted());
                 startingChapter = false;
                 machine.onChapter(world.chapterStartStep);
                 world.schedule(2 * MS, () -> world.corrupted = false);
@@ -361,7 +361,7 @@ final class SimCoordinator implements CoordinatorPort {
     }
 
     @Override
-    public void plan(Member member, GenerationPlan plan) {
+    public void sendPlan(Member member, GenerationPlan plan) {
         SimWorker worker = world.workers.get(member.worker().slot());
         world.message(-1, member.worker().slot(), () -> worker.plan(member, plan));
     }
@@ -429,7 +429,7 @@ final class SimCoordinator implements CoordinatorPort {
     }
 
     @Override
-    public void placeData(DataPlace place) {
+    public void persistDataChangePoint(DataPlace place) {
         long expectedIncarnation = incarnation;
         pendingDataWrites++;
         boolean early = world.random.nextBoolean();
@@ -532,7 +532,7 @@ final class SimCoordinator implements CoordinatorPort {
                 .toList();
         long newest = responsive.stream().mapToLong(StepMachine::decided).max().orElse(-1);
         BitSet covered = new BitSet();
-        responsive.stream().filter(member -> member.decided() == newest).forEach(member -> covered.or(member.held()));
+        responsive.stream().filter(member -> member.decided() == newest).forEach(member -> covered.or(member.heldBuckets()));
         return covered.cardinality() < world.values.buckets ? -1 : newest;
     }
 
@@ -573,7 +573,7 @@ final class SimCoordinator implements CoordinatorPort {
     long firstExpelledNs = -1;
 
     @Override
-    public void event(RunNotice notice) {
+    public void publishEvent(RunNotice notice) {
         lastEvent = notice.type() + " " + notice.reason();
         if (notice.type() == RunNotice.Type.GENERATION) {
             generationStep = notice.step();

@@ -292,7 +292,7 @@ final class SimWorker implements StepPort {
      * then.
      */
     private BitSet compared() {
-        BitSet copies = machine.held();
+        BitSet copies = machine.heldBuckets();
         copies.and(machine.plan().generation().heldBy(machine.index()));
         return copies;
     }
@@ -332,7 +332,7 @@ final class SimWorker implements StepPort {
             }
             machine.onPlan(plan, world.now());
             if (newer) {
-                heldAtBase = plan.base().source() == Base.Source.MEMBERS ? machine.held() : new BitSet();
+                heldAtBase = plan.base().source() == Base.Source.MEMBERS ? machine.heldBuckets() : new BitSet();
             }
         }
     }
@@ -595,7 +595,7 @@ final class SimWorker implements StepPort {
         int selfIndex = machine.index();
         return selfIndex >= 0
                 && new ExchangePlan(generation, world.values.tree)
-                        .reducedReceivers(selfIndex, bucket).stream().anyMatch(other -> generation
+                        .reducedGradientReceivers(selfIndex, bucket).stream().anyMatch(other -> generation
                                 .members()
                                 .get(other)
                                 .worker()

@@ -104,7 +104,7 @@ class StepProtocolSimulationTest {
 
     @Test
     @Faults(21)
-    void shouldNameTheWorkerThatTheOthersWaitForAndNobodyElse() {
+    void shouldReportOnlyTheStraggler() {
         int reported = 0;
         for (long seed = 0; seed < 200; seed++) {
             SimWorld world = SimWorld.withASlowWorker(seed);
@@ -121,7 +121,7 @@ class StepProtocolSimulationTest {
 
     @Test
     @Faults(58)
-    void shouldFindABitThatChangedByItselfAndGoBackBehindIt() {
+    void shouldDetectABitFlipAndRollBack() {
         Long fixedSeed = Long.getLong("steel.seed");
         int flips = 0;
         for (long seed = fixedSeed == null ? 0 : fixedSeed; seed < (fixedSeed == null ? 400 : fixedSeed + 1); seed++) {
@@ -146,7 +146,7 @@ class StepProtocolSimulationTest {
 
     @Test
     @Faults({1, 2, 3, 4, 5, 6, 7, 10, 11, 12, 13, 18, 19, 20, 25, 26, 28, 35, 37, 38, 39, 56, 57, 68, 70, 71})
-    void shouldEndWithTheBitsOfAnUninterruptedRunInEverySchedule() {
+    void shouldMatchAnUninterruptedRunBitForBitInEverySchedule() {
         Long fixedSeed = Long.getLong("steel.seed");
         long events = 0;
         long checkpointFallbacks = 0;

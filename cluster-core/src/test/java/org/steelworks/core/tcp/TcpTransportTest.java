@@ -56,7 +56,7 @@ class TcpTransportTest {
     void shouldCarryItemsOfAnyLengthOnSeveralThreadsAndSkipUnwantedOnes(String secret) throws IOException {
         Endpoint receiver = new Endpoint(secret, 3);
         TcpLink link = opened(new Endpoint(secret, 3), receiver.port);
-        int[] lengths = {0, 1, RecordSeal.TAG, RecordHeader.MAX_BODY, RecordHeader.MAX_BODY + 1, ITEM_BYTES};
+        int[] lengths = {0, 1, RecordSeal.TAG_BYTES, RecordHeader.MAX_BODY, RecordHeader.MAX_BODY + 1, ITEM_BYTES};
 
         for (int i = 0; i < lengths.length; i++) {
             send(link, key(-1 - i), bytes(lengths[i], 99));
@@ -114,7 +114,7 @@ class TcpTransportTest {
 
         assertThat(delivered).containsExactly(true);
         assertThat(receiver.complete).containsOnlyKeys(key(1));
-        assertThat(receiver.transport.takeReads()).isGreaterThan(1);
+        assertThat(receiver.transport.takeReadCount()).isGreaterThan(1);
     }
 
     @Test
@@ -142,10 +142,10 @@ class TcpTransportTest {
         links.add(link);
         skippedNs += TimeUnit.SECONDS.toNanos(3);
 
-        await(() -> receiver.refusals() > 0 && !link.outage().isEmpty());
+        await(() -> receiver.refusals() > 0 && !link.outageReason().isEmpty());
 
         assertThat(link.isOpen()).isFalse();
-        assertThat(link.outage()).contains("has another data key, or is another worker");
+        assertThat(link.outageReason()).contains("has another data key, or is another worker");
     }
 
     @Test
@@ -199,7 +199,7 @@ class TcpTransportTest {
         long last = RecordSeal.RECORDS_PER_KEY - 1;
         byte[] encoded = {};
         for (long number = last - 1; number <= last + 2; number++) {
-            seal.sealBody(number, ByteBuffer.allocate(0), ByteBuffer.allocate(0));
+            seal.encryptBody(number, ByteBuffer.allocate(0), ByteBuffer.allocate(0));
             encoded = header.encode(number, seal);
         }
         byte[] newest = encoded;
@@ -381,7 +381,7 @@ class TcpTransportTest {
         }
 
         long refusals() {
-            refusals += transport.takeRefusals();
+            refusals += transport.takeRejectionCount();
             return refusals;
         }
 

@@ -30,7 +30,7 @@ import org.steelworks.core.testkit.SeedExtension;
  */
 @ExtendWith(SeedExtension.class)
 class WrongRecordTest implements Fuzzed, TcpSink {
-    private static final int FIELDS = RecordHeader.LENGTH - RecordSeal.TAG;
+    private static final int FIELDS = RecordHeader.LENGTH - RecordSeal.TAG_BYTES;
     private static final int LENGTH_AT = 12;
     private static final int CHECKSUM_AT = 60;
     private static final int MAX_ITEM = 1 << 16;
@@ -105,8 +105,8 @@ class WrongRecordTest implements Fuzzed, TcpSink {
                 crc.update(header.array(), 0, FIELDS + Long.BYTES);
                 header.putLong(FIELDS + Long.BYTES, crc.getValue());
             } else {
-                seal.sealBody(number, ByteBuffer.wrap(body), out);
-                seal.sealHeader(header.array(), FIELDS);
+                seal.encryptBody(number, ByteBuffer.wrap(body), out);
+                seal.encryptHeader(header.array(), FIELDS);
             }
             out.put(start, header.array());
         }

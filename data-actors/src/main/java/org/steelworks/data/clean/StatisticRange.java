@@ -12,7 +12,7 @@ import com.fasterxml.jackson.core.io.NumberOutput;
 public record StatisticRange(String statistic, String minName, double min, String maxName, double max) {
     public StatisticRange {
         if (!(min <= max)) {
-            throw new IllegalArgumentException(minName + " " + number(min) + " is above " + maxName + " " + number(max)
+            throw new IllegalArgumentException(minName + " " + formatNumber(min) + " is above " + maxName + " " + formatNumber(max)
                     + ", so nothing could pass: lower the minimum or raise the maximum");
         }
     }
@@ -24,19 +24,19 @@ public record StatisticRange(String statistic, String minName, double min, Strin
                     false,
                     statistic,
                     value,
-                    statistic + " " + number(value) + " is below " + minName + " " + number(min));
+                    statistic + " " + formatNumber(value) + " is below " + minName + " " + formatNumber(min));
         }
         if (value > max) {
             return new Verdict(
                     false,
                     statistic,
                     value,
-                    statistic + " " + number(value) + " is above " + maxName + " " + number(max));
+                    statistic + " " + formatNumber(value) + " is above " + maxName + " " + formatNumber(max));
         }
         return new Verdict(true, statistic, value, "");
     }
 
-    private static String number(double value) {
+    private static String formatNumber(double value) {
         return value == Math.rint(value) && Math.abs(value) < 1e15
                 ? Long.toString((long) value)
                 : NumberOutput.toString(value, true);

@@ -28,44 +28,44 @@ public final class FeedAgent implements AutoCloseable {
 
     private final FeedInbox inbox;
     private final FeedCounters counters = new FeedCounters();
-    private final FeedDuty duty;
+    private final FeedDuty dutyCycle;
     private final AgentRunner runner;
 
-    private FeedAgent(Function<ChunkSink, DataPlane> open, IdleStrategy idle, FeedLimits limits) {
-        this.inbox = new FeedInbox(limits.commands());
-        this.duty = new FeedDuty(open, inbox, limits, counters);
-        this.runner = new AgentRunner(idle, e -> LOG.error("the feed agent ended: {}", e.toString(), e), null, duty);
+    private FeedAgent(Function<ChunkSink, DataPlane> planeFactory, IdleStrategy idle, FeedLimits limits) {
+        this.inbox = new FeedInbox(limits.commandQueueCapacity());
+        this.dutyCycle = new FeedDuty(planeFactory, inbox, limits, counters);
+        this.runner = new AgentRunner(idle, e -> LOG.error("the feed agent ended: {}", e.toString(), e), null, dutyCycle);
     }
 
     /**
      * Opens the data plane on the calling thread, then starts the agent's thread.
      *
-     * @param open creates a data plane that delivers to the given sink. If the data plane is lost, this is called again
+     * @param planeFactory creates a data plane that delivers to the given sink. If the data plane is lost, this is called again
      *     and must use the same endpoint.
      * @param idle the idle strategy of the agent's thread
      * @throws org.steelworks.core.aeron.DataPlaneLost if no media driver responds
      */
-    public static FeedAgent start(Function<ChunkSink, DataPlane> open, IdleStrategy idle, FeedLimits limits) {
-        FeedAgent agent = new FeedAgent(open, idle, limits);
+    public static FeedAgent start(Function<ChunkSink, DataPlane> planeFactory, IdleStrategy idle, FeedLimits limits) {
+        FeedAgent agent = new FeedAgent(planeFactory, idle, limits);
         AgentRunner.startOnThread(agent.runner);
         return agent;
     }
 
     /** Returns the endpoint to which workers send their data requests. */
     public Endpoint endpoint() {
-        return duty.plane().endpoint();
+        return dutyCycle.plane().endpoint();
     }
 
     /**
      * Starts serving data to a generation of a run. Ignored unless that generation is newer than the current one.
      *
-     * @param failed receives the reason if a shard was changed or removed, a member is unreachable, or the agent
+     * @param onFailure receives the reason if a shard was changed or removed, a member is unreachable, or the agent
      *     stopped. It is called at most once, on the agent's thread. The run then gets no more data, and a failed
      *     source is not read again.
      * @return false if the command queue is full, in which case nothing changes
      */
-    public boolean serve(FeedOrder order, Consumer<String> failed) {
-        return inbox.offer(new FeedInbox.Serve(order, failed));
+    public boolean serve(FeedOrder assignment, Consumer<String> onFailure) {
+        return inbox.offer(new FeedInbox.Serve(assignment, onFailure));
     }
 
     /**
@@ -88,7 +88,7 @@ public final class FeedAgent implements AutoCloseable {
     }
 
     public DataPlaneCounters dataPlaneCounters() {
-        return duty.plane().counters();
+        return dutyCycle.plane().counters();
     }
 
     /** Stops the thread and the data plane, and waits for both. Runs are not notified. */

@@ -13,7 +13,7 @@ public final class FeedCounters {
         /** Requested leaves dropped because the member's queue was full. The earliest steps are kept. */
         TURNED_AWAY,
         /** Invalid requests: undecodable, or for leaves or steps that do not exist. */
-        SENSELESS,
+        MALFORMED,
         /** Leaves read from shards. */
         READ,
         /** Leaves written completely to a member's Aeron log buffer. */

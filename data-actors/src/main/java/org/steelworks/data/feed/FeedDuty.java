@@ -59,7 +59,7 @@ final class FeedDuty implements Agent, ChunkSink {
     FeedDuty(Function<ChunkSink, DataPlane> planeFactory, FeedInbox inbox, FeedLimits limits, FeedCounters counters) {
         this.inbox = inbox;
         this.limits = limits;
-        this.reader = new LeafReader(limits.readers());
+        this.reader = new LeafReader(limits.readerThreads());
         this.counters = counters;
         this.planeFactory = planeFactory;
         this.plane = planeFactory.apply(this);
@@ -79,7 +79,7 @@ final class FeedDuty implements Agent, ChunkSink {
             shutdownReason = "the feed of this node ended: " + cause;
             List<FeedRun> served = new ArrayList<>(runs.values());
             runs.clear();
-            served.forEach(run -> run.failed().accept(shutdownReason));
+            served.forEach(run -> run.failureHandler().accept(shutdownReason));
             throw new AgentTerminationException(e);
         }
     }
@@ -95,7 +95,7 @@ final class FeedDuty implements Agent, ChunkSink {
             peers = new FeedPeers(plane);
             List<FeedRun> served = new ArrayList<>(runs.values());
             runs.clear();
-            served.forEach(run -> startRun(run.order(), run.failed(), null));
+            served.forEach(run -> startRun(run.order(), run.failureHandler(), null));
             LOG.warn("the feed lost its media driver, for example because its process was paused, and has "
                     + "reconnected");
             return 1;
@@ -107,10 +107,10 @@ final class FeedDuty implements Agent, ChunkSink {
         while (true) {
             try {
                 return planeFactory.apply(this);
-            } catch (DataPlaneLost again) {
+            } catch (DataPlaneLost retryFailure) {
                 if (System.nanoTime() - lostNs > REOPEN_TIMEOUT_NS
                         || Thread.currentThread().isInterrupted()) {
-                    lost.addSuppressed(again);
+                    lost.addSuppressed(retryFailure);
                     throw lost;
                 }
                 LockSupport.parkNanos(REOPEN_PAUSE_NS);
@@ -131,47 +131,47 @@ final class FeedDuty implements Agent, ChunkSink {
         return taken;
     }
 
-    private void serve(FeedOrder order, Consumer<String> failed) {
-        long tag = order.run().tag();
+    private void serve(FeedOrder assignment, Consumer<String> onFailure) {
+        long tag = assignment.run().tag();
         FeedRun current = runs.get(tag);
         Failure failure = failures.get(tag);
-        if (failure != null && failure.source() == order.source()) {
-            failed.accept(failure.reason());
-        } else if (current != null && !current.order().run().equals(order.run())) {
-            failed.accept("run " + order.run() + " has the same tag as run "
+        if (failure != null && failure.source() == assignment.source()) {
+            onFailure.accept(failure.reason());
+        } else if (current != null && !current.order().run().equals(assignment.run())) {
+            onFailure.accept("run " + assignment.run() + " has the same tag as run "
                     + current.order().run() + ", which is being fed: give it another name");
-        } else if (current == null || current.order().generation() < order.generation()) {
+        } else if (current == null || current.order().generation() < assignment.generation()) {
             failures.remove(tag);
-            startRun(order, failed, current);
+            startRun(assignment, onFailure, current);
         }
     }
 
-    private void startRun(FeedOrder order, Consumer<String> failed, FeedRun current) {
-        long tag = order.run().tag();
+    private void startRun(FeedOrder assignment, Consumer<String> onFailure, FeedRun current) {
+        long tag = assignment.run().tag();
         try {
-            plane.cancelOlder(tag, order.generation());
-            FeedRun next = new FeedRun(order, failed, limits, counters, buffers(order, current), reader);
-            peers.acquire(order.members(), order.endpoints());
+            plane.cancelOlder(tag, assignment.generation());
+            FeedRun next = new FeedRun(assignment, onFailure, limits, counters, buffers(assignment, current), reader);
+            peers.acquire(assignment.members(), assignment.endpoints());
             runs.put(tag, next);
         } catch (IllegalArgumentException | OutOfMemoryError e) {
             removeRun(tag);
-            failed.accept("generation " + order.generation() + " of run " + order.run() + " cannot be fed: "
+            onFailure.accept("generation " + assignment.generation() + " of run " + assignment.run() + " cannot be fed: "
                     + e.getMessage());
             return;
         }
-        plane.accept(tag, order.generation());
+        plane.accept(tag, assignment.generation());
         if (current != null) {
             current.retire();
             peers.release(current.order().members());
         }
-        LOG.info("feeding generation {} of run {} to {}", order.generation(), order.run(), order.members());
+        LOG.info("feeding generation {} of run {} to {}", assignment.generation(), assignment.run(), assignment.members());
     }
 
-    private BlockBuffers buffers(FeedOrder order, FeedRun current) {
-        if (current != null && current.buffers().bytes() == order.leafBytes()) {
+    private BlockBuffers buffers(FeedOrder assignment, FeedRun current) {
+        if (current != null && current.buffers().bytes() == assignment.leafBytes()) {
             return current.buffers();
         }
-        return new BlockBuffers(limits.buffersOf(order.leafBytes()), order.leafBytes());
+        return new BlockBuffers(limits.bufferCountFor(assignment.leafBytes()), assignment.leafBytes());
     }
 
     private void stop(FeedInbox.Stop stop) {
@@ -207,7 +207,7 @@ final class FeedDuty implements Agent, ChunkSink {
         for (FeedRun run : unreadable) {
             long tag = run.order().run().tag();
             removeRun(tag);
-            run.failed().accept(failures.get(tag).reason());
+            run.failureHandler().accept(failures.get(tag).reason());
         }
         return sent + unreadable.size();
     }
@@ -215,18 +215,18 @@ final class FeedDuty implements Agent, ChunkSink {
     @Override
     public ByteBuffer destination(FrameKey key, int totalLength) {
         FeedRun run = runs.get(key.runTag());
-        boolean wanted =
+        boolean isValidCredit =
                 key.kind() == FrameKind.CREDIT && totalLength == CREDIT_BYTES && run != null && run.isFromMember(key);
-        return wanted ? ByteBuffer.allocate(CREDIT_BYTES) : null;
+        return isValidCredit ? ByteBuffer.allocate(CREDIT_BYTES) : null;
     }
 
     @Override
-    public void onComplete(FrameKey key, ByteBuffer memory) {
+    public void onComplete(FrameKey key, ByteBuffer buffer) {
         FeedRun run = runs.get(key.runTag());
         if (run != null && run.isFromMember(key)) {
-            CreditFrame.decode(memory)
+            CreditFrame.decode(buffer)
                     .ifPresentOrElse(
-                            credit -> run.onCredit(key.sender(), credit), () -> counters.add(Counter.SENSELESS));
+                            credit -> run.onCredit(key.sender(), credit), () -> counters.add(Counter.MALFORMED));
         }
     }
 

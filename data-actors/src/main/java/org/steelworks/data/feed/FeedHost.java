@@ -53,11 +53,11 @@ public final class FeedHost extends AbstractBehavior<FeedHost.Command> {
         private final ActorRef<ShardSupervisor.Answer> requester;
         private long fence;
         /** The request to serve once the current supervisor, which is already stopping, has terminated. */
-        private Feed next;
+        private Feed pendingRequest;
 
-        private boolean ending;
+        private boolean stopping;
         /** Whether the requester has terminated. */
-        private boolean orphan;
+        private boolean requesterTerminated;
 
         HostedRun(ActorRef<ShardSupervisor.Command> supervisor, Feed feed) {
             this.supervisor = supervisor;
@@ -65,9 +65,9 @@ public final class FeedHost extends AbstractBehavior<FeedHost.Command> {
             this.fence = feed.fence();
         }
 
-        void end(String reason) {
-            if (!ending) {
-                ending = true;
+        void stop(String reason) {
+            if (!stopping) {
+                stopping = true;
                 supervisor.tell(new ShardSupervisor.Stop(reason));
             }
         }
@@ -114,15 +114,15 @@ public final class FeedHost extends AbstractBehavior<FeedHost.Command> {
         RunId run = feed.request().run();
         HostedRun current = runs.get(run);
         if (current == null) {
-            begin(feed);
-        } else if (current.requester.equals(feed.replyTo()) && !current.ending) {
+            startSupervisor(feed);
+        } else if (current.requester.equals(feed.replyTo()) && !current.stopping) {
             current.supervisor.tell(new ShardSupervisor.Open(feed.request(), feed.replyTo()));
-        } else if (feed.fence() < current.fence && (!current.orphan || current.next != null)) {
+        } else if (feed.fence() < current.fence && (!current.requesterTerminated || current.pendingRequest != null)) {
             refuse(feed, "the run is being fed for a newer coordinator");
         } else {
             current.fence = feed.fence();
-            current.next = feed;
-            current.end("the run is being fed for another coordinator");
+            current.pendingRequest = feed;
+            current.stop("the run is being fed for another coordinator");
         }
         return this;
     }
@@ -131,9 +131,9 @@ public final class FeedHost extends AbstractBehavior<FeedHost.Command> {
         feed.replyTo().tell(new ShardSupervisor.OpenFailed(feed.request().run(), node, reason));
     }
 
-    private void begin(Feed feed) {
+    private void startSupervisor(Feed feed) {
         RunId run = feed.request().run();
-        if (runs.values().stream().filter(hosted -> !hosted.orphan).count() >= MAX_RUNS) {
+        if (runs.values().stream().filter(hosted -> !hosted.requesterTerminated).count() >= MAX_RUNS) {
             refuse(feed, "it feeds " + MAX_RUNS + " runs already, which is its limit");
             return;
         }
@@ -148,12 +148,12 @@ public final class FeedHost extends AbstractBehavior<FeedHost.Command> {
     private Behavior<Command> onSupervisorStopped(SupervisorStopped stopped) {
         HostedRun ended = runs.remove(stopped.run());
         getContext().unwatch(ended.requester);
-        if (!ended.ending) {
+        if (!ended.stopping) {
             ended.requester.tell(new ShardSupervisor.FeedFailed(
                     stopped.run(), "its supervisor ended unexpectedly, see the log of " + node));
         }
-        if (ended.next != null) {
-            begin(ended.next);
+        if (ended.pendingRequest != null) {
+            startSupervisor(ended.pendingRequest);
         }
         return this;
     }
@@ -163,11 +163,11 @@ public final class FeedHost extends AbstractBehavior<FeedHost.Command> {
         if (current == null || !current.requester.equals(gone.requester())) {
             return this;
         }
-        if (!current.orphan && gone.requester().path().address().hasGlobalScope()) {
-            current.orphan = true;
+        if (!current.requesterTerminated && gone.requester().path().address().hasGlobalScope()) {
+            current.requesterTerminated = true;
             getContext().scheduleOnce(FAILOVER_GRACE, getContext().getSelf(), gone);
         } else {
-            current.end("its coordinator is gone");
+            current.stop("its coordinator is gone");
         }
         return this;
     }

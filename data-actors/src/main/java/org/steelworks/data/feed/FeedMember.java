@@ -25,8 +25,8 @@ final class FeedMember {
     private final int maxWaiting;
     private final TreeSet<LeafRequest> waiting =
             new TreeSet<>(Comparator.comparingLong(LeafRequest::step).thenComparingInt(LeafRequest::leaf));
-    private final Set<LeafRequest> sending = new HashSet<>();
-    private int reading;
+    private final Set<LeafRequest> inFlight = new HashSet<>();
+    private int readsInProgress;
     private int streamCapacity = Integer.MAX_VALUE;
 
     FeedMember(PeerId peer, int maxWaiting) {
@@ -39,7 +39,7 @@ final class FeedMember {
     }
 
     EnqueueResult request(LeafRequest request) {
-        if (sending.contains(request) || !waiting.add(request)) {
+        if (inFlight.contains(request) || !waiting.add(request)) {
             return EnqueueResult.REPEATED;
         }
         if (waiting.size() <= maxWaiting) {
@@ -61,8 +61,8 @@ final class FeedMember {
     /**
      * Whether another read may start, given the {@code queued} items in the member's stream and the reads in progress.
      */
-    boolean hasCapacity(int queued, int share) {
-        return queued + reading < Math.min(share, streamCapacity);
+    boolean hasCapacity(int queued, int maxBuffers) {
+        return queued + readsInProgress < Math.min(maxBuffers, streamCapacity);
     }
 
     /** Records that the stream applied back pressure at {@code queued} items, which limits later read-ahead. */
@@ -70,27 +70,27 @@ final class FeedMember {
         streamCapacity = Math.max(1, queued);
     }
 
-    void begin(LeafRequest request) {
+    void markInFlight(LeafRequest request) {
         waiting.remove(request);
-        sending.add(request);
+        inFlight.add(request);
     }
 
     void readStarted() {
-        reading++;
+        readsInProgress++;
     }
 
     void readEnded() {
-        reading--;
+        readsInProgress--;
     }
 
     /** Requeues a leaf that the stream rejected. */
     void requeue(LeafRequest request) {
-        sending.remove(request);
+        inFlight.remove(request);
         waiting.add(request);
     }
 
     /** Marks a leaf as no longer in flight. If it was lost, the member will request it again. */
-    void end(LeafRequest request) {
-        sending.remove(request);
+    void markDone(LeafRequest request) {
+        inFlight.remove(request);
     }
 }

@@ -20,14 +20,14 @@ import org.steelworks.data.feed.FeedMember.LeafRequest;
  */
 final class FeedRun {
     private final FeedOrder order;
-    private final Consumer<String> failed;
+    private final Consumer<String> failureHandler;
     private final LeafReader reader;
     private final FeedCounters counters;
     private final BlockBuffers buffers;
     private final List<FeedMember> members = new ArrayList<>();
-    private final int maxWaiting;
+    private final int maxQueuedPerMember;
     private final int buffersPerMember;
-    private int turn;
+    private int roundRobinIndex;
     private IOException failure;
 
     /** Also read by the reader threads. */
@@ -35,18 +35,18 @@ final class FeedRun {
 
     FeedRun(
             FeedOrder order,
-            Consumer<String> failed,
+            Consumer<String> failureHandler,
             FeedLimits limits,
             FeedCounters counters,
             BlockBuffers buffers,
             LeafReader reader) {
         this.order = order;
-        this.failed = failed;
+        this.failureHandler = failureHandler;
         this.reader = reader;
         this.counters = counters;
         this.buffers = buffers;
-        this.maxWaiting = limits.waitingPerMember(order.plan().leaves());
-        order.members().forEach(peer -> members.add(new FeedMember(peer, maxWaiting)));
+        this.maxQueuedPerMember = limits.requestQueueCapacity(order.plan().leaves());
+        order.members().forEach(peer -> members.add(new FeedMember(peer, maxQueuedPerMember)));
         this.buffersPerMember = Math.max(1, buffers.count() / Math.max(1, members.size()));
     }
 
@@ -54,8 +54,8 @@ final class FeedRun {
         return order;
     }
 
-    Consumer<String> failed() {
-        return failed;
+    Consumer<String> failureHandler() {
+        return failureHandler;
     }
 
     BlockBuffers buffers() {
@@ -70,13 +70,13 @@ final class FeedRun {
     /** Queues a member's requests. A range larger than the queue is truncated to its earliest leaves. */
     void onCredit(int sender, CreditFrame credit) {
         LeafRange leaves = credit.leaves();
-        boolean mixed = credit.firstStep() == FeedOrder.VALIDATION_STEP && credit.endStep() > credit.firstStep() + 1;
-        if (mixed || leaves.to() > order.leaves(credit.firstStep())) {
-            counters.add(Counter.SENSELESS);
+        boolean mixesValidationAndTraining = credit.firstStep() == FeedOrder.VALIDATION_STEP && credit.endStep() > credit.firstStep() + 1;
+        if (mixesValidationAndTraining || leaves.to() > order.leaves(credit.firstStep())) {
+            counters.add(Counter.MALFORMED);
             return;
         }
         FeedMember member = members.get(sender);
-        int remaining = maxWaiting;
+        int remaining = maxQueuedPerMember;
         for (long step = credit.firstStep(); step < credit.endStep() && remaining > 0 && leaves.size() > 0; step++) {
             for (int leaf = leaves.from(); leaf < leaves.to() && remaining > 0; leaf++) {
                 request(member, new LeafRequest(step, leaf));
@@ -107,14 +107,14 @@ final class FeedRun {
      */
     int send(DataPlane plane) throws IOException {
         int started = 0;
-        int idle = 0;
-        while (failure == null && idle < members.size()) {
-            turn = (turn + 1) % members.size();
-            if (readNext(plane, members.get(turn))) {
+        int idleMembers = 0;
+        while (failure == null && idleMembers < members.size()) {
+            roundRobinIndex = (roundRobinIndex + 1) % members.size();
+            if (readNext(plane, members.get(roundRobinIndex))) {
                 started++;
-                idle = 0;
+                idleMembers = 0;
             } else {
-                idle++;
+                idleMembers++;
             }
         }
         if (failure != null) {
@@ -132,18 +132,18 @@ final class FeedRun {
             return false;
         }
         ByteBuffer bytes = buffers.acquire();
-        member.begin(request);
+        member.markInFlight(request);
         member.readStarted();
-        Consumer<Throwable> done = error -> onRead(plane, member, request, bytes, error);
+        Consumer<Throwable> onComplete = error -> onRead(plane, member, request, bytes, error);
         try {
             reader.read(
                     order.source(request.step()),
                     order.samples(request.step(), request.leaf()),
                     bytes,
                     () -> !retired,
-                    done);
+                    onComplete);
         } catch (RuntimeException e) {
-            done.accept(e);
+            onComplete.accept(e);
         }
         return true;
     }
@@ -151,8 +151,8 @@ final class FeedRun {
     private void onRead(DataPlane plane, FeedMember member, LeafRequest request, ByteBuffer bytes, Throwable error) {
         member.readEnded();
         if (error != null && failure == null) {
-            failure = error instanceof IOException known
-                    ? known
+            failure = error instanceof IOException ioError
+                    ? ioError
                     : new IOException(
                             "the samples of step " + request.step() + ", leaf " + request.leaf() + " of run "
                                     + order.run() + " cannot be read (" + error + "); report this with the run's log",
@@ -171,7 +171,7 @@ final class FeedRun {
                 FrameKey.block(order.run().tag(), order.generation(), request.step(), FrameKey.NONE, request.leaf());
         SendResult result = plane.send(member.peer(), key, bytes, 0, bytes.limit(), (sent, outcome) -> {
             buffers.release(bytes);
-            member.end(request);
+            member.markDone(request);
             counters.add(outcome == SendListener.Outcome.LOGGED ? Counter.LOGGED : Counter.DROPPED);
         });
         if (result == SendResult.SENT) {

@@ -22,12 +22,12 @@ final class LeafReader implements AutoCloseable {
     private static final int TASK_BYTES = 16 << 10;
 
     /** Starts threads on demand and stops idle ones. The number of block buffers bounds its queue. */
-    private final ForkJoinPool threads;
+    private final ForkJoinPool readerPool;
 
-    private final Queue<Runnable> finished = new ConcurrentLinkedQueue<>();
+    private final Queue<Runnable> completionCallbacks = new ConcurrentLinkedQueue<>();
 
     LeafReader(int count) {
-        this.threads = new ForkJoinPool(
+        this.readerPool = new ForkJoinPool(
                 count,
                 pool -> {
                     var thread = ForkJoinPool.defaultForkJoinWorkerThreadFactory.newThread(pool);
@@ -41,32 +41,32 @@ final class LeafReader implements AutoCloseable {
     /**
      * Asynchronously reads the samples' token IDs into a buffer as little-endian int32, and sets its limit.
      *
-     * @param wanted checked on the reader threads; once it returns false, the remaining reads are skipped
-     * @param done called by {@link #poll} with the failure or null, once no thread is using the buffer
+     * @param isStillNeeded checked on the reader threads; once it returns false, the remaining reads are skipped
+     * @param onComplete called by {@link #poll} with the failure or null, once no thread is using the buffer
      */
     void read(
             BlockSource source,
             SampleRange samples,
-            ByteBuffer into,
-            BooleanSupplier wanted,
-            Consumer<Throwable> done) {
+            ByteBuffer destination,
+            BooleanSupplier isStillNeeded,
+            Consumer<Throwable> onComplete) {
         // Resolve the addresses on this thread, because Steel-LLM's sample order is only fast when read sequentially.
         List<BlockAddress> addresses = source.addresses(samples);
         int blockBytes = source.blockLength() * Integer.BYTES;
-        int group = Math.max(1, TASK_BYTES / blockBytes);
-        into.limit(addresses.size() * blockBytes);
+        int blocksPerTask = Math.max(1, TASK_BYTES / blockBytes);
+        destination.limit(addresses.size() * blockBytes);
         List<CompletableFuture<?>> tasks = new ArrayList<>();
-        for (int first = 0; first < addresses.size(); first += group) {
-            List<BlockAddress> part = addresses.subList(first, Math.min(first + group, addresses.size()));
-            var ids = into.slice(first * blockBytes, part.size() * blockBytes)
+        for (int first = 0; first < addresses.size(); first += blocksPerTask) {
+            List<BlockAddress> taskAddresses = addresses.subList(first, Math.min(first + blocksPerTask, addresses.size()));
+            var ids = destination.slice(first * blockBytes, taskAddresses.size() * blockBytes)
                     .order(ByteOrder.LITTLE_ENDIAN)
                     .asIntBuffer();
-            tasks.add(Futures.supply(threads, () -> wanted.getAsBoolean() ? ids.put(source.read(part)) : ids));
+            tasks.add(Futures.supply(readerPool, () -> isStillNeeded.getAsBoolean() ? ids.put(source.read(taskAddresses)) : ids));
         }
         Thread agent = Thread.currentThread();
         var unused = CompletableFuture.allOf(tasks.toArray(CompletableFuture<?>[]::new))
-                .whenComplete((nothing, failure) -> {
-                    finished.add(() -> done.accept(Futures.cause(failure)));
+                .whenComplete((ignored, failure) -> {
+                    completionCallbacks.add(() -> onComplete.accept(Futures.cause(failure)));
                     LockSupport.unpark(agent);
                 });
     }
@@ -74,8 +74,8 @@ final class LeafReader implements AutoCloseable {
     /** Runs the callbacks of completed reads and returns their count. */
     int poll() {
         int count = 0;
-        for (Runnable report = finished.poll(); report != null; report = finished.poll()) {
-            report.run();
+        for (Runnable callback = completionCallbacks.poll(); callback != null; callback = completionCallbacks.poll()) {
+            callback.run();
             count++;
         }
         return count;
@@ -83,6 +83,6 @@ final class LeafReader implements AutoCloseable {
 
     @Override
     public void close() {
-        threads.shutdownNow();
+        readerPool.shutdownNow();
     }
 }

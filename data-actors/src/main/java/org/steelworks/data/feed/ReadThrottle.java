@@ -7,7 +7,7 @@ import org.steelworks.core.digest.Sha256;
 /** Limits a thread's read rate. Call it with the size of each read. */
 final class ReadThrottle implements LongConsumer {
     private final long bytesPerSecond;
-    private long dueNs = System.nanoTime();
+    private long nextReadNs = System.nanoTime();
 
     ReadThrottle(long bytesPerSecond) {
         this.bytesPerSecond = bytesPerSecond;
@@ -16,12 +16,12 @@ final class ReadThrottle implements LongConsumer {
     @Override
     public void accept(long bytes) {
         // Charge at least one buffer per read to account for the seek. Slow reads earn no credit for a later burst.
-        dueNs += Math.max(bytes, Sha256.BUFFER) * 1_000_000_000L / bytesPerSecond;
+        nextReadNs += Math.max(bytes, Sha256.BUFFER_BYTES) * 1_000_000_000L / bytesPerSecond;
         long now = System.nanoTime();
-        if (dueNs - now > 0) {
-            LockSupport.parkNanos(dueNs - now);
+        if (nextReadNs - now > 0) {
+            LockSupport.parkNanos(nextReadNs - now);
         } else {
-            dueNs = now;
+            nextReadNs = now;
         }
     }
 }

@@ -25,7 +25,7 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
     static final Duration PING_INTERVAL = Duration.ofMillis(500);
 
     /** The ping timeout after which another node may take over. It is well below the step timeout. */
-    static final long SILENCE_TIMEOUT_NS = 3_000_000_000L;
+    static final long PING_TIMEOUT_NS = 3_000_000_000L;
 
     /** Unanswered requests are resent after this many pings. */
     private static final int RESEND_TICKS = 4;
@@ -74,15 +74,15 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
     record Answered(ActorRef<Command> from, ShardSupervisor.Answer answer) implements Event {}
 
     private final ActorRef<FeedHost.Command> host;
-    private final FeedHost.Feed feed;
+    private final FeedHost.Feed openRequest;
     private final ActorRef<Event> parent;
     private final LongSupplier nanoClock;
     /** All shards added to the run later, which the node must also open. */
     private final Set<ShardRequest.Added> added = new LinkedHashSet<>();
 
-    private final Set<ShardRequest.Added> unanswered = new LinkedHashSet<>();
+    private final Set<ShardRequest.Added> pendingAdditions = new LinkedHashSet<>();
     private String node;
-    private FeedRule.NodeStatus standing = FeedRule.NodeStatus.ASKED;
+    private FeedRule.NodeStatus nodeStatus = FeedRule.NodeStatus.ASKED;
     private ShardSupervisor.Opened opened;
     private ShardSupervisor.Serve serve;
     private ShardSupervisor.Check check;
@@ -90,7 +90,7 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
     private long lastTickNs;
     private int ticks;
     /** The open request is not resent before this tick. */
-    private int quietUntil;
+    private int nextOpenResendTick;
 
     /**
      * @param node the name to use until the node reports its own
@@ -100,11 +100,11 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
             ActorRef<FeedHost.Command> host,
             String node,
             ShardRequest request,
-            long fence,
+            long fencingToken,
             ActorRef<Event> parent,
             LongSupplier nanoClock) {
         return Behaviors.setup(context -> Behaviors.withTimers(
-                timers -> new RemoteFeed(context, timers, host, node, request, fence, parent, nanoClock)));
+                timers -> new RemoteFeed(context, timers, host, node, request, fencingToken, parent, nanoClock)));
     }
 
     private RemoteFeed(
@@ -113,18 +113,18 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
             ActorRef<FeedHost.Command> host,
             String node,
             ShardRequest request,
-            long fence,
+            long fencingToken,
             ActorRef<Event> parent,
             LongSupplier nanoClock) {
         super(context);
         this.host = host;
         this.node = node;
-        this.feed = new FeedHost.Feed(request, fence, context.messageAdapter(ShardSupervisor.Answer.class, Reply::new));
+        this.openRequest = new FeedHost.Feed(request, fencingToken, context.messageAdapter(ShardSupervisor.Answer.class, Reply::new));
         this.parent = parent;
         this.nanoClock = nanoClock;
         this.lastTickNs = nanoClock.getAsLong();
         context.watch(host);
-        host.tell(feed);
+        host.tell(openRequest);
         timers.startTimerWithFixedDelay(new Tick(), PING_INTERVAL);
     }
 
@@ -136,7 +136,7 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
                 .onMessage(Serve.class, this::onServe)
                 .onMessage(Check.class, this::onCheck)
                 .onMessage(Add.class, this::onAdd)
-                .onSignal(Terminated.class, gone -> Behaviors.stopped())
+                .onSignal(Terminated.class, terminated -> Behaviors.stopped())
                 .build();
     }
 
@@ -150,13 +150,13 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
             updateStatus(FeedRule.NodeStatus.LACKS, failed.reason());
         } else if (answer instanceof ShardSupervisor.FeedFailed failed) {
             updateStatus(FeedRule.NodeStatus.BROKE, failed.reason());
-        } else if (answer instanceof ShardSupervisor.Here here) {
-            onHere(here);
+        } else if (answer instanceof ShardSupervisor.Here pong) {
+            onPong(pong);
         } else {
             if (answer instanceof ShardSupervisor.Added addition) {
-                unanswered.remove(addition.added());
+                pendingAdditions.remove(addition.added());
             } else if (answer instanceof ShardSupervisor.AddFailed failed) {
-                unanswered.remove(failed.added());
+                pendingAdditions.remove(failed.added());
             } else if (answer instanceof ShardSupervisor.Checked checked
                     && check != null
                     && checked.number() == check.number()) {
@@ -172,59 +172,59 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
         opened = reply;
         node = reply.node();
         if (newSupervisor) {
-            unanswered.addAll(added);
+            pendingAdditions.addAll(added);
             sendAdditions();
             sendServe();
         }
-        if (standing == FeedRule.NodeStatus.ASKED || standing == FeedRule.NodeStatus.SILENT) {
+        if (nodeStatus == FeedRule.NodeStatus.ASKED || nodeStatus == FeedRule.NodeStatus.SILENT) {
             updateStatus(FeedRule.NodeStatus.HAS, "");
         }
     }
 
-    private void onHere(ShardSupervisor.Here here) {
-        if (standing == FeedRule.NodeStatus.ASKED) {
-            quietUntil = ticks + RESEND_TICKS_WHILE_OPENING;
+    private void onPong(ShardSupervisor.Here pong) {
+        if (nodeStatus == FeedRule.NodeStatus.ASKED) {
+            nextOpenResendTick = ticks + RESEND_TICKS_WHILE_OPENING;
         }
-        if (standing == FeedRule.NodeStatus.SILENT) {
+        if (nodeStatus == FeedRule.NodeStatus.SILENT) {
             updateStatus(FeedRule.NodeStatus.HAS, "");
         }
-        if (serve != null && here.generation() < serve.generation()) {
+        if (serve != null && pong.generation() < serve.generation()) {
             sendServe();
         }
     }
 
-    private void updateStatus(FeedRule.NodeStatus newStanding, String reason) {
-        standing = newStanding;
-        quietUntil = 0;
-        parent.tell(new Status(getContext().getSelf(), node, newStanding, reason, opened));
+    private void updateStatus(FeedRule.NodeStatus newStatus, String reason) {
+        nodeStatus = newStatus;
+        nextOpenResendTick = 0;
+        parent.tell(new Status(getContext().getSelf(), node, newStatus, reason, opened));
     }
 
     private Behavior<Command> onTick(Tick tick) {
         long now = nanoClock.getAsLong();
-        if (now - lastTickNs > SILENCE_TIMEOUT_NS / 2) {
+        if (now - lastTickNs > PING_TIMEOUT_NS / 2) {
             // This process was paused, so the node's replies may still be queued.
             lastReplyNs = now;
         }
         lastTickNs = now;
-        boolean awaitingOpen = standing == FeedRule.NodeStatus.ASKED || standing == FeedRule.NodeStatus.SILENT;
+        boolean awaitingOpen = nodeStatus == FeedRule.NodeStatus.ASKED || nodeStatus == FeedRule.NodeStatus.SILENT;
         if (++ticks % RESEND_TICKS == 0) {
-            if (awaitingOpen && ticks >= quietUntil) {
-                host.tell(feed);
+            if (awaitingOpen && ticks >= nextOpenResendTick) {
+                host.tell(openRequest);
             }
             sendAdditions();
             sendCheck();
         }
         if (opened != null) {
             opened.supervisor().tell(new ShardSupervisor.Ping());
-            if (standing == FeedRule.NodeStatus.HAS && now - lastReplyNs > SILENCE_TIMEOUT_NS) {
+            if (nodeStatus == FeedRule.NodeStatus.HAS && now - lastReplyNs > PING_TIMEOUT_NS) {
                 updateStatus(FeedRule.NodeStatus.SILENT, "");
             }
         }
         return this;
     }
 
-    private Behavior<Command> onServe(Serve order) {
-        serve = order.order();
+    private Behavior<Command> onServe(Serve command) {
+        serve = command.order();
         sendServe();
         return this;
     }
@@ -242,21 +242,21 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
     }
 
     private void sendCheck() {
-        if (check != null && standing == FeedRule.NodeStatus.HAS) {
+        if (check != null && nodeStatus == FeedRule.NodeStatus.HAS) {
             opened.supervisor().tell(check);
         }
     }
 
     private Behavior<Command> onAdd(Add addition) {
         added.add(addition.added());
-        unanswered.add(addition.added());
+        pendingAdditions.add(addition.added());
         sendAdditions();
         return this;
     }
 
     private void sendAdditions() {
         if (opened != null) {
-            unanswered.forEach(addition -> opened.supervisor().tell(new ShardSupervisor.Add(addition)));
+            pendingAdditions.forEach(addition -> opened.supervisor().tell(new ShardSupervisor.Add(addition)));
         }
     }
 }

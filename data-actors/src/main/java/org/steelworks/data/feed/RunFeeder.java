@@ -87,7 +87,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
 
     private record Hosts(Set<ActorRef<FeedHost.Command>> present) implements Command {}
 
-    private record ChildEvent(RemoteFeed.Event news) implements Command {}
+    private record ChildEvent(RemoteFeed.Event event) implements Command {}
 
     private record Gone(ActorRef<RemoteFeed.Command> child) implements Command {}
 
@@ -140,45 +140,45 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
     /** The state of one candidate node. */
     private static final class Candidate {
         private final ActorRef<FeedHost.Command> host;
-        private final boolean own;
+        private final boolean local;
         /** The number of additions already included in the node's initial request. */
         private final int initialAdditions;
 
-        private final Map<ShardRequest.Added, ShardSupervisor.Answer> answers = new HashMap<>();
+        private final Map<ShardRequest.Added, ShardSupervisor.Answer> addReplies = new HashMap<>();
         private RemoteFeed.Status status;
-        private Reason hashing;
-        private long checkRequested;
-        private long checkPassed;
+        private Reason hashProgress;
+        private long requestedCheckId;
+        private long passedCheckId;
 
-        Candidate(ActorRef<FeedHost.Command> host, boolean own, int initialAdditions, RemoteFeed.Status status) {
+        Candidate(ActorRef<FeedHost.Command> host, boolean local, int initialAdditions, RemoteFeed.Status status) {
             this.host = host;
-            this.own = own;
+            this.local = local;
             this.initialAdditions = initialAdditions;
             this.status = status;
         }
     }
 
-    private final long fence;
-    private final OwnNode own;
+    private final long fencingToken;
+    private final OwnNode local;
     private final ActorRef<Report> owner;
     private final LongSupplier nanoClock;
     private final ActorRef<RemoteFeed.Event> events;
     private final long startNs;
     private final Map<ActorRef<RemoteFeed.Command>, Candidate> candidates = new LinkedHashMap<>();
-    private final Set<ActorRef<FeedHost.Command>> asked = new HashSet<>();
+    private final Set<ActorRef<FeedHost.Command>> contactedHosts = new HashSet<>();
     private final List<Keep> additions = new ArrayList<>();
     private ShardRequest request;
-    private ActorRef<RemoteFeed.Command> ownChild;
-    private ActorRef<RemoteFeed.Command> current;
+    private ActorRef<RemoteFeed.Command> localChild;
+    private ActorRef<RemoteFeed.Command> activeFeed;
     private Reason failoverReason = Reason.NONE;
     private Reason waits = Reason.NONE;
     private ShardSupervisor.Serve serve;
     private ShardRequest.Added pendingOffer;
     private Check pendingCheck;
-    private long checks;
-    private boolean listed;
+    private long latestCheckId;
+    private boolean hostsDiscovered;
     private boolean ready;
-    private boolean over;
+    private boolean terminallyFailed;
     /** When the nodes were last retried. */
     private long lastRetryNs;
 
@@ -191,37 +191,37 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
     /**
      * Creates a feeder.
      *
-     * @param fence the fencing number of the scheduler that started the coordinator
+     * @param fencingToken the fencing number of the scheduler that started the coordinator
      */
-    public static Behavior<Command> create(ShardRequest request, long fence, OwnNode own, ActorRef<Report> owner) {
-        return create(request, fence, own, owner, System::nanoTime);
+    public static Behavior<Command> create(ShardRequest request, long fencingToken, OwnNode local, ActorRef<Report> owner) {
+        return create(request, fencingToken, local, owner, System::nanoTime);
     }
 
     static Behavior<Command> create(
-            ShardRequest request, long fence, OwnNode own, ActorRef<Report> owner, LongSupplier nanoClock) {
+            ShardRequest request, long fencingToken, OwnNode local, ActorRef<Report> owner, LongSupplier nanoClock) {
         return Behaviors.setup(context ->
-                Behaviors.withTimers(timers -> new RunFeeder(context, timers, request, fence, own, owner, nanoClock)));
+                Behaviors.withTimers(timers -> new RunFeeder(context, timers, request, fencingToken, local, owner, nanoClock)));
     }
 
     private RunFeeder(
             ActorContext<Command> context,
             TimerScheduler<Command> timers,
             ShardRequest request,
-            long fence,
-            OwnNode own,
+            long fencingToken,
+            OwnNode local,
             ActorRef<Report> owner,
             LongSupplier nanoClock) {
         super(context);
         this.request = request;
-        this.fence = fence;
-        this.own = own;
+        this.fencingToken = fencingToken;
+        this.local = local;
         this.owner = owner;
         this.nanoClock = nanoClock;
         this.events = context.messageAdapter(RemoteFeed.Event.class, ChildEvent::new);
         this.startNs = nanoClock.getAsLong();
         this.lastRetryNs = startNs;
         ActorRef<Receptionist.Listing> listings = context.messageAdapter(
-                Receptionist.Listing.class, found -> new Hosts(found.getAllServiceInstances(FeedHost.KEY)));
+                Receptionist.Listing.class, actual -> new Hosts(actual.getAllServiceInstances(FeedHost.KEY)));
         context.getSystem().receptionist().tell(Receptionist.subscribe(FeedHost.KEY, listings));
         timers.startTimerWithFixedDelay(new Tick(), TICK);
     }
@@ -231,37 +231,37 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
         return newReceiveBuilder()
                 .onMessage(Hosts.class, this::onHosts)
                 .onMessage(ChildEvent.class, this::onChildEvent)
-                .onMessage(Gone.class, this::onGone)
+                .onMessage(Gone.class, this::onChildTerminated)
                 .onMessage(Tick.class, this::onTick)
                 .onMessage(Serve.class, this::onServe)
                 .onMessage(Offer.class, this::onOffer)
                 .onMessage(Check.class, this::onCheck)
-                .onMessage(Keep.class, this::onKeep)
+                .onMessage(Keep.class, this::onCommitAddition)
                 .build();
     }
 
     // ---- nodes
 
     private Behavior<Command> onHosts(Hosts hosts) {
-        listed = true;
-        asked.retainAll(hosts.present());
+        hostsDiscovered = true;
+        contactedHosts.retainAll(hosts.present());
         for (ActorRef<FeedHost.Command> host : hosts.present()) {
-            if (!host.equals(own.host()) && asked.add(host)) {
-                ask(host, host.path().address().hostPort(), false);
+            if (!host.equals(local.host()) && contactedHosts.add(host)) {
+                addCandidate(host, host.path().address().hostPort(), false);
             }
         }
-        decide();
+        updateSelection();
         return this;
     }
 
-    private ActorRef<RemoteFeed.Command> ask(ActorRef<FeedHost.Command> host, String name, boolean isOwn) {
+    private ActorRef<RemoteFeed.Command> addCandidate(ActorRef<FeedHost.Command> host, String name, boolean isLocal) {
         ActorRef<RemoteFeed.Command> child =
-                getContext().spawnAnonymous(RemoteFeed.create(host, name, request, fence, events, nanoClock));
+                getContext().spawnAnonymous(RemoteFeed.create(host, name, request, fencingToken, events, nanoClock));
         getContext().watchWith(child, new Gone(child));
         candidates.put(
                 child,
                 new Candidate(
-                        host, isOwn, additions.size(), new RemoteFeed.Status(child, name, NodeStatus.ASKED, "", null)));
+                        host, isLocal, additions.size(), new RemoteFeed.Status(child, name, NodeStatus.ASKED, "", null)));
         if (pendingOffer != null) {
             child.tell(new RemoteFeed.Add(pendingOffer));
         }
@@ -269,87 +269,87 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
     }
 
     private Behavior<Command> onChildEvent(ChildEvent event) {
-        Candidate candidate = candidates.get(event.news().from());
+        Candidate candidate = candidates.get(event.event().from());
         if (candidate == null) {
             return this;
         }
-        if (event.news() instanceof RemoteFeed.Status status) {
+        if (event.event() instanceof RemoteFeed.Status status) {
             if (!status.reason().isEmpty()) {
                 getContext()
                         .getLog()
                         .info("{} does not feed run {}: {}", status.node(), request.run(), status.reason());
             }
             candidate.status = status;
-        } else if (event.news() instanceof RemoteFeed.Answered answered) {
+        } else if (event.event() instanceof RemoteFeed.Answered answered) {
             if (answered.answer() instanceof ShardSupervisor.Added added) {
-                candidate.answers.put(added.added(), added);
+                candidate.addReplies.put(added.added(), added);
             } else if (answered.answer() instanceof ShardSupervisor.AddFailed failed) {
-                candidate.answers.put(failed.added(), failed);
-            } else if (answered.answer() instanceof ShardSupervisor.Hashing hashing) {
-                candidate.hashing = hashing.progress();
+                candidate.addReplies.put(failed.added(), failed);
+            } else if (answered.answer() instanceof ShardSupervisor.Hashing hashProgress) {
+                candidate.hashProgress = hashProgress.progress();
             } else if (answered.answer() instanceof ShardSupervisor.Checked checked) {
-                candidate.checkPassed = Math.max(candidate.checkPassed, checked.number());
-            } else if (answered.answer() instanceof ShardSupervisor.Damaged damaged && !over) {
-                over = true;
+                candidate.passedCheckId = Math.max(candidate.passedCheckId, checked.number());
+            } else if (answered.answer() instanceof ShardSupervisor.Damaged damaged && !terminallyFailed) {
+                terminallyFailed = true;
                 owner.tell(new Damaged(candidate.status.node(), damaged.damage()));
             }
         }
-        settleOffer();
-        decide();
+        resolvePendingOffer();
+        updateSelection();
         return this;
     }
 
-    private Behavior<Command> onGone(Gone gone) {
-        Candidate candidate = candidates.remove(gone.child());
+    private Behavior<Command> onChildTerminated(Gone terminated) {
+        Candidate candidate = candidates.remove(terminated.child());
         if (candidate == null) {
             return this;
         }
-        if (gone.child().equals(current)) {
-            current = null;
+        if (terminated.child().equals(activeFeed)) {
+            activeFeed = null;
             failoverReason = ReasonCode.FEED_LEFT.of(candidate.status.node());
         }
-        if (candidate.own) {
-            fail("the feed of " + own.name() + " ended, see its log");
+        if (candidate.local) {
+            fail("the feed of " + local.name() + " ended, see its log");
         }
-        settleOffer();
-        decide();
+        resolvePendingOffer();
+        updateSelection();
         return this;
     }
 
     private Behavior<Command> onTick(Tick tick) {
-        decide();
+        updateSelection();
         return this;
     }
 
     // ---- choosing the node
 
-    private void decide() {
-        if (over || !listed) {
+    private void updateSelection() {
+        if (terminallyFailed || !hostsDiscovered) {
             return;
         }
-        List<ActorRef<RemoteFeed.Command>> order = new ArrayList<>(candidates.keySet());
+        List<ActorRef<RemoteFeed.Command>> children = new ArrayList<>(candidates.keySet());
         List<FeedRule.Candidate> statuses = new ArrayList<>();
-        order.forEach(child -> statuses.add(standing(candidates.get(child))));
-        if (ownChild == null) {
-            statuses.add(new FeedRule.Candidate(own.name(), true, NodeStatus.UNASKED, ""));
+        children.forEach(child -> statuses.add(effectiveStatus(candidates.get(child))));
+        if (localChild == null) {
+            statuses.add(new FeedRule.Candidate(local.name(), true, NodeStatus.UNASKED, ""));
         }
-        FeedRule.Retry again =
+        FeedRule.Retry retryOptions =
                 new FeedRule.Retry(nanoClock.getAsLong() - lastRetryNs >= RETRY_INTERVAL_NS, ready && !finalRetryDone);
         FeedRule.Decision decision =
-                FeedRule.decide(statuses, order.indexOf(current), failoverReason, request.begins(), others(), again);
+                FeedRule.decide(statuses, children.indexOf(activeFeed), failoverReason, request.begins(), joinOutlook(), retryOptions);
         if (decision instanceof FeedRule.Take select) {
-            select(order.get(select.seat()), select.reason());
+            select(children.get(select.seat()), select.reason());
         } else if (decision instanceof FeedRule.AskOwn) {
-            ownChild = ask(own.host(), own.name(), true);
-        } else if (decision instanceof FeedRule.AskAgain asking) {
-            retryPending = !asking.last();
-            finalRetryDone |= asking.last();
+            localChild = addCandidate(local.host(), local.name(), true);
+        } else if (decision instanceof FeedRule.AskAgain retry) {
+            retryPending = !retry.last();
+            finalRetryDone |= retry.last();
             retryNodes();
         } else if (decision instanceof FeedRule.Wait wait) {
             // Keep the reported reason unchanged during periodic retries.
-            retryPending &= statuses.stream().anyMatch(candidate -> candidate.standing() == NodeStatus.ASKED);
+            retryPending &= statuses.stream().anyMatch(candidate -> candidate.status() == NodeStatus.ASKED);
             if (!retryPending) {
-                waits(wait.reason().is(ReasonCode.FEED_OPENING) ? hashing().orElse(wait.reason()) : wait.reason());
+                waits(wait.reason().is(ReasonCode.FEED_OPENING) ? hashProgress().orElse(wait.reason()) : wait.reason());
             }
         } else if (decision instanceof FeedRule.Fail failure) {
             fail(failure.reason().english());
@@ -359,33 +359,33 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
         }
     }
 
-    private Optional<Reason> hashing() {
+    private Optional<Reason> hashProgress() {
         return candidates.values().stream()
-                .filter(candidate -> candidate.hashing != null && candidate.status.standing() == NodeStatus.ASKED)
+                .filter(candidate -> candidate.hashProgress != null && candidate.status.standing() == NodeStatus.ASKED)
                 .findFirst()
-                .map(candidate -> candidate.hashing);
+                .map(candidate -> candidate.hashProgress);
     }
 
     private void retryNodes() {
         lastRetryNs = nanoClock.getAsLong();
         List<ActorRef<RemoteFeed.Command>> lacking = candidates.keySet().stream()
-                .filter(child -> standing(candidates.get(child)).standing() == NodeStatus.LACKS)
+                .filter(child -> effectiveStatus(candidates.get(child)).status() == NodeStatus.LACKS)
                 .toList();
         for (ActorRef<RemoteFeed.Command> child : lacking) {
-            FeedRule.Candidate previous = standing(candidates.get(child));
+            FeedRule.Candidate previous = effectiveStatus(candidates.get(child));
             Candidate candidate = candidates.remove(child);
-            if (child.equals(current)) {
-                current = null;
+            if (child.equals(activeFeed)) {
+                activeFeed = null;
                 failoverReason = ReasonCode.FEED_BROKE.of(previous.node(), previous.reason());
             }
             getContext().stop(child);
-            ActorRef<RemoteFeed.Command> asked = ask(candidate.host, previous.node(), candidate.own);
-            ownChild = candidate.own ? asked : ownChild;
+            ActorRef<RemoteFeed.Command> newChild = addCandidate(candidate.host, previous.node(), candidate.local);
+            localChild = candidate.local ? newChild : localChild;
         }
     }
 
-    private FeedRule.JoinOutlook others() {
-        if (!own.joinable()) {
+    private FeedRule.JoinOutlook joinOutlook() {
+        if (!local.joinable()) {
             return FeedRule.JoinOutlook.NONE;
         }
         long uptime = getContext().getSystem().uptime();
@@ -398,34 +398,34 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
     }
 
     /** Returns a node's status, taking into account the shards added since its initial request. */
-    private FeedRule.Candidate standing(Candidate candidate) {
+    private FeedRule.Candidate effectiveStatus(Candidate candidate) {
         RemoteFeed.Status status = candidate.status;
-        NodeStatus standing = status.standing();
+        NodeStatus effectiveStatus = status.standing();
         String reason = status.reason();
-        boolean opened = standing == NodeStatus.HAS || standing == NodeStatus.SILENT;
+        boolean opened = effectiveStatus == NodeStatus.HAS || effectiveStatus == NodeStatus.SILENT;
         for (Keep addition :
                 opened ? additions.subList(candidate.initialAdditions, additions.size()) : List.<Keep>of()) {
-            ShardSupervisor.Answer answer = candidate.answers.get(addition.added());
+            ShardSupervisor.Answer answer = candidate.addReplies.get(addition.added());
             if (answer == null) {
-                standing = standing == NodeStatus.HAS ? NodeStatus.ASKED : standing;
+                effectiveStatus = effectiveStatus == NodeStatus.HAS ? NodeStatus.ASKED : effectiveStatus;
             } else if (answer instanceof ShardSupervisor.AddFailed failed) {
-                return new FeedRule.Candidate(status.node(), candidate.own, NodeStatus.LACKS, failed.reason());
-            } else if (!same(((ShardSupervisor.Added) answer).shards(), addition.shards())) {
+                return new FeedRule.Candidate(status.node(), candidate.local, NodeStatus.LACKS, failed.reason());
+            } else if (!sameShards(((ShardSupervisor.Added) answer).shards(), addition.shards())) {
                 return new FeedRule.Candidate(
                         status.node(),
-                        candidate.own,
+                        candidate.local,
                         NodeStatus.LACKS,
                         "it has other shards under " + addition.added().paths());
             }
         }
-        return new FeedRule.Candidate(status.node(), candidate.own, standing, reason);
+        return new FeedRule.Candidate(status.node(), candidate.local, effectiveStatus, reason);
     }
 
-    private static boolean same(List<ListedShard> found, List<ListedShard> listed) {
-        return found.stream()
+    private static boolean sameShards(List<ListedShard> actual, List<ListedShard> expected) {
+        return actual.stream()
                 .map(ListedShard::entry)
                 .toList()
-                .equals(listed.stream().map(ListedShard::entry).toList());
+                .equals(expected.stream().map(ListedShard::entry).toList());
     }
 
     private void select(ActorRef<RemoteFeed.Command> child, Reason reason) {
@@ -440,12 +440,12 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
             request = request.withListed(listing.sets());
         }
         waits(Reason.NONE);
-        current = child;
+        activeFeed = child;
         failoverReason = Reason.NONE;
         finalRetryDone = false;
         Source source = new Source(
                 candidate.status.opened().endpoint(),
-                candidate.own,
+                candidate.local,
                 reason,
                 candidate.status.node(),
                 candidate.status.opened().repaired());
@@ -483,16 +483,16 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
     }
 
     private void fail(String reason) {
-        if (!over) {
-            over = true;
+        if (!terminallyFailed) {
+            terminallyFailed = true;
             owner.tell(new Failed(reason));
         }
     }
 
     private Behavior<Command> onServe(Serve order) {
         serve = order.order();
-        if (current != null) {
-            current.tell(new RemoteFeed.Serve(serve));
+        if (activeFeed != null) {
+            activeFeed.tell(new RemoteFeed.Serve(serve));
         }
         return this;
     }
@@ -501,8 +501,8 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
 
     private Behavior<Command> onCheck(Check check) {
         pendingCheck = check;
-        checks++;
-        decide();
+        latestCheckId++;
+        updateSelection();
         return this;
     }
 
@@ -515,14 +515,14 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
         for (Map.Entry<ActorRef<RemoteFeed.Command>, Candidate> entry : candidates.entrySet()) {
             Candidate candidate = entry.getValue();
             boolean wasRead =
-                    entry.getKey().equals(current) || pendingCheck.nodes().contains(candidate.status.node());
-            if (wasRead && standing(candidate).standing() == NodeStatus.HAS) {
-                passed &= candidate.checkPassed == checks;
-                if (candidate.checkRequested < checks) {
-                    candidate.checkRequested = checks;
+                    entry.getKey().equals(activeFeed) || pendingCheck.nodes().contains(candidate.status.node());
+            if (wasRead && effectiveStatus(candidate).status() == NodeStatus.HAS) {
+                passed &= candidate.passedCheckId == latestCheckId;
+                if (candidate.requestedCheckId < latestCheckId) {
+                    candidate.requestedCheckId = latestCheckId;
                     entry.getKey()
                             .tell(new RemoteFeed.Check(new ShardSupervisor.Check(
-                                    checks, pendingCheck.sha256(), pendingCheck.bytesPerSecond())));
+                                    latestCheckId, pendingCheck.sha256(), pendingCheck.bytesPerSecond())));
                 }
             }
         }
@@ -538,10 +538,10 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
         pendingOffer = offer.added();
         // Keep the replies for an addition that the run already has. They record which nodes have it.
         if (additions.stream().noneMatch(addition -> addition.added().equals(pendingOffer))) {
-            candidates.values().forEach(candidate -> candidate.answers.remove(pendingOffer));
+            candidates.values().forEach(candidate -> candidate.addReplies.remove(pendingOffer));
         }
         candidates.keySet().forEach(child -> child.tell(new RemoteFeed.Add(pendingOffer)));
-        settleOffer();
+        resolvePendingOffer();
         return this;
     }
 
@@ -549,55 +549,55 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
      * Answers the pending offer, preferring the feeding node's reply. If only another node has the shards, that node
      * will take over.
      */
-    private void settleOffer() {
+    private void resolvePendingOffer() {
         if (pendingOffer == null) {
             return;
         }
-        Candidate feeding = current == null ? null : candidates.get(current);
-        ShardSupervisor.Answer first = feeding == null ? null : feeding.answers.get(pendingOffer);
-        if (first instanceof ShardSupervisor.Added added) {
-            offered(added);
+        Candidate activeCandidate = activeFeed == null ? null : candidates.get(activeFeed);
+        ShardSupervisor.Answer activeReply = activeCandidate == null ? null : activeCandidate.addReplies.get(pendingOffer);
+        if (activeReply instanceof ShardSupervisor.Added added) {
+            acceptOffer(added);
             return;
         }
-        if (feeding != null && first == null && feeding.status.standing() == NodeStatus.HAS) {
+        if (activeCandidate != null && activeReply == null && activeCandidate.status.standing() == NodeStatus.HAS) {
             return;
         }
         boolean awaitingReply = false;
-        List<String> refusals = new ArrayList<>();
+        List<String> rejections = new ArrayList<>();
         for (Candidate candidate : candidates.values()) {
-            ShardSupervisor.Answer answer = candidate.answers.get(pendingOffer);
+            ShardSupervisor.Answer answer = candidate.addReplies.get(pendingOffer);
             if (answer instanceof ShardSupervisor.Added added) {
-                offered(added);
+                acceptOffer(added);
                 return;
             }
             if (answer instanceof ShardSupervisor.AddFailed failed) {
-                refusals.add(candidate.status.node() + ": " + failed.reason());
+                rejections.add(candidate.status.node() + ": " + failed.reason());
             }
-            awaitingReply |= answer == null && standing(candidate).standing() == NodeStatus.HAS;
+            awaitingReply |= answer == null && effectiveStatus(candidate).status() == NodeStatus.HAS;
         }
         if (!awaitingReply) {
             ShardRequest.Added refused = pendingOffer;
             pendingOffer = null;
             owner.tell(new NotOffered(
-                    refused, refusals.isEmpty() ? "no node feeds the run at present" : refusal(first, refusals)));
+                    refused, rejections.isEmpty() ? "no node feeds the run at present" : rejectionMessage(activeReply, rejections)));
         }
     }
 
     /** Lists every node's reason, because the shards may have been meant for a node other than the feeding one. */
-    private static String refusal(ShardSupervisor.Answer first, List<String> refusals) {
-        boolean alone = refusals.size() == 1 && first instanceof ShardSupervisor.AddFailed;
-        return alone ? ((ShardSupervisor.AddFailed) first).reason() : String.join("; ", refusals);
+    private static String rejectionMessage(ShardSupervisor.Answer activeReply, List<String> rejections) {
+        boolean onlyActiveNodeFailed = rejections.size() == 1 && activeReply instanceof ShardSupervisor.AddFailed;
+        return onlyActiveNodeFailed ? ((ShardSupervisor.AddFailed) activeReply).reason() : String.join("; ", rejections);
     }
 
-    private void offered(ShardSupervisor.Added added) {
+    private void acceptOffer(ShardSupervisor.Added added) {
         pendingOffer = null;
         owner.tell(new Offered(added.added(), added.shards(), added.packed()));
     }
 
-    private Behavior<Command> onKeep(Keep keep) {
-        additions.add(keep);
-        request = request.with(keep.added(), keep.shards());
-        decide();
+    private Behavior<Command> onCommitAddition(Keep commit) {
+        additions.add(commit);
+        request = request.with(commit.added(), commit.shards());
+        updateSelection();
         return this;
     }
 }

@@ -38,98 +38,98 @@ public final class RunShards implements AutoCloseable {
     private static final String VALIDATION = "data.validation";
 
     private final ShardRequest request;
-    private final ShardCopies copies;
-    private final ShardMixture files;
+    private final ShardCopies shardLocator;
+    private final ShardMixture trainShards;
     /** Null if the run has no validation data. */
     private final ShardMixture validation;
 
     private final ShardListing listing;
-    private final FeedOrder.Validation batches;
+    private final FeedOrder.Validation validationBatches;
 
     private RunShards(
             ShardRequest request,
-            ShardCopies copies,
-            ShardMixture files,
+            ShardCopies shardLocator,
+            ShardMixture trainShards,
             ShardMixture validation,
             ShardListing listing,
-            FeedOrder.Validation batches) {
+            FeedOrder.Validation validationBatches) {
         this.request = request;
-        this.copies = copies;
-        this.files = files;
+        this.shardLocator = shardLocator;
+        this.trainShards = trainShards;
         this.validation = validation;
         this.listing = listing;
-        this.batches = batches;
+        this.validationBatches = validationBatches;
     }
 
     /**
      * Opens the shards, and hashes new or changed ones. Blocks on I/O.
      *
-     * @param copies locates the shards on this node
+     * @param shardLocator locates the shards on this node
      * @throws InvalidShard if shards are missing, changed, damaged or duplicated, or have the wrong block length. The
      *     message names them.
      * @throws IllegalArgumentException if a leaf is too large to send
      */
-    public static RunShards open(ShardRequest request, ShardCopies copies) throws IOException {
-        return open(request, copies, new HashProgress());
+    public static RunShards open(ShardRequest request, ShardCopies shardLocator) throws IOException {
+        return open(request, shardLocator, new HashProgress());
     }
 
-    static RunShards open(ShardRequest request, ShardCopies copies, HashProgress progress) throws IOException {
-        return copies.fetchAndOpen(
-                request.paths(), !request.begins(), progress, () -> openLocal(request, copies, progress));
+    static RunShards open(ShardRequest request, ShardCopies shardLocator, HashProgress progress) throws IOException {
+        return shardLocator.fetchAndOpen(
+                request.paths(), !request.begins(), progress, () -> openLocal(request, shardLocator, progress));
     }
 
-    private static RunShards openLocal(ShardRequest request, ShardCopies copies, HashProgress progress)
+    private static RunShards openLocal(ShardRequest request, ShardCopies shardLocator, HashProgress progress)
             throws IOException {
         FeedOrder.leafBytes(request.sequenceLength() + 1, request.plan());
-        ShardMixture files =
-                ShardMixture.open(TRAIN, localPaths(request.sets(), copies), request.expectation(), progress);
+        ShardMixture trainShards =
+                ShardMixture.open(TRAIN, localPaths(request.sets(), shardLocator), request.expectation(), progress);
         try {
             for (ShardRequest.Added added : request.added()) {
-                files = files.with(
-                        added.set(), ShardSet.open(localPaths(added, copies), request.expectation(), progress));
+                trainShards = trainShards.with(
+                        added.set(), ShardSet.open(localPaths(added, shardLocator), request.expectation(), progress));
             }
-            requireListingFits(files.listed());
-            List<String> notes = new ArrayList<>(files.notes());
+            requireListingFits(trainShards.listShards());
+            List<String> warnings = new ArrayList<>(trainShards.notes());
             if (request.begins()) {
                 // Throws if a set is empty or a shard occurs twice.
-                files.begin();
+                trainShards.initialLedger();
             } else {
-                requireListed(files, request);
-                noteUnlisted(files, request.listed(), notes);
+                requireListed(trainShards, request);
+                warnAboutUnlisted(trainShards, request.listed(), warnings);
             }
-            return withValidation(request, copies, files, notes, progress);
+            return withValidation(request, shardLocator, trainShards, warnings, progress);
         } catch (IOException | RuntimeException e) {
-            files.close();
+            trainShards.close();
             throw e;
         }
     }
 
     private static RunShards withValidation(
-            ShardRequest request, ShardCopies copies, ShardMixture files, List<String> notes, HashProgress progress)
+            ShardRequest request, ShardCopies shardLocator, ShardMixture trainShards, List<String> warnings, HashProgress progress)
             throws IOException {
         ShardRequest.Validation requested = request.validation();
         if (requested == null) {
-            ShardListing listing = listing(files, request, copies, null, notes);
-            return new RunShards(request, copies, files, null, listing, null);
+            ShardListing listing = listing(trainShards, request, shardLocator, null, warnings);
+            return new RunShards(request, shardLocator, trainShards, null, listing, null);
         }
         ShardMixture validation = ShardMixture.open(
                 VALIDATION,
-                localPaths(requested.sets(), copies),
+                localPaths(requested.sets(), shardLocator),
                 request.expectation(ShardSet.Arrangement.AS_PACKED),
                 progress);
         try {
-            requireListingFits(concat(files.listed(), validation.listed()));
-            DataLedger ledger = validation.begin().ledger();
+            requireListingFits(concat(trainShards.listShards(), validation.listShards()));
+            DataLedger ledger = validation.initialLedger().ledger();
             int batchCount = requested.batches(ledger.blocks());
             // Validation uses the first samples in packing order, interleaved according to the mixture weights.
-            FeedOrder.Validation batches = batchCount == 0
+            FeedOrder.Validation validationBatches = batchCount == 0
                     ? null
                     : new FeedOrder.Validation(
                             new BlockSource(validation, ledger, SampleOrder.sequential(ledger), request.vocabSize()),
                             batchCount,
                             requested.sequences());
-            ShardListing listing = listing(files, request, copies, ledger, notes);
-            return new RunShards(request, copies, files, validation, listing, batches);
+            ShardListing listing = listing(trainShards, request, shardLocator, ledger, warnings);
+            return new RunShards(request, shardLocator, trainShards, validation, listing, validationBatches);
         } catch (IOException | RuntimeException e) {
             validation.close();
             throw e;
@@ -137,15 +137,15 @@ public final class RunShards implements AutoCloseable {
     }
 
     private static ShardListing listing(
-            ShardMixture files, ShardRequest request, ShardCopies copies, DataLedger validation, List<String> notes)
+            ShardMixture trainShards, ShardRequest request, ShardCopies shardLocator, DataLedger validation, List<String> warnings)
             throws IOException {
-        return new ShardListing(files.listed(), packed(request, copies), validation, ListingRule.shortened(notes));
+        return new ShardListing(trainShards.listShards(), packingInfo(request, shardLocator), validation, ListingRule.truncate(warnings));
     }
 
     private static void requireListingFits(List<List<ListedShard>> sets) throws InvalidShard {
-        String refusal = ListingRule.refusal(sets);
-        if (!refusal.isEmpty()) {
-            throw new InvalidShard(refusal);
+        String error = ListingRule.sizeError(sets);
+        if (!error.isEmpty()) {
+            throw new InvalidShard(error);
         }
     }
 
@@ -153,77 +153,77 @@ public final class RunShards implements AutoCloseable {
         return Stream.concat(sets.stream(), more.stream()).toList();
     }
 
-    private static List<DataSpec.ShardSource> localPaths(List<DataSpec.ShardSource> sources, ShardCopies copies) {
+    private static List<DataSpec.ShardSource> localPaths(List<DataSpec.ShardSource> sources, ShardCopies shardLocator) {
         return sources.stream()
                 .map(source -> new DataSpec.ShardSource(
-                        copies.localPath(Path.of(source.path())).toString(), source.weight()))
+                        shardLocator.localPath(Path.of(source.path())).toString(), source.weight()))
                 .toList();
     }
 
-    private static List<Path> localPaths(ShardRequest.Added added, ShardCopies copies) {
+    private static List<Path> localPaths(ShardRequest.Added added, ShardCopies shardLocator) {
         return added.paths().stream()
-                .map(path -> copies.localPath(Path.of(path)))
+                .map(path -> shardLocator.localPath(Path.of(path)))
                 .toList();
     }
 
-    private static List<PackedWith> packed(ShardRequest request, ShardCopies copies) throws IOException {
+    private static List<PackedWith> packingInfo(ShardRequest request, ShardCopies shardLocator) throws IOException {
         List<Path> paths = new ArrayList<>();
-        request.sets().forEach(source -> paths.add(copies.localPath(Path.of(source.path()))));
+        request.sets().forEach(source -> paths.add(shardLocator.localPath(Path.of(source.path()))));
         if (request.validation() != null) {
-            request.validation().sets().forEach(source -> paths.add(copies.localPath(Path.of(source.path()))));
+            request.validation().sets().forEach(source -> paths.add(shardLocator.localPath(Path.of(source.path()))));
         }
-        request.added().forEach(added -> paths.addAll(localPaths(added, copies)));
+        request.added().forEach(added -> paths.addAll(localPaths(added, shardLocator)));
         return PackedWith.of(paths);
     }
 
     /** Checks that all of the run's shards are present and unchanged. Extra files are allowed. */
-    private static void requireListed(ShardMixture files, ShardRequest request) throws InvalidShard {
-        List<String> faults = new ArrayList<>();
+    private static void requireListed(ShardMixture trainShards, ShardRequest request) throws InvalidShard {
+        List<String> errors = new ArrayList<>();
         for (int set = 0; set < request.listed().size(); set++) {
-            Map<String, String> names = new HashMap<>();
-            Set<String> contents = new HashSet<>();
-            for (ShardSet.Member member : files.sets().get(set).members()) {
-                names.put(member.name(), member.entry().sha256());
-                contents.add(member.entry().sha256());
+            Map<String, String> sha256ByName = new HashMap<>();
+            Set<String> checksums = new HashSet<>();
+            for (ShardSet.Member member : trainShards.sets().get(set).members()) {
+                sha256ByName.put(member.name(), member.entry().sha256());
+                checksums.add(member.entry().sha256());
             }
             for (ListedShard shard : request.listed().get(set)) {
-                if (!contents.contains(shard.entry().sha256())) {
-                    faults.add(shard.name()
-                            + (names.containsKey(shard.name())
-                                    ? " was changed: it has sha256 " + names.get(shard.name()) + ", not "
+                if (!checksums.contains(shard.entry().sha256())) {
+                    errors.add(shard.name()
+                            + (sha256ByName.containsKey(shard.name())
+                                    ? " was changed: it has sha256 " + sha256ByName.get(shard.name()) + ", not "
                                     : " is missing: no file has sha256 ")
                             + shard.entry().sha256());
                 }
             }
         }
-        if (!faults.isEmpty()) {
-            throw new InvalidShard(String.join("; ", ListingRule.shortened(faults)) + ". Restore the original files: "
+        if (!errors.isEmpty()) {
+            throw new InvalidShard(String.join("; ", ListingRule.truncate(errors)) + ". Restore the original files: "
                     + request.record()
                     + " lists the run's shards and the paths of added data, which you can correct there");
         }
     }
 
-    private static void noteUnlisted(ShardMixture files, List<List<ListedShard>> listed, List<String> notes) {
-        Set<String> contents = new HashSet<>();
-        listed.forEach(set -> set.forEach(shard -> contents.add(shard.entry().sha256())));
-        for (ShardSet set : files.sets()) {
+    private static void warnAboutUnlisted(ShardMixture trainShards, List<List<ListedShard>> listed, List<String> warnings) {
+        Set<String> checksums = new HashSet<>();
+        listed.forEach(set -> set.forEach(shard -> checksums.add(shard.entry().sha256())));
+        for (ShardSet set : trainShards.sets()) {
             for (ShardSet.Member member : set.members()) {
-                if (!contents.contains(member.entry().sha256())) {
-                    notes.add(member.name() + " is not one of the run's shards and is not used for training");
+                if (!checksums.contains(member.entry().sha256())) {
+                    warnings.add(member.name() + " is not one of the run's shards and is not used for training");
                 }
             }
         }
     }
 
-    private Stream<ShardSet.Member> members() {
-        return Stream.concat(Stream.of(files), Stream.ofNullable(validation))
+    private Stream<ShardSet.Member> allShards() {
+        return Stream.concat(Stream.of(trainShards), Stream.ofNullable(validation))
                 .flatMap(mixture -> mixture.sets().stream())
                 .flatMap(set -> set.members().stream());
     }
 
     /** Verifies the checksum of every shard file with this SHA-256. See {@link ShardFile#verify}. */
     void verify(String sha256, long bytesPerSecond) throws IOException {
-        for (ShardSet.Member member : members()
+        for (ShardSet.Member member : allShards()
                 .filter(candidate -> candidate.entry().sha256().equals(sha256))
                 .toList()) {
             member.shard().verify(new ReadThrottle(bytesPerSecond));
@@ -232,12 +232,12 @@ public final class RunShards implements AutoCloseable {
 
     /** Returns any corruption detected since the shards were opened. */
     Optional<ShardDamage> damage() {
-        return members().flatMap(member -> member.shard().damage().stream()).findFirst();
+        return allShards().flatMap(member -> member.shard().damage().stream()).findFirst();
     }
 
     /** Returns the corruption that was detected and repaired before the shards were opened. */
     List<ShardDamage> repaired() {
-        return members()
+        return allShards()
                 .flatMap(member -> member.shard().earlierDamage().stream())
                 .toList();
     }
@@ -257,14 +257,14 @@ public final class RunShards implements AutoCloseable {
      * @throws InvalidShard if they are missing, damaged, too many, or among the run's initial shards. The message names
      *     them.
      */
-    public ShardOffer offer(ShardRequest.Added added) throws IOException {
-        List<Path> folders = request.folders().stream().map(copies::localPath).toList();
-        ShardOffer offer = ShardOffer.open(localPaths(added, copies), folders, request.expectation());
+    public ShardOffer candidateShards(ShardRequest.Added added) throws IOException {
+        List<Path> folders = request.initialPaths().stream().map(shardLocator::localPath).toList();
+        ShardOffer candidateShards = ShardOffer.open(localPaths(added, shardLocator), folders, request.expectation());
         try {
-            requireListingFits(concat(files.listed(), List.of(offer.listed())));
-            return offer;
+            requireListingFits(concat(trainShards.listShards(), List.of(candidateShards.listShards())));
+            return candidateShards;
         } catch (InvalidShard e) {
-            offer.close();
+            candidateShards.close();
             throw e;
         }
     }
@@ -272,8 +272,8 @@ public final class RunShards implements AutoCloseable {
     /**
      * Returns an instance that also has the offered shards and owns all files. Do not close this instance afterwards.
      */
-    public RunShards with(int set, ShardOffer offer) {
-        return new RunShards(request, copies, files.with(set, offer), validation, listing, batches);
+    public RunShards with(int set, ShardOffer candidateShards) {
+        return new RunShards(request, shardLocator, trainShards.with(set, candidateShards), validation, listing, validationBatches);
     }
 
     /**
@@ -283,7 +283,7 @@ public final class RunShards implements AutoCloseable {
      */
     public BlockSource source(DataLedger ledger) throws InvalidShard {
         return new BlockSource(
-                files, ledger, SampleOrder.of(request.order(), request.seed(), ledger), request.vocabSize());
+                trainShards, ledger, SampleOrder.of(request.order(), request.seed(), ledger), request.vocabSize());
     }
 
     /**
@@ -291,15 +291,15 @@ public final class RunShards implements AutoCloseable {
      *
      * @param source the source for the generation's ledger
      */
-    public FeedOrder order(long generation, List<Member> members, List<Endpoint> endpoints, BlockSource source) {
+    public FeedOrder order(long generation, List<Member> allShards, List<Endpoint> endpoints, BlockSource source) {
         List<PeerId> peers =
-                members.stream().map(member -> new PeerId(member.toString())).toList();
-        return new FeedOrder(request.run(), generation, peers, endpoints, source, request.plan(), batches);
+                allShards.stream().map(member -> new PeerId(member.toString())).toList();
+        return new FeedOrder(request.run(), generation, peers, endpoints, source, request.plan(), validationBatches);
     }
 
     @Override
     public void close() {
-        files.close();
+        trainShards.close();
         if (validation != null) {
             validation.close();
         }

@@ -125,7 +125,7 @@ public record ShardRequest(
     }
 
     /** Returns the paths of the initial training sets, without later additions. */
-    public List<Path> folders() {
+    public List<Path> initialPaths() {
         return sets.stream().map(source -> Path.of(source.path())).toList();
     }
 }

@@ -170,41 +170,41 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
     private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(3);
 
     private final FeedAgent agent;
-    private final ShardCopies copies;
+    private final ShardCopies shardLocator;
     private final String node;
-    private final Executor blocking;
-    private final Deque<ShardRequest.Added> additions = new ArrayDeque<>();
-    private final Map<ShardRequest.Added, Answer> answered = new HashMap<>();
+    private final Executor blockingExecutor;
+    private final Deque<ShardRequest.Added> pendingAdditions = new ArrayDeque<>();
+    private final Map<ShardRequest.Added, Answer> addReplies = new HashMap<>();
     private State state = State.IDLE;
-    private HashProgress hashing = new HashProgress();
-    private Open open;
-    private CompletableFuture<RunShards> opening;
-    private CompletableFuture<ShardOffer> adding;
+    private HashProgress hashProgress = new HashProgress();
+    private Open openCommand;
+    private CompletableFuture<RunShards> openFuture;
+    private CompletableFuture<ShardOffer> addFuture;
     private RunShards shards;
     private BlockSource source;
     private DataLedger sourceLedger;
-    private Serve serve;
+    private Serve serveCommand;
     private long servedGeneration;
-    private long checkRequested;
-    private long checkPassed;
+    private long requestedCheckId;
+    private long passedCheckId;
     private String failure;
 
     /**
      * Creates one run's supervisor.
      *
-     * @param copies locates the shards on this node
+     * @param shardLocator locates the shards on this node
      * @param node the node's name
      */
-    public static Behavior<Command> create(FeedAgent agent, ShardCopies copies, String node) {
-        return Behaviors.setup(context -> new ShardSupervisor(context, agent, copies, node));
+    public static Behavior<Command> create(FeedAgent agent, ShardCopies shardLocator, String node) {
+        return Behaviors.setup(context -> new ShardSupervisor(context, agent, shardLocator, node));
     }
 
-    private ShardSupervisor(ActorContext<Command> context, FeedAgent agent, ShardCopies copies, String node) {
+    private ShardSupervisor(ActorContext<Command> context, FeedAgent agent, ShardCopies shardLocator, String node) {
         super(context);
         this.agent = agent;
-        this.copies = copies;
+        this.shardLocator = shardLocator;
         this.node = node;
-        this.blocking = context.getSystem().dispatchers().lookup(DispatcherSelector.blocking());
+        this.blockingExecutor = context.getSystem().dispatchers().lookup(DispatcherSelector.blocking());
     }
 
     @Override
@@ -213,14 +213,14 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
                 .onMessage(Open.class, this::onOpen)
                 .onMessage(Serve.class, this::onServe)
                 .onMessage(Add.class, this::onAdd)
-                .onMessage(Offered.class, this::onOffered)
+                .onMessage(Offered.class, this::onAdditionOpened)
                 .onMessage(Check.class, this::onCheck)
                 .onMessage(Verified.class, this::onVerified)
                 .onMessage(ProgressDue.class, this::onProgressDue)
                 .onMessage(Ping.class, this::onPing)
                 .onMessage(Stop.class, this::onStop)
                 .onMessage(ShardsOpen.class, this::onShardsOpen)
-                .onMessage(ShardsRefused.class, this::onShardsRefused)
+                .onMessage(ShardsRefused.class, this::onShardsOpenFailed)
                 .onMessage(FeedStopped.class, this::onFeedStopped)
                 .onMessage(ServingStopped.class, this::onServingStopped)
                 .onSignal(PostStop.class, signal -> onPostStop())
@@ -229,49 +229,49 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
 
     private Behavior<Command> onOpen(Open command) {
         if (state == State.CLOSING) {
-            refuse(command, "its shards are being closed");
-        } else if (state != State.IDLE && !command.request().equals(open.request())) {
-            refuse(
+            rejectOpen(command, "its shards are being closed");
+        } else if (state != State.IDLE && !command.request().equals(openCommand.request())) {
+            rejectOpen(
                     command,
                     "this supervisor already has other shards of run "
-                            + open.request().run());
+                            + openCommand.request().run());
         } else if (failure != null) {
-            refuse(command, failure);
+            rejectOpen(command, failure);
         } else {
-            open = command;
+            openCommand = command;
             if (state == State.IDLE) {
-                begin();
+                startOpening();
             } else if (state == State.OPEN) {
-                answerOpened();
+                sendOpened();
             } else {
-                answerHere();
+                sendPong();
             }
         }
         return this;
     }
 
-    private void refuse(Open command, String reason) {
+    private void rejectOpen(Open command, String reason) {
         command.replyTo().tell(new OpenFailed(command.request().run(), node, reason));
     }
 
-    private void begin() {
+    private void startOpening() {
         transition(State.OPENING, "asked to");
-        ShardRequest request = open.request();
+        ShardRequest request = openCommand.request();
         HashProgress progress = new HashProgress();
-        hashing = progress;
+        hashProgress = progress;
         getContext().scheduleOnce(PROGRESS_INTERVAL, getContext().getSelf(), new ProgressDue(progress));
-        opening = Futures.supply(blocking, () -> RunShards.open(request, copies, progress));
+        openFuture = Futures.supply(blockingExecutor, () -> RunShards.open(request, shardLocator, progress));
         getContext()
                 .pipeToSelf(
-                        opening,
+                        openFuture,
                         (opened, error) -> error == null ? new ShardsOpen(opened) : new ShardsRefused(reason(error)));
     }
 
     private Behavior<Command> onProgressDue(ProgressDue due) {
-        if (state == State.OPENING && due.progress() == hashing) {
-            Reason progress = hashing.describe(node);
+        if (state == State.OPENING && due.progress() == hashProgress) {
+            Reason progress = hashProgress.describe(node);
             if (!progress.isEmpty()) {
-                open.replyTo().tell(new Hashing(run(), progress));
+                openCommand.replyTo().tell(new Hashing(run(), progress));
             }
             getContext().scheduleOnce(PROGRESS_INTERVAL, getContext().getSelf(), due);
         }
@@ -291,13 +291,13 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
             return closeAndStop();
         }
         transition(State.OPEN, "shards are open");
-        answerOpened();
-        feed();
+        sendOpened();
+        tryServe();
         return this;
     }
 
-    private void answerOpened() {
-        open.replyTo()
+    private void sendOpened() {
+        openCommand.replyTo()
                 .tell(new Opened(
                         run(),
                         node,
@@ -307,24 +307,24 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
                         shards.repaired()));
     }
 
-    private Behavior<Command> onShardsRefused(ShardsRefused refused) {
+    private Behavior<Command> onShardsOpenFailed(ShardsRefused refused) {
         if (state == State.CLOSING) {
             return closeAndStop();
         }
         transition(State.IDLE, refused.reason());
-        refuse(open, refused.reason());
+        rejectOpen(openCommand, refused.reason());
         return this;
     }
 
     private Behavior<Command> onPing(Ping ping) {
-        if (open != null) {
-            answerHere();
+        if (openCommand != null) {
+            sendPong();
         }
         return this;
     }
 
-    private void answerHere() {
-        open.replyTo().tell(new Here(run(), serve == null ? 0 : serve.generation()));
+    private void sendPong() {
+        openCommand.replyTo().tell(new Here(run(), serveCommand == null ? 0 : serveCommand.generation()));
     }
 
     // ---- background checksum verification
@@ -335,10 +335,10 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
         }
         if (failure != null) {
             reportFailure();
-        } else if (check.number() == checkPassed) {
-            open.replyTo().tell(new Checked(run(), checkPassed));
-        } else if (check.number() > checkRequested) {
-            checkRequested = check.number();
+        } else if (check.number() == passedCheckId) {
+            openCommand.replyTo().tell(new Checked(run(), passedCheckId));
+        } else if (check.number() > requestedCheckId) {
+            requestedCheckId = check.number();
             RunShards current = shards;
             // Use a dedicated thread, because the check mostly sleeps and the blocking dispatcher has few threads.
             CompletableFuture<Command> verified = Futures.supply(task -> Daemons.start("shard-check", task), () -> {
@@ -351,9 +351,9 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
     }
 
     private Behavior<Command> onVerified(Verified verified) {
-        if (verified.number() == checkRequested) {
-            checkPassed = checkRequested;
-            open.replyTo().tell(new Checked(run(), checkPassed));
+        if (verified.number() == requestedCheckId) {
+            passedCheckId = requestedCheckId;
+            openCommand.replyTo().tell(new Checked(run(), passedCheckId));
         }
         return this;
     }
@@ -361,87 +361,87 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
     // ---- adding shards
 
     private Behavior<Command> onAdd(Add add) {
-        Answer known = answered.get(add.added());
-        if (known instanceof Added) {
-            open.replyTo().tell(known);
-        } else if (state == State.OPEN && !additions.contains(add.added())) {
-            answered.remove(add.added());
-            additions.add(add.added());
+        Answer cachedReply = addReplies.get(add.added());
+        if (cachedReply instanceof Added) {
+            openCommand.replyTo().tell(cachedReply);
+        } else if (state == State.OPEN && !pendingAdditions.contains(add.added())) {
+            addReplies.remove(add.added());
+            pendingAdditions.add(add.added());
             openNext();
         }
         return this;
     }
 
     private void openNext() {
-        ShardRequest.Added next = additions.peek();
-        if (next == null || adding != null) {
+        ShardRequest.Added next = pendingAdditions.peek();
+        if (next == null || addFuture != null) {
             return;
         }
         RunShards current = shards;
-        adding = Futures.supply(blocking, () -> current.offer(next));
+        addFuture = Futures.supply(blockingExecutor, () -> current.candidateShards(next));
         getContext()
-                .pipeToSelf(adding, (offer, error) -> new Offered(next, offer, error == null ? null : reason(error)));
+                .pipeToSelf(addFuture, (offer, error) -> new Offered(next, offer, error == null ? null : reason(error)));
     }
 
-    private Behavior<Command> onOffered(Offered offered) {
-        adding = null;
+    private Behavior<Command> onAdditionOpened(Offered offered) {
+        addFuture = null;
         if (state != State.OPEN) {
             if (offered.offer() != null) {
                 offered.offer().close();
             }
             return this;
         }
-        additions.remove();
+        pendingAdditions.remove();
         Answer answer = offered.offer() == null
                 ? new AddFailed(run(), offered.added(), offered.refusal())
                 : new Added(
                         run(),
                         offered.added(),
-                        offered.offer().listed(),
-                        offered.offer().packed());
+                        offered.offer().listShards(),
+                        offered.offer().packingSettings());
         if (offered.offer() != null) {
             shards = shards.with(offered.added().set(), offered.offer());
         }
-        answered.put(offered.added(), answer);
-        open.replyTo().tell(answer);
+        addReplies.put(offered.added(), answer);
+        openCommand.replyTo().tell(answer);
         openNext();
-        feed();
+        tryServe();
         return this;
     }
 
     // ---- feeding
 
     private Behavior<Command> onServe(Serve command) {
-        if (state != State.CLOSING && (serve == null || command.generation() >= serve.generation())) {
-            serve = command;
-            feed();
+        if (state != State.CLOSING && (serveCommand == null || command.generation() >= serveCommand.generation())) {
+            serveCommand = command;
+            tryServe();
         }
         return this;
     }
 
-    private void feed() {
-        if (state != State.OPEN || serve == null || !additions.isEmpty()) {
+    private void tryServe() {
+        if (state != State.OPEN || serveCommand == null || !pendingAdditions.isEmpty()) {
             return;
         }
         if (failure != null) {
             reportFailure();
             return;
         }
-        if (servedGeneration == serve.generation()) {
+        if (servedGeneration == serveCommand.generation()) {
             return;
         }
-        servedGeneration = serve.generation();
+        servedGeneration = serveCommand.generation();
         ActorRef<Command> self = getContext().getSelf();
         try {
-            if (!serve.ledger().equals(sourceLedger)) {
-                source = shards.source(serve.ledger());
-                sourceLedger = serve.ledger();
+            if (!serveCommand.ledger().equals(sourceLedger)) {
+                source = shards.source(serveCommand.ledger());
+                sourceLedger = serveCommand.ledger();
             }
         } catch (InvalidShard e) {
             self.tell(new FeedStopped(e.getMessage()));
             return;
         }
-        FeedOrder order = shards.order(serve.generation(), serve.members(), serve.endpoints(), source);
+        FeedOrder order = shards.order(serveCommand.generation(), serveCommand.members(), serveCommand.endpoints(), source);
         if (!agent.serve(order, reason -> self.tell(new FeedStopped(reason)))) {
             self.tell(new FeedStopped("the feed of this node has a full command queue; check its disk"));
         }
@@ -459,14 +459,14 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
     }
 
     private void reportFailure() {
-        open.replyTo()
+        openCommand.replyTo()
                 .tell(shards.damage()
                         .<Answer>map(damage -> new Damaged(run(), damage))
                         .orElse(new FeedFailed(run(), failure)));
     }
 
     private Behavior<Command> onStop(Stop stop) {
-        hashing.cancel();
+        hashProgress.cancel();
         State before = state;
         transition(State.CLOSING, stop.reason());
         return switch (before) {
@@ -495,19 +495,19 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
             shards.close();
         }
         shards = null;
-        opening = null;
+        openFuture = null;
         closeOffer();
         return Behaviors.stopped();
     }
 
     /** If the actor was stopped externally, closes the open or opening shards once all reads have ended. */
     private Behavior<Command> onPostStop() {
-        hashing.cancel();
+        hashProgress.cancel();
         if (shards != null) {
             RunShards openShards = shards;
             var unused = agent.stopServing(run()).thenRun(openShards::close);
-        } else if (state == State.OPENING || (state == State.CLOSING && opening != null)) {
-            var unused = opening.thenAccept(RunShards::close);
+        } else if (state == State.OPENING || (state == State.CLOSING && openFuture != null)) {
+            var unused = openFuture.thenAccept(RunShards::close);
         }
         closeOffer();
         return this;
@@ -515,18 +515,18 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
 
     /** Closes a pending addition as soon as it has been opened. */
     private void closeOffer() {
-        if (adding != null) {
-            var unused = adding.thenAccept(ShardOffer::close);
-            adding = null;
+        if (addFuture != null) {
+            var unused = addFuture.thenAccept(ShardOffer::close);
+            addFuture = null;
         }
     }
 
     private RunId run() {
-        return open.request().run();
+        return openCommand.request().run();
     }
 
     private void transition(State next, String reason) {
-        getContext().getLog().debug("shards of {}: {} -> {}, {}", open == null ? "no run" : run(), state, next, reason);
+        getContext().getLog().debug("shards of {}: {} -> {}, {}", openCommand == null ? "no run" : run(), state, next, reason);
         state = next;
     }
 }

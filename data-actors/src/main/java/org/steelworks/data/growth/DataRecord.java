@@ -26,7 +26,7 @@ public record DataRecord(List<List<ListedShard>> first, List<DataChange> changes
         changes = List.copyOf(changes);
         DataPlace last = DataPlace.NONE;
         for (DataChange change : changes) {
-            requireSets(change, first.size());
+            checkDatasetIndices(change, first.size());
             if (change.place() != null && (last == null || change.place().step() < last.step())) {
                 throw new IllegalArgumentException("the change after step "
                         + change.place().step() + " is listed after a change that takes effect later");
@@ -35,7 +35,7 @@ public record DataRecord(List<List<ListedShard>> first, List<DataChange> changes
         }
     }
 
-    private static void requireSets(DataChange change, int sets) {
+    private static void checkDatasetIndices(DataChange change, int sets) {
         if (change instanceof Addition addition && addition.set() >= sets) {
             throw new IllegalArgumentException(
                     "an addition is for set " + addition.set() + ", but the run has " + sets + " sets, counted from 0");
@@ -103,10 +103,10 @@ public record DataRecord(List<List<ListedShard>> first, List<DataChange> changes
             }
         }
         if (!weights.isEmpty()) {
-            long before = kept.stream()
+            long insertIndex = kept.stream()
                     .filter(change -> change.place() != null && change.place().step() <= step)
                     .count();
-            kept.add((int) before, new MixtureChange(weights, new DataPlace(step, 0)));
+            kept.add((int) insertIndex, new MixtureChange(weights, new DataPlace(step, 0)));
         }
         return new DataRecord(first, kept);
     }
@@ -116,7 +116,7 @@ public record DataRecord(List<List<ListedShard>> first, List<DataChange> changes
      *
      * @param initialWeights the recipe's initial weights
      */
-    public List<Double> weightsOf(long step, List<Double> initialWeights) {
+    public List<Double> weightsAt(long step, List<Double> initialWeights) {
         List<Double> weights = initialWeights;
         for (DataChange change : changes) {
             if (change instanceof MixtureChange mixture
@@ -150,7 +150,7 @@ public record DataRecord(List<List<ListedShard>> first, List<DataChange> changes
      *
      * @param weights the recipe's mixture weights
      */
-    public DataLedger firstLedger(List<Double> weights) {
+    public DataLedger initialLedger(List<Double> weights) {
         List<AppendRule.Candidate> candidates = new ArrayList<>();
         for (int set = 0; set < first.size(); set++) {
             candidates.addAll(candidates(set, first.get(set)));
@@ -167,7 +167,7 @@ public record DataRecord(List<List<ListedShard>> first, List<DataChange> changes
      * @throws IllegalArgumentException if a change is invalid
      */
     public DataLedger ledger(List<Double> weights, int globalBatch) {
-        DataLedger ledger = firstLedger(weights);
+        DataLedger ledger = initialLedger(weights);
         for (DataChange change : changes) {
             if (change.place() != null) {
                 ledger = accepted(decide(ledger, change, change.place(), globalBatch))
@@ -195,7 +195,7 @@ public record DataRecord(List<List<ListedShard>> first, List<DataChange> changes
     }
 
     /** Returns why a change is invalid, or null if it is valid. See {@link #ledger} for the other arguments. */
-    public String refusal(DataChange change, List<Double> weights, int globalBatch) {
+    public String validationError(DataChange change, List<Double> weights, int globalBatch) {
         // Validity does not depend on when the change takes effect.
         DataRecord all = scheduledAt(place());
         AppendRule.Decision decision = decide(all.ledger(weights, globalBatch), change, place(), globalBatch);
@@ -207,7 +207,7 @@ public record DataRecord(List<List<ListedShard>> first, List<DataChange> changes
         if (change instanceof Addition addition) {
             return AppendRule.decide(ledger, candidates(addition.set(), addition.shards()), firstSample);
         }
-        return MixtureRule.decide(ledger, ((MixtureChange) change).wholeWeights(), firstSample);
+        return MixtureRule.decide(ledger, ((MixtureChange) change).integerWeights(), firstSample);
     }
 
     private static List<AppendRule.Candidate> candidates(int set, List<ListedShard> shards) {
@@ -216,10 +216,10 @@ public record DataRecord(List<List<ListedShard>> first, List<DataChange> changes
                 .toList();
     }
 
-    private static AppendRule.Accept accepted(AppendRule.Decision decision) {
-        if (decision instanceof AppendRule.Accept accept) {
+    private static AppendRule.Accept accepted(AppendRule.Decision result) {
+        if (result instanceof AppendRule.Accept accept) {
             return accept;
         }
-        throw new IllegalArgumentException(decision.reason());
+        throw new IllegalArgumentException(result.reason());
     }
 }

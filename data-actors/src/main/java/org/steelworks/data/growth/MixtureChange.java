@@ -24,7 +24,7 @@ public record MixtureChange(List<Double> weights, DataPlace place) implements Da
     }
 
     /** Returns the weights as integers, as stored in the data ledger. */
-    public List<Long> wholeWeights() {
+    public List<Long> integerWeights() {
         return Mixture.integerWeights(weights);
     }
 }

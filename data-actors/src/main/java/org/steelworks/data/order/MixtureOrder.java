@@ -49,16 +49,16 @@ final class MixtureOrder implements SampleOrder {
             return SampleOrder.super.samplesOf(blocks, first, end);
         }
         return IntStream.range(0, orders.size()).boxed().flatMapToLong(set -> {
-            Set<Long> within =
+            Set<Long> localBlocks =
                     blocks.stream().map(block -> block - firstBlock[set]).collect(Collectors.toSet());
             return orders.get(set)
-                    .samplesOf(within, schedule.count(set, first), schedule.count(set, end))
-                    .map(index -> sampleOf(set, index, end));
+                    .samplesOf(localBlocks, schedule.count(set, first), schedule.count(set, end))
+                    .map(index -> globalSampleIndex(set, index, end));
         });
     }
 
     /** Converts a sample index within a dataset to the global sample index, by binary search below {@code end}. */
-    private long sampleOf(int set, long index, long end) {
+    private long globalSampleIndex(int set, long index, long end) {
         long low = 0;
         long high = end - 1;
         while (low < high) {

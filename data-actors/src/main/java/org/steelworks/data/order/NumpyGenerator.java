@@ -9,7 +9,7 @@ import java.util.stream.IntStream;
 final class NumpyGenerator {
     private static final long MULTIPLIER_HIGH = 2549297995355413924L;
     private static final long MULTIPLIER_LOW = 4865540595714422341L;
-    private static final int POOL = 4;
+    private static final int POOL_SIZE = 4;
 
     private long stateHigh;
     private long stateLow;
@@ -41,10 +41,10 @@ final class NumpyGenerator {
     /** Shuffles {@code values[from … to-1]} in place. */
     void shuffle(int[] values, int from, int to) {
         for (int i = to - from - 1; i > 0; i--) {
-            int j = below(i);
-            int kept = values[from + i];
+            int j = nextIntInclusive(i);
+            int swap = values[from + i];
             values[from + i] = values[from + j];
-            values[from + j] = kept;
+            values[from + j] = swap;
         }
     }
 
@@ -55,7 +55,7 @@ final class NumpyGenerator {
     }
 
     /** Draws a uniform integer in [0, max] by masked rejection sampling. */
-    private int below(int max) {
+    private int nextIntInclusive(int max) {
         int mask = -1 >>> Integer.numberOfLeadingZeros(max);
         int value = next32() & mask;
         while (value > max) {
@@ -69,15 +69,15 @@ final class NumpyGenerator {
             halfBuffered = false;
             return bufferedHalf;
         }
-        long whole = next64();
+        long bits = next64();
         halfBuffered = true;
-        bufferedHalf = (int) (whole >>> 32);
-        return (int) whole;
+        bufferedHalf = (int) (bits >>> 32);
+        return (int) bits;
     }
 
     private void step() {
         long low = stateLow * MULTIPLIER_LOW;
-        long high = unsignedHigh(stateLow, MULTIPLIER_LOW) + stateHigh * MULTIPLIER_LOW + stateLow * MULTIPLIER_HIGH;
+        long high = unsignedMultiplyHigh(stateLow, MULTIPLIER_LOW) + stateHigh * MULTIPLIER_LOW + stateLow * MULTIPLIER_HIGH;
         stateHigh = high;
         stateLow = low;
         add(incrementHigh, incrementLow);
@@ -89,32 +89,32 @@ final class NumpyGenerator {
         stateLow = sum;
     }
 
-    private static long unsignedHigh(long a, long b) {
+    private static long unsignedMultiplyHigh(long a, long b) {
         return Math.multiplyHigh(a, b) + ((a >> 63) & b) + ((b >> 63) & a);
     }
 
     /** SeedSequence: four 64-bit words from the seed, the first two for the state, the last two for the increment. */
     private static long[] seedWords(long seed) {
-        int[] pool = new int[POOL];
+        int[] pool = new int[POOL_SIZE];
         int[] entropy = {(int) seed, (int) (seed >>> 32)};
         int hash = 0x43B0D7E5;
-        for (int i = 0; i < POOL; i++) {
+        for (int i = 0; i < POOL_SIZE; i++) {
             int word = i < entropy.length ? entropy[i] : 0;
             pool[i] = scramble(word, hash, 0x931E8875);
             hash *= 0x931E8875;
         }
-        for (int source = 0; source < POOL; source++) {
-            for (int target = 0; target < POOL; target++) {
+        for (int source = 0; source < POOL_SIZE; source++) {
+            for (int target = 0; target < POOL_SIZE; target++) {
                 if (source != target) {
                     pool[target] = combine(pool[target], scramble(pool[source], hash, 0x931E8875));
                     hash *= 0x931E8875;
                 }
             }
         }
-        long[] words = new long[POOL];
+        long[] words = new long[POOL_SIZE];
         int output = 0x8B51F9DD;
-        for (int i = 0; i < 2 * POOL; i++) {
-            int value = scramble(pool[i % POOL], output, 0x58F38DED);
+        for (int i = 0; i < 2 * POOL_SIZE; i++) {
+            int value = scramble(pool[i % POOL_SIZE], output, 0x58F38DED);
             output *= 0x58F38DED;
             words[i / 2] |= (value & 0xFFFFFFFFL) << (i % 2 == 0 ? 0 : 32);
         }

@@ -17,8 +17,8 @@ final class OriginalOrder implements SampleOrder {
     private NumpyGenerator generator;
     private int segment;
     private long blocks;
-    private long passStart;
-    private int[] pass;
+    private long epochStart;
+    private int[] epochOrder;
 
     OriginalOrder(long seed, SetLedger set) {
         if (set.segments().isEmpty()) {
@@ -39,45 +39,45 @@ final class OriginalOrder implements SampleOrder {
         if (sample < 0) {
             throw new IllegalArgumentException("sample " + sample + " does not exist");
         }
-        if (sample < passStart) {
+        if (sample < epochStart) {
             restart();
         }
-        while (appendIsDue(sample) || sample >= passStart + pass.length) {
+        while (appendIsDue(sample) || sample >= epochStart + epochOrder.length) {
             advance();
         }
-        return pass[(int) (sample - passStart)];
+        return epochOrder[(int) (sample - epochStart)];
     }
 
     private boolean appendIsDue(long sample) {
         return segment + 1 < segments.size()
-                && segments.get(segment + 1).firstSample() <= Math.min(sample, passStart + pass.length);
+                && segments.get(segment + 1).firstSample() <= Math.min(sample, epochStart + epochOrder.length);
     }
 
     private void advance() {
         boolean append =
-                segment + 1 < segments.size() && segments.get(segment + 1).firstSample() <= passStart + pass.length;
+                segment + 1 < segments.size() && segments.get(segment + 1).firstSample() <= epochStart + epochOrder.length;
         if (!append) {
-            passStart += pass.length;
-            pass = generator.permutation((int) blocks);
+            epochStart += epochOrder.length;
+            epochOrder = generator.permutation((int) blocks);
             return;
         }
         segment++;
         Segment added = segments.get(segment);
-        int[] fresh = generator.permutation((int) added.ownBlocks());
-        int old = pass.length;
-        pass = Arrays.copyOf(pass, old + fresh.length);
-        for (int i = 0; i < fresh.length; i++) {
-            pass[old + i] = (int) (blocks + fresh[i]);
+        int[] addedOrder = generator.permutation((int) added.addedBlocks());
+        int oldLength = epochOrder.length;
+        epochOrder = Arrays.copyOf(epochOrder, oldLength + addedOrder.length);
+        for (int i = 0; i < addedOrder.length; i++) {
+            epochOrder[oldLength + i] = (int) (blocks + addedOrder[i]);
         }
-        blocks += fresh.length;
-        generator.shuffle(pass, (int) (added.firstSample() - passStart), pass.length);
+        blocks += addedOrder.length;
+        generator.shuffle(epochOrder, (int) (added.firstSample() - epochStart), epochOrder.length);
     }
 
     private void restart() {
         generator = new NumpyGenerator(seed);
         segment = 0;
-        passStart = 0;
-        blocks = segments.get(0).ownBlocks();
-        pass = generator.permutation((int) blocks);
+        epochStart = 0;
+        blocks = segments.get(0).addedBlocks();
+        epochOrder = generator.permutation((int) blocks);
     }
 }

@@ -24,7 +24,7 @@ public final class PythonRandom {
     /** Shuffles the list in place. */
     public void shuffle(List<?> values) {
         for (int i = values.size() - 1; i > 0; i--) {
-            Collections.swap(values, i, below(i + 1));
+            Collections.swap(values, i, randBelow(i + 1));
         }
     }
 
@@ -42,17 +42,17 @@ public final class PythonRandom {
             int[] pool = new int[n];
             Arrays.setAll(pool, i -> i);
             for (int i = 0; i < count; i++) {
-                int at = below(n - i);
-                drawn[i] = pool[at];
-                pool[at] = pool[n - i - 1];
+                int index = randBelow(n - i);
+                drawn[i] = pool[index];
+                pool[index] = pool[n - i - 1];
             }
             return drawn;
         }
         BitSet taken = new BitSet(n);
         for (int i = 0; i < count; i++) {
-            int value = below(n);
+            int value = randBelow(n);
             while (taken.get(value)) {
-                value = below(n);
+                value = randBelow(n);
             }
             taken.set(value);
             drawn[i] = value;
@@ -77,7 +77,7 @@ public final class PythonRandom {
     }
 
     /** Draws a uniform integer in [0, n) by rejection sampling. */
-    private int below(int n) {
+    private int randBelow(int n) {
         int bits = Integer.SIZE - Integer.numberOfLeadingZeros(n);
         int value = twister.next32() >>> (Integer.SIZE - bits);
         while (value >= n) {

@@ -41,8 +41,8 @@ public sealed interface SampleOrder permits SegmentOrder, OriginalOrder, Mixture
                 ledger,
                 set -> new SegmentOrder(
                         set,
-                        (n, key, pass, i) -> new KeyedPermutation(n, seed, key, pass).at(i),
-                        (n, key, pass, element) -> new KeyedPermutation(n, seed, key, pass).positionOf(element)),
+                        (n, key, epoch, i) -> new KeyedPermutation(n, seed, key, epoch).at(i),
+                        (n, key, epoch, element) -> new KeyedPermutation(n, seed, key, epoch).positionOf(element)),
                 ledger.mixture()::at);
     }
 
@@ -53,7 +53,7 @@ public sealed interface SampleOrder permits SegmentOrder, OriginalOrder, Mixture
     static SampleOrder sequential(DataLedger ledger) {
         return mixed(
                 ledger,
-                set -> new SegmentOrder(set, (n, key, pass, i) -> i, (n, key, pass, element) -> element),
+                set -> new SegmentOrder(set, (n, key, epoch, i) -> i, (n, key, epoch, element) -> element),
                 ledger.mixture()::at);
     }
 
@@ -66,7 +66,7 @@ public sealed interface SampleOrder permits SegmentOrder, OriginalOrder, Mixture
      *
      * @throws IllegalArgumentException if the mixture weights were changed, which Steel-LLM does not support
      */
-    static SampleOrder original(long seed, DataLedger ledger) {
+    static SampleOrder steelLlm(long seed, DataLedger ledger) {
         if (!ledger.changes().isEmpty()) {
             throw new IllegalArgumentException("the weights of the sets were changed after sample "
                     + ledger.changes().get(0).firstSample()
@@ -88,7 +88,7 @@ public sealed interface SampleOrder permits SegmentOrder, OriginalOrder, Mixture
         return switch (order) {
             case PERMUTED -> permuted(seed, ledger);
             case SEQUENTIAL -> sequential(ledger);
-            case ORIGINAL -> original(seed, ledger);
+            case ORIGINAL -> steelLlm(seed, ledger);
         };
     }
 }

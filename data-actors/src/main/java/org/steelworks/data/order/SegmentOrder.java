@@ -16,31 +16,31 @@ final class SegmentOrder implements SampleOrder {
 
     /** Maps position i of an epoch to one of n elements. */
     interface PassOrder {
-        long elementAt(long n, long key, long pass, long i);
+        long elementAt(long n, long key, long epoch, long i);
     }
 
     private final List<Segment> segments;
-    private final long[] firstPass;
+    private final long[] firstEpochLength;
     private final long[] blocksBefore;
-    private final long[] blocksThrough;
-    private final PassOrder passOrder;
+    private final long[] cumulativeBlocks;
+    private final PassOrder epochOrder;
     private final PassOrder inverse;
 
     /** @param inverse maps an element to its position in an epoch */
-    SegmentOrder(SetLedger set, PassOrder passOrder, PassOrder inverse) {
+    SegmentOrder(SetLedger set, PassOrder epochOrder, PassOrder inverse) {
         this.inverse = inverse;
         this.segments = set.segments();
-        this.passOrder = passOrder;
+        this.epochOrder = epochOrder;
         int count = segments.size();
-        this.firstPass = new long[count];
+        this.firstEpochLength = new long[count];
         this.blocksBefore = new long[count];
-        this.blocksThrough = new long[count];
+        this.cumulativeBlocks = new long[count];
         long before = 0;
         for (int s = 0; s < count; s++) {
-            firstPass[s] = segments.get(s).firstPass();
+            firstEpochLength[s] = segments.get(s).firstEpochSamples();
             blocksBefore[s] = before;
-            before += segments.get(s).ownBlocks();
-            blocksThrough[s] = before;
+            before += segments.get(s).addedBlocks();
+            cumulativeBlocks[s] = before;
         }
     }
 
@@ -63,13 +63,13 @@ final class SegmentOrder implements SampleOrder {
      */
     private long blockOf(int segment, long sample) {
         Segment current = segments.get(segment);
-        long used = sample - current.firstSample();
-        if (used >= firstPass[segment]) {
-            long all = blocksThrough[segment];
-            long later = used - firstPass[segment];
-            return passOrder.elementAt(all, current.key(), 1 + later / all, later % all);
+        long offsetInSegment = sample - current.firstSample();
+        if (offsetInSegment >= firstEpochLength[segment]) {
+            long totalBlocks = cumulativeBlocks[segment];
+            long offsetAfterFirstEpoch = offsetInSegment - firstEpochLength[segment];
+            return epochOrder.elementAt(totalBlocks, current.key(), 1 + offsetAfterFirstEpoch / totalBlocks, offsetAfterFirstEpoch % totalBlocks);
         }
-        long element = passOrder.elementAt(firstPass[segment], current.key(), 0, used);
+        long element = epochOrder.elementAt(firstEpochLength[segment], current.key(), 0, offsetInSegment);
         return element < current.carried()
                 ? blockOf(segment - 1, current.firstSample() + element)
                 : blocksBefore[segment] + element - current.carried();
@@ -77,43 +77,43 @@ final class SegmentOrder implements SampleOrder {
 
     @Override
     public LongStream samplesOf(Set<Long> blocks, long first, long end) {
-        LongStream.Builder found = LongStream.builder();
+        LongStream.Builder matches = LongStream.builder();
         for (int s = 0; s < segments.size(); s++) {
             long until =
                     s + 1 < segments.size() ? Math.min(end, segments.get(s + 1).firstSample()) : end;
             for (long block : blocks) {
-                find(s, block, first, until, found);
+                findSamples(s, block, first, until, matches);
             }
         }
-        return found.build();
+        return matches.build();
     }
 
     /**
      * Reports the samples in {@code [first, end)} that map to a block. This is the inverse of {@link #blockOf(int,
      * long)}.
      */
-    private void find(int segment, long block, long first, long end, LongConsumer found) {
+    private void findSamples(int segment, long block, long first, long end, LongConsumer matches) {
         Segment current = segments.get(segment);
         long start = current.firstSample();
-        long all = blocksThrough[segment];
-        if (block < 0 || block >= all || Math.max(first, start) >= end) {
+        long totalBlocks = cumulativeBlocks[segment];
+        if (block < 0 || block >= totalBlocks || Math.max(first, start) >= end) {
             return;
         }
         LongConsumer inRange = sample -> {
             if (sample >= first && sample < end) {
-                found.accept(sample);
+                matches.accept(sample);
             }
         };
-        LongConsumer inFirstPass =
-                element -> inRange.accept(start + inverse.elementAt(firstPass[segment], current.key(), 0, element));
+        LongConsumer inFirstEpoch =
+                element -> inRange.accept(start + inverse.elementAt(firstEpochLength[segment], current.key(), 0, element));
         if (block >= blocksBefore[segment]) {
-            inFirstPass.accept(current.carried() + block - blocksBefore[segment]);
+            inFirstEpoch.accept(current.carried() + block - blocksBefore[segment]);
         } else {
-            find(segment - 1, block, start, start + current.carried(), sample -> inFirstPass.accept(sample - start));
+            findSamples(segment - 1, block, start, start + current.carried(), sample -> inFirstEpoch.accept(sample - start));
         }
-        long later = start + firstPass[segment];
-        for (long pass = Math.max(0, (first - later) / all); later + pass * all < end; pass++) {
-            inRange.accept(later + pass * all + inverse.elementAt(all, current.key(), 1 + pass, block));
+        long secondEpochStart = start + firstEpochLength[segment];
+        for (long epoch = Math.max(0, (first - secondEpochStart) / totalBlocks); secondEpochStart + epoch * totalBlocks < end; epoch++) {
+            inRange.accept(secondEpochStart + epoch * totalBlocks + inverse.elementAt(totalBlocks, current.key(), 1 + epoch, block));
         }
     }
 }

@@ -11,9 +11,9 @@ import java.util.concurrent.Callable;
  */
 final class BatchReader implements Closeable {
     private final List<InputFiles.Input> files;
-    private final InputPosition from;
+    private final InputPosition startPosition;
     private final RowEncoder encoder;
-    private final OrderedTasks<FileTasks> detected;
+    private final OrderedTasks<FileTasks> formatDetections;
     private final OrderedTasks<PackBatch> batches;
     private int nextToDetect;
     private int nextToReturn;
@@ -21,14 +21,14 @@ final class BatchReader implements Closeable {
     /** A prefetch error, which is thrown only after the earlier batches have been returned. */
     private IOException failure;
 
-    BatchReader(List<InputFiles.Input> files, InputPosition from, RowEncoder encoder, int parallelism) {
+    BatchReader(List<InputFiles.Input> files, InputPosition startPosition, RowEncoder encoder, int parallelism) {
         this.files = files;
-        this.from = from;
+        this.startPosition = startPosition;
         this.encoder = encoder;
-        this.detected = new OrderedTasks<>("pack-detect", parallelism);
+        this.formatDetections = new OrderedTasks<>("pack-detect", parallelism);
         this.batches = new OrderedTasks<>("pack-encode", parallelism);
-        this.nextToDetect = from.file();
-        this.nextToReturn = from.file();
+        this.nextToDetect = startPosition.file();
+        this.nextToReturn = startPosition.file();
     }
 
     boolean hasNext() {
@@ -38,7 +38,7 @@ final class BatchReader implements Closeable {
     PackBatch next() throws IOException {
         readAhead();
         if (batches.isEmpty()) {
-            throw unreadable(failure);
+            throw readError(failure);
         }
         try {
             PackBatch batch = batches.take();
@@ -47,7 +47,7 @@ final class BatchReader implements Closeable {
             }
             return batch;
         } catch (IOException e) {
-            throw unreadable(e);
+            throw readError(e);
         }
     }
 
@@ -67,16 +67,16 @@ final class BatchReader implements Closeable {
     }
 
     private boolean openNextFile() throws IOException {
-        while (nextToDetect < files.size() && !detected.isFull()) {
-            InputPosition start = nextToDetect == from.file() ? from : InputPosition.startOf(nextToDetect);
-            detected.submit(() -> new FileTasks(files.get(start.file()), start, encoder));
+        while (nextToDetect < files.size() && !formatDetections.isFull()) {
+            InputPosition start = nextToDetect == startPosition.file() ? startPosition : InputPosition.startOf(nextToDetect);
+            formatDetections.submit(() -> new FileTasks(files.get(start.file()), start, encoder));
             nextToDetect++;
         }
-        current = detected.isEmpty() ? null : detected.take();
+        current = formatDetections.isEmpty() ? null : formatDetections.take();
         return current != null;
     }
 
-    private IOException unreadable(IOException e) {
+    private IOException readError(IOException e) {
         return new IOException(
                 files.get(nextToReturn).path() + ": cannot be read (" + e.getMessage()
                         + "); repair or remove it, then pack again",
@@ -85,7 +85,7 @@ final class BatchReader implements Closeable {
 
     @Override
     public void close() throws IOException {
-        detected.close();
+        formatDetections.close();
         batches.close();
         if (current != null) {
             current.close();

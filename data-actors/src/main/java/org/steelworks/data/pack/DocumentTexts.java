@@ -36,12 +36,12 @@ public final class DocumentTexts {
     /** Passes each document to the consumer, in an order that does not depend on the files' location. */
     public void forEach(Consumer<String> texts, Progress progress) throws IOException {
         long total = files.bytes();
-        long done = 0;
+        long bytesDone = 0;
         for (InputFiles.Input file : files.files()) {
-            long before = done;
+            long fileStartBytes = bytesDone;
             try {
                 PackInput.open(file, FieldRule.TEXT)
-                        .forEach(row -> take(row, texts), read -> progress.read(Math.min(before + read, total), total));
+                        .forEach(row -> handleRow(row, texts), read -> progress.read(Math.min(fileStartBytes + read, total), total));
             } catch (FormatScan.NotRead e) {
                 reject(new Reject(file.name(), 0, "the file was not read: " + e.getMessage(), ""));
             } catch (IOException e) {
@@ -49,12 +49,12 @@ public final class DocumentTexts {
                         file.path() + ": cannot be read (" + e.getMessage() + "); repair or remove it, then try again",
                         e);
             }
-            done += file.bytes();
-            progress.read(done, total);
+            bytesDone += file.bytes();
+            progress.read(bytesDone, total);
         }
     }
 
-    private void take(PackInput.Row row, Consumer<String> texts) {
+    private void handleRow(PackInput.Row row, Consumer<String> texts) {
         if (row.reject() != null) {
             reject(row.reject());
         } else {
@@ -64,7 +64,7 @@ public final class DocumentTexts {
 
     private void reject(Reject reject) {
         rejected++;
-        if (firstRejects.size() < PackReport.FIRST_REJECTS) {
+        if (firstRejects.size() < PackReport.MAX_REPORTED_REJECTS) {
             firstRejects.add(reject);
         }
     }

@@ -32,12 +32,12 @@ final class FileTasks implements Closeable {
 
     private final InputFiles.Input file;
     private final RowEncoder encoder;
-    /** Null if the format is unknown, in which case {@link #notRead} holds the reason. */
+    /** Null if the format is unknown, in which case {@link #unreadableReason} holds the reason. */
     private PackInput input;
 
-    private String notRead;
+    private String unreadableReason;
     private long offset;
-    private long toSkip;
+    private long recordsToSkip;
     private FileChannel channel;
     private OpenRecords stream;
     private boolean ended;
@@ -47,13 +47,13 @@ final class FileTasks implements Closeable {
         this.file = file;
         this.encoder = encoder;
         this.offset = from.offset();
-        this.toSkip = from.records();
+        this.recordsToSkip = from.records();
         try {
             input = encoder.usesSteelLlmRules()
                     ? new PackInput(file, new FormatScan.Detection(RawFormat.JSONL, Container.LINES, Encoding.UTF_8))
                     : PackInput.open(file, encoder.rules().fields());
         } catch (FormatScan.NotRead e) {
-            notRead = "the file was not read: " + e.getMessage();
+            unreadableReason = "the file was not read: " + e.getMessage();
         }
     }
 
@@ -62,27 +62,27 @@ final class FileTasks implements Closeable {
     }
 
     Callable<PackBatch> next() throws IOException {
-        long skip = toSkip;
-        toSkip = 0;
+        long skip = recordsToSkip;
+        recordsToSkip = 0;
         if (input == null) {
             ended = true;
-            return () -> last(List.of(new PackBatch.Rejected(0, notRead, "", false)), 0);
+            return () -> finalBatch(List.of(new PackBatch.Rejected(0, unreadableReason, "", false)), 0);
         }
-        Container container = input.found().container();
+        Container container = input.detection().container();
         if (container == Container.HTML || container == Container.OFFICE) {
             ended = true;
-            return () -> document(skip);
+            return () -> readDocument(skip);
         }
         if (container == Container.LINES
                 && container.isDivisible(file.name())
-                && input.found().encoding() == Encoding.UTF_8) {
+                && input.detection().encoding() == Encoding.UTF_8) {
             long start = offset;
             long end = lineStartAfter(start + BATCH_BYTES);
             offset = end;
             ended = end == FILE_END;
-            return () -> range(start, end, skip);
+            return () -> readRange(start, end, skip);
         }
-        return streamed(skip);
+        return nextStreamedTask(skip);
     }
 
     /**
@@ -95,11 +95,11 @@ final class FileTasks implements Closeable {
         }
         ByteBuffer bytes = ByteBuffer.allocate(SEARCH_BYTES);
         boolean afterReturn = false;
-        for (long at = from; channel.read(bytes.clear(), at) >= 0; at += bytes.position()) {
+        for (long position = from; channel.read(bytes.clear(), position) >= 0; position += bytes.position()) {
             for (int i = 0; i < bytes.position(); i++) {
                 byte b = bytes.get(i);
                 if (b == '\n' || afterReturn) {
-                    return at + i + (b == '\n' ? 1 : 0);
+                    return position + i + (b == '\n' ? 1 : 0);
                 }
                 afterReturn = b == '\r';
             }
@@ -107,25 +107,25 @@ final class FileTasks implements Closeable {
         return FILE_END;
     }
 
-    private PackBatch range(long start, long end, long skip) throws IOException {
+    private PackBatch readRange(long start, long end, long skip) throws IOException {
         try (RecordSource lines = lines(BoundedInputStream.builder()
                 .setInputStream(RawFile.open(file.path(), start))
                 .setMaxCount(end - start)
                 .get())) {
-            List<PackBatch.Row> rows = encoder.encode(input, rest(lines, skip), start == 0);
+            List<PackBatch.Row> rows = encoder.encode(input, readRemaining(lines, skip), start == 0);
             return end == FILE_END
-                    ? last(rows, blankLines(lines))
+                    ? finalBatch(rows, blankLines(lines))
                     : new PackBatch(rows, lines.lines(), blankLines(lines), end, PackBatch.Boundary.RANGE);
         }
     }
 
-    private PackBatch document(long skip) throws IOException {
+    private PackBatch readDocument(long skip) throws IOException {
         try (RecordSource parts = input.records().records()) {
-            return last(encoder.encode(input, rest(parts, skip), true), blankLines(parts));
+            return finalBatch(encoder.encode(input, readRemaining(parts, skip), true), blankLines(parts));
         }
     }
 
-    private Callable<PackBatch> streamed(long skip) throws IOException {
+    private Callable<PackBatch> nextStreamedTask(long skip) throws IOException {
         if (stream == null) {
             stream = encoder.usesSteelLlmRules() ? compressedLines() : input.records();
             skip(stream.records(), skip);
@@ -137,7 +137,7 @@ final class FileTasks implements Closeable {
             if (line == null) {
                 ended = true;
                 long blank = blankLines(stream.records());
-                return () -> last(encoder.encode(input, records, true), blank);
+                return () -> finalBatch(encoder.encode(input, records, true), blank);
             }
             records.add(line);
             bytes += line.bytes().length;
@@ -155,7 +155,7 @@ final class FileTasks implements Closeable {
         return new LineSource(in, 0, Long.MAX_VALUE, PackInput.MAX_LINE_BYTES, encoder.usesSteelLlmRules());
     }
 
-    private List<RawLine> rest(RecordSource source, long skip) throws IOException {
+    private List<RawLine> readRemaining(RecordSource source, long skip) throws IOException {
         skip(source, skip);
         List<RawLine> records = new ArrayList<>();
         for (RawLine line = read(source); line != null; line = read(source)) {
@@ -185,7 +185,7 @@ final class FileTasks implements Closeable {
         return encoder.usesSteelLlmRules() ? 0 : source.blankLines();
     }
 
-    private PackBatch last(List<PackBatch.Row> rows, long blankLines) {
+    private PackBatch finalBatch(List<PackBatch.Row> rows, long blankLines) {
         return new PackBatch(rows, 0, blankLines, file.bytes(), PackBatch.Boundary.FILE);
     }
 

@@ -26,9 +26,9 @@ import org.steelworks.data.read.record.ReadingRules;
  * @param notes which files were skipped, and why
  */
 record InputFiles(List<Input> files, List<String> notes) {
-    private static final List<String> ENDINGS = List.of(".jsonl", ".jsonl.gz", ".jsonl.zst");
+    private static final List<String> JSONL_SUFFIXES = List.of(".jsonl", ".jsonl.gz", ".jsonl.zst");
     /** The files that a preprocessing job writes next to its documents. */
-    private static final Set<String> NOT_DOCUMENTS =
+    private static final Set<String> METADATA_FILES =
             Set.of("quarantine.jsonl", "trace.jsonl", "events.jsonl", "report.json", "report.html");
 
     /**
@@ -40,7 +40,7 @@ record InputFiles(List<Input> files, List<String> notes) {
 
     /** @param jsonlOnly whether to ignore other text formats */
     static InputFiles find(List<Path> roots, boolean jsonlOnly) throws IOException {
-        List<Input> found = new ArrayList<>();
+        List<Input> inputs = new ArrayList<>();
         List<String> notes = new ArrayList<>();
         Set<Path> seen = new HashSet<>();
         for (Path root : roots) {
@@ -48,28 +48,28 @@ record InputFiles(List<Input> files, List<String> notes) {
                 throw new NoSuchFileException(
                         root + ": there is no such file or folder; check the path given with --in");
             }
-            List<Path> files = candidates(root, name -> ENDINGS.stream().anyMatch(name::endsWith), notes);
+            List<Path> files = candidates(root, name -> JSONL_SUFFIXES.stream().anyMatch(name::endsWith), notes);
             if (files.isEmpty() && !jsonlOnly) {
                 files = candidates(root, NameRule.of(RawFormat.AUTO, ReadingRules.CORRECTED)::accepts, notes);
             }
             for (Path file : files) {
                 if (seen.add(file.toRealPath())) {
                     Path relative = Files.isDirectory(root) ? root.relativize(file) : root.getFileName();
-                    found.add(new Input(relative.toString().replace('\\', '/'), file, Files.size(file)));
+                    inputs.add(new Input(relative.toString().replace('\\', '/'), file, Files.size(file)));
                 }
             }
         }
-        if (found.isEmpty()) {
+        if (inputs.isEmpty()) {
             throw new NoSuchFileException("no *.jsonl, *.jsonl.gz or *.jsonl.zst file"
                     + (jsonlOnly ? "" : ", and no other text,") + " in " + roots
                     + ": give --in a file or folder with one JSON object a line");
         }
-        found.sort(Comparator.comparing(Input::name, InputFiles::byCodePoint)
+        inputs.sort(Comparator.comparing(Input::name, InputFiles::byCodePoint)
                 .thenComparing(input -> input.path().toString(), InputFiles::byCodePoint));
-        return new InputFiles(List.copyOf(found), List.copyOf(notes));
+        return new InputFiles(List.copyOf(inputs), List.copyOf(notes));
     }
 
-    private static List<Path> candidates(Path root, Predicate<String> names, List<String> notes) throws IOException {
+    private static List<Path> candidates(Path root, Predicate<String> nameFilter, List<String> notes) throws IOException {
         if (Files.isRegularFile(root)) {
             return List.of(root);
         }
@@ -77,12 +77,12 @@ record InputFiles(List<Input> files, List<String> notes) {
         SkippedFiles skipped = new SkippedFiles();
         for (Path file : FolderFiles.of(root, NameRule.ANY, skipped)) {
             String name = file.getFileName().toString();
-            if (NOT_DOCUMENTS.contains(name)) {
+            if (METADATA_FILES.contains(name)) {
                 String note = file + " was skipped: steel prepare writes it next to its documents";
                 if (!notes.contains(note)) {
                     notes.add(note);
                 }
-            } else if (names.test(name)) {
+            } else if (nameFilter.test(name)) {
                 files.add(file);
             }
         }

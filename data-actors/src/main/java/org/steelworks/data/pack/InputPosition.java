@@ -13,15 +13,15 @@ record InputPosition(int file, long offset, long lines, long records) {
         return new InputPosition(file, 0, 0, 0);
     }
 
-    InputPosition plus(int more) {
-        return new InputPosition(file, offset, lines, records + more);
+    InputPosition plus(int recordCount) {
+        return new InputPosition(file, offset, lines, records + recordCount);
     }
 
     /** Returns the position after a batch that starts at this position. */
     InputPosition after(PackBatch batch) {
         return switch (batch.boundary()) {
             case NONE -> plus(batch.rows().size());
-            case RANGE -> new InputPosition(file, batch.end(), lines + batch.lines(), 0);
+            case RANGE -> new InputPosition(file, batch.endOffset(), lines + batch.lines(), 0);
             case FILE -> startOf(file + 1);
         };
     }

@@ -20,17 +20,17 @@ final class InputStamps {
 
     InputStamps(PackPlan plan) throws IOException {
         String digest = plan.remainder().name();
-        for (PackPlan.Share share : plan.shares()) {
-            List<String> ofShare = new ArrayList<>();
-            for (InputFiles.Input file : share.files()) {
+        for (PackPlan.Share partition : plan.partitions()) {
+            List<String> processDigests = new ArrayList<>();
+            for (InputFiles.Input file : partition.files()) {
                 digest = Sha256.of(digest
                         + new TreeMap<>(Files.readAttributes(file.path(), "unix:size,lastModifiedTime,ctime"))
                         + file.name());
-                ofShare.add(digest);
+                processDigests.add(digest);
             }
             digest = Sha256.of(digest);
-            ofShare.add(digest);
-            digests.add(ofShare);
+            processDigests.add(digest);
+            digests.add(processDigests);
         }
     }
 
@@ -42,9 +42,9 @@ final class InputStamps {
 
     /** Returns the digest of the inputs up to a point, or an empty string if the point is out of range. */
     String upTo(ResumePoint point) {
-        List<String> ofShare = point.process() < digests.size() ? digests.get(point.process()) : List.of();
-        return point.position().file() < ofShare.size()
-                ? ofShare.get(point.position().file())
+        List<String> processDigests = point.process() < digests.size() ? digests.get(point.process()) : List.of();
+        return point.position().file() < processDigests.size()
+                ? processDigests.get(point.position().file())
                 : "";
     }
 }

@@ -29,18 +29,18 @@ public final class OrderedTasks<R> implements AutoCloseable {
         this.threads = Executors.newFixedThreadPool(parallelism, Daemons.named(name));
     }
 
-    /** Submits a task. If too many are in flight, waits for earlier results and passes them to {@code ready}. */
-    public void add(Callable<R> task, Consumer<R> ready) {
+    /** Submits a task. If too many are in flight, waits for earlier results and passes them to {@code onResult}. */
+    public void add(Callable<R> task, Consumer<R> onResult) {
         submit(task);
         while (isFull()) {
-            deliverNext(ready);
+            deliverNext(onResult);
         }
     }
 
     /** Waits for all submitted tasks and delivers their results. */
-    public void flush(Consumer<R> ready) {
+    public void flush(Consumer<R> onResult) {
         while (!running.isEmpty()) {
-            deliverNext(ready);
+            deliverNext(onResult);
         }
     }
 
@@ -62,9 +62,9 @@ public final class OrderedTasks<R> implements AutoCloseable {
         return !running.isEmpty() && running.peek().isDone();
     }
 
-    private void deliverNext(Consumer<R> ready) {
+    private void deliverNext(Consumer<R> onResult) {
         try {
-            ready.accept(take());
+            onResult.accept(take());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -8,9 +8,9 @@ import java.util.List;
  * @param rows the records, numbered from the start of the byte range, or of the file if it is not read in ranges
  * @param lines the number of lines in the byte range, or 0 if the file is not read in ranges
  * @param blankLines the number of blank lines not counted by an earlier batch
- * @param end the number of the file's bytes read by the end of this batch
+ * @param endOffset the number of the file's bytes read by the end of this batch
  */
-record PackBatch(List<Row> rows, long lines, long blankLines, long end, Boundary boundary) {
+record PackBatch(List<Row> rows, long lines, long blankLines, long endOffset, Boundary boundary) {
 
     /** Whether a batch ends a byte range or a file. */
     enum Boundary {
@@ -30,7 +30,7 @@ record PackBatch(List<Row> rows, long lines, long blankLines, long end, Boundary
      */
     @SuppressWarnings("ArrayRecordComponent")
     record Document(long number, int[] ids, boolean delimited) implements Row {
-        Document at(long line) {
+        Document withLineNumber(long line) {
             return new Document(line, ids, delimited);
         }
     }
@@ -38,7 +38,7 @@ record PackBatch(List<Row> rows, long lines, long blankLines, long end, Boundary
     /**
      * A record that could not be packed.
      *
-     * @param stops whether Steel-LLM's packing process would abort at this record
+     * @param abortsProcess whether Steel-LLM's packing process would abort at this record
      */
-    record Rejected(long number, String reason, String excerpt, boolean stops) implements Row {}
+    record Rejected(long number, String reason, String excerpt, boolean abortsProcess) implements Row {}
 }

@@ -21,12 +21,12 @@ import org.steelworks.data.read.unit.TextFiles;
 import org.steelworks.text.encoding.Encoding;
 
 /** Reads the texts of one input file, with the same readers as preprocessing. */
-record PackInput(InputFiles.Input file, FormatScan.Detection found) {
+record PackInput(InputFiles.Input file, FormatScan.Detection detection) {
     static final int MAX_LINE_BYTES = 1 << 29;
 
     private static final int REPORT_EVERY_ROWS = 256;
     /** Parses preprocessing output, whose {@code text} field may be empty. */
-    private static final RawParser PLAIN = RawFormat.JSONL.parser(ReadingRules.CORRECTED, TextField.TEXT);
+    private static final RawParser TEXT_FIELD_PARSER = RawFormat.JSONL.parser(ReadingRules.CORRECTED, TextField.TEXT);
     /** The document size limit for files that are not read line by line. */
     private static final int MAX_DOCUMENT_BYTES = 64 << 20;
 
@@ -34,10 +34,10 @@ record PackInput(InputFiles.Input file, FormatScan.Detection found) {
     record Row(String text, Reject reject) {}
 
     static PackInput open(InputFiles.Input file, FieldRule fields) throws IOException, FormatScan.NotRead {
-        FormatScan.Detection found = fields == FieldRule.WANJUAN
+        FormatScan.Detection detection = fields == FieldRule.WANJUAN
                 ? new FormatScan.Detection(RawFormat.WANJUAN, Container.LINES, Encoding.UTF_8)
-                : new FormatScan(file.name(), file.path(), TextField.TEXT, TextFiles.DEFAULT, MAX_LINE_BYTES).found();
-        return new PackInput(file, found);
+                : new FormatScan(file.name(), file.path(), TextField.TEXT, TextFiles.DEFAULT, MAX_LINE_BYTES).detect();
+        return new PackInput(file, detection);
     }
 
     /**
@@ -49,10 +49,10 @@ record PackInput(InputFiles.Input file, FormatScan.Detection found) {
         RawParser parser = parser();
         OpenRecords open = records();
         try (RecordSource records = open.records()) {
-            long read = 0;
+            long rowsRead = 0;
             for (RawLine line = next(records); line != null; line = next(records)) {
                 rows.accept(row(parser, line));
-                if (++read % REPORT_EVERY_ROWS == 0) {
+                if (++rowsRead % REPORT_EVERY_ROWS == 0) {
                     progress.accept(open.bytesRead().getAsLong());
                 }
             }
@@ -61,29 +61,29 @@ record PackInput(InputFiles.Input file, FormatScan.Detection found) {
 
     /** Opens the file at its start. */
     OpenRecords records() throws IOException {
-        int maxBytes = found.container() == Container.LINES ? MAX_LINE_BYTES : MAX_DOCUMENT_BYTES;
-        ReadOptions reading =
-                ReadOptions.whole(maxBytes, ReadingRules.CORRECTED).withEncoding(found.encoding());
+        int maxBytes = detection.container() == Container.LINES ? MAX_LINE_BYTES : MAX_DOCUMENT_BYTES;
+        ReadOptions options =
+                ReadOptions.whole(maxBytes, ReadingRules.CORRECTED).withEncoding(detection.encoding());
         return OpenRecords.open(
-                file.path(), file.name(), found.container(), found.format().columns(TextField.TEXT), reading);
+                file.path(), file.name(), detection.container(), detection.format().columns(TextField.TEXT), options);
     }
 
     /** Returns the next record, or null at the end. Throws if corruption makes the rest of the file unreadable. */
     static RawLine next(RecordSource records) throws IOException {
         RawLine line = records.next();
-        if (line != null && line.last() && !line.problem().isEmpty()) {
+        if (line != null && line.laterRecordsLost() && !line.problem().isEmpty()) {
             throw new IOException(line.problem());
         }
         return line;
     }
 
     RawParser parser() {
-        return found.format().parser(ReadingRules.CORRECTED, TextField.TEXT);
+        return detection.format().parser(ReadingRules.CORRECTED, TextField.TEXT);
     }
 
     Row row(RawParser parser, RawLine line) {
-        RawRecord record = found.format() == RawFormat.RECORDS ? PLAIN.parse(line) : parser.parse(line);
-        if (found.format() == RawFormat.RECORDS && !(record instanceof RawRecord.Text)) {
+        RawRecord record = detection.format() == RawFormat.RECORDS ? TEXT_FIELD_PARSER.parse(line) : parser.parse(line);
+        if (detection.format() == RawFormat.RECORDS && !(record instanceof RawRecord.Text)) {
             record = parser.parse(line);
         }
         if (record instanceof RawRecord.Text text) {

@@ -89,23 +89,23 @@ final class PackJournal implements Closeable {
         ByteBuffer bytes = ByteBuffer.allocate(Math.toIntExact(file.size()));
         Disk.read(file, bytes, 0);
         Optional<String> problem = Optional.empty();
-        int valid = 0;
+        int validBytes = 0;
         for (int end = 0; end < bytes.position() && problem.isEmpty(); end++) {
             if (bytes.get(end) == '\n') {
                 try {
                     Entry entry = JSON.readValue(
-                            new String(bytes.array(), valid, end - valid, StandardCharsets.UTF_8), Entry.class);
+                            new String(bytes.array(), validBytes, end - validBytes, StandardCharsets.UTF_8), Entry.class);
                     problem = problem(entry);
                     if (problem.isEmpty()) {
                         entries.add(entry);
-                        valid = end + 1;
+                        validBytes = end + 1;
                     }
                 } catch (JsonProcessingException e) {
                     problem = Optional.of("its journal is damaged");
                 }
             }
         }
-        file.truncate(valid).position(valid);
+        file.truncate(validBytes).position(validBytes);
         return problem;
     }
 
@@ -116,7 +116,7 @@ final class PackJournal implements Closeable {
         if (!inputs.upTo(entry.point()).equals(entry.inputs())) {
             return Optional.of("input files were changed, added or removed");
         }
-        if (!stamp(entry.shards()).equals(entry.outputs())
+        if (!outputDigest(entry.shards()).equals(entry.outputs())
                 || folder.resolve(ShardFolder.QUARANTINE).toFile().length()
                         < entry.point().quarantineBytes()) {
             return Optional.of("files in " + folder + " were changed or removed");
@@ -124,12 +124,12 @@ final class PackJournal implements Closeable {
         return Optional.empty();
     }
 
-    private String stamp(List<ShardIndex.Shard> shards) throws IOException {
-        StringBuilder stamp = new StringBuilder();
+    private String outputDigest(List<ShardIndex.Shard> shards) throws IOException {
+        StringBuilder metadata = new StringBuilder();
         for (Path path : files(shards)) {
-            stamp.append(Files.size(path)).append(' ').append(Files.getLastModifiedTime(path));
+            metadata.append(Files.size(path)).append(' ').append(Files.getLastModifiedTime(path));
         }
-        return Sha256.of(stamp.toString());
+        return Sha256.of(metadata.toString());
     }
 
     /** Returns the shards' existing files. A padding-only shard has no source file. */
@@ -148,7 +148,7 @@ final class PackJournal implements Closeable {
         sealing.submit(() -> {
             List<ShardIndex.Shard> shards = new ArrayList<>();
             for (ShardWriter.Sealed shard : sealed) {
-                shards.add(shard.hashed());
+                shards.add(shard.toIndexEntry());
             }
             for (Path path : files(shards)) {
                 Disk.sync(path);
@@ -157,7 +157,7 @@ final class PackJournal implements Closeable {
                 Disk.sync(folder.resolve(ShardFolder.QUARANTINE));
             }
             Disk.sync(folder);
-            return new Entry(options, inputs.upTo(point), stamp(shards), shards, point, remainder);
+            return new Entry(options, inputs.upTo(point), outputDigest(shards), shards, point, remainder);
         });
         appendReady();
     }
@@ -183,7 +183,7 @@ final class PackJournal implements Closeable {
             Disk.write(file, StandardCharsets.UTF_8.encode(JSON.writeValueAsString(entry) + "\n"));
             entries.add(entry);
         } catch (IOException e) {
-            throw ShardWriter.unwritable(folder, e);
+            throw ShardWriter.fileWriteError(folder, e);
         }
         failed = false;
     }
@@ -207,7 +207,7 @@ final class PackJournal implements Closeable {
         return entries.stream().flatMap(entry -> entry.shards().stream()).toList();
     }
 
-    int shardsOf(int process) {
+    int shardCount(int process) {
         return entries.stream()
                 .filter(entry -> entry.point().process() == process)
                 .mapToInt(entry -> entry.shards().size())
@@ -215,7 +215,7 @@ final class PackJournal implements Closeable {
     }
 
     /** Returns the note on leftover tokens of each finished packing process. */
-    List<String> remainders() {
+    List<String> remainderNotes() {
         return entries.stream()
                 .map(Entry::remainder)
                 .filter(note -> !note.isEmpty())

@@ -20,8 +20,8 @@ final class PackProcess {
     record Shared(PackPlan plan, RejectLog quarantine, Tally tally, PackJournal journal, int groupRows) {}
 
     private final Shared shared;
-    private final int process;
-    private final PackPlan.Share share;
+    private final int processIndex;
+    private final PackPlan.Share partition;
     private final ShardWriter writer;
     private final SourceWriter sources;
     private final Packer packer;
@@ -34,14 +34,14 @@ final class PackProcess {
     /** The start of the batch that is being written. */
     private InputPosition position;
     /** The resume point just before the pending group's first row. */
-    private ResumePoint point;
+    private ResumePoint resumePoint;
 
     private String stopReason = "";
 
-    PackProcess(Shared shared, int process, ShardWriter writer, SourceWriter sources, Packer packer) {
+    PackProcess(Shared shared, int processIndex, ShardWriter writer, SourceWriter sources, Packer packer) {
         this.shared = shared;
-        this.process = process;
-        this.share = shared.plan().shares().get(process);
+        this.processIndex = processIndex;
+        this.partition = shared.plan().partitions().get(processIndex);
         this.writer = writer;
         this.sources = sources;
         this.packer = packer;
@@ -50,39 +50,39 @@ final class PackProcess {
     /** Packs all batches of a reader that starts at {@code from}. */
     void run(BatchReader reader, InputPosition from) throws IOException {
         position = from;
-        while (!stopped() && reader.hasNext()) {
+        while (!isStopped() && reader.hasNext()) {
             write(reader.next());
             shared.journal().appendReady();
         }
         for (InputFiles.Input file :
-                share.files().subList(position.file(), share.files().size())) {
+                partition.files().subList(position.file(), partition.files().size())) {
             shared.quarantine().add(new Reject(file.name(), 0, "the file was not read: " + stopReason, ""));
             shared.tally().fileDone(file);
         }
-        RemainderRule.Decision decision = packer.finish(shared.plan().remainder(), stopped());
+        RemainderRule.Decision decision = packer.finish(shared.plan().remainder(), isStopped());
         writer.finish();
         sources.finish();
-        point = pointAt(InputPosition.startOf(share.files().size()));
-        recordShards(share.prefix() + ": " + decision.reason());
+        resumePoint = resumePointAt(InputPosition.startOf(partition.files().size()));
+        recordShards(partition.prefix() + ": " + decision.reason());
     }
 
     private void write(PackBatch batch) throws IOException {
-        InputFiles.Input file = share.files().get(position.file());
-        for (int i = 0; i < batch.rows().size() && !stopped(); i++) {
+        InputFiles.Input file = partition.files().get(position.file());
+        for (int i = 0; i < batch.rows().size() && !isStopped(); i++) {
             if (group.isEmpty()) {
-                point = pointAt(position.plus(i));
+                resumePoint = resumePointAt(position.plus(i));
             }
             addRow(file, batch.rows().get(i));
         }
         shared.tally().blankLines(batch.blankLines());
-        if (stopped() || batch.boundary() == PackBatch.Boundary.FILE) {
+        if (isStopped() || batch.boundary() == PackBatch.Boundary.FILE) {
             // Steel-LLM counts the accepted rows of each file, so a group never spans files.
             writeGroup(file, 0);
             position = InputPosition.startOf(position.file() + 1);
             shared.tally().fileDone(file);
         } else {
             position = position.after(batch);
-            shared.tally().report(file, batch.end());
+            shared.tally().report(file, batch.endOffset());
         }
     }
 
@@ -90,12 +90,12 @@ final class PackProcess {
         long line = position.lines() + row.number();
         if (row instanceof PackBatch.Rejected rejected) {
             shared.quarantine().add(new Reject(file.name(), line, rejected.reason(), rejected.excerpt()));
-            if (rejected.stops()) {
+            if (rejected.abortsProcess()) {
                 stop(file, line, rejected.reason());
             }
             return;
         }
-        group.add(((PackBatch.Document) row).at(line));
+        group.add(((PackBatch.Document) row).withLineNumber(line));
         if (group.size() == shared.groupRows()) {
             writeGroup(file, line);
         }
@@ -109,7 +109,7 @@ final class PackProcess {
                 return;
             }
         }
-        long sealed = packer.sealed();
+        long sealedCountBefore = packer.sealed();
         for (PackBatch.Document document : group) {
             try {
                 sources.add(
@@ -118,31 +118,31 @@ final class PackProcess {
                         document.ids().length,
                         document.delimited());
             } catch (IOException e) {
-                throw writer.failed(e);
+                throw writer.writeError(e);
             }
             packer.append(document.ids());
-            shared.tally().document(document.ids().length);
+            shared.tally().addDocument(document.ids().length);
         }
         group.clear();
-        if (packer.sealed() > sealed) {
+        if (packer.sealed() > sealedCountBefore) {
             recordShards("");
         }
     }
 
-    private void recordShards(String remainder) throws IOException {
+    private void recordShards(String remainderNote) throws IOException {
         List<ShardWriter.Sealed> sealed = writer.takeSealed();
         shared.quarantine().flush();
-        shared.journal().add(sealed, point, remainder);
-        shared.tally().sealed(sealed.size());
+        shared.journal().add(sealed, resumePoint, remainderNote);
+        shared.tally().addSealedShards(sealed.size());
     }
 
-    private ResumePoint pointAt(InputPosition at) {
+    private ResumePoint resumePointAt(InputPosition at) {
         RejectLog quarantine = shared.quarantine();
         return new ResumePoint(
-                process, at, packer.tokens(), shared.tally().counts(), quarantine.count(), quarantine.bytes());
+                processIndex, at, packer.tokens(), shared.tally().counts(), quarantine.count(), quarantine.bytes());
     }
 
-    private boolean stopped() {
+    private boolean isStopped() {
         return !stopReason.isEmpty();
     }
 

@@ -12,7 +12,7 @@ import org.steelworks.data.shard.ShardIndex;
  * @param tokens the number of tokens written, excluding padding
  * @param blankLines the number of blank lines skipped
  * @param rejected the number of rejected rows, which are listed in the output's {@code quarantine.jsonl}
- * @param firstRejects the first rejected rows, at most {@value #FIRST_REJECTS}
+ * @param firstRejects the first rejected rows, at most {@value #MAX_REPORTED_REJECTS}
  * @param engine a sentence on which tokenizer implementation was used, and why
  * @param notes notes on skipped files, remainders and stopped processes, one sentence each
  */
@@ -25,7 +25,7 @@ public record PackReport(
         List<Reject> firstRejects,
         String engine,
         List<String> notes) {
-    static final int FIRST_REJECTS = 100;
+    static final int MAX_REPORTED_REJECTS = 100;
 
     public PackReport {
         firstRejects = List.copyOf(firstRejects);

@@ -44,13 +44,13 @@ public final class PackRun {
         this.inputs = inputs;
         this.notices = notices;
         this.plan = PackPlan.of(inputs.files(), spec.rules());
-        this.encoder = new RowEncoder(spec.rules(), tokenizer, eos());
+        this.encoder = new RowEncoder(spec.rules(), tokenizer, eosTokenId());
         this.format = new ShardWriter.Format(
                 TokenType.forVocabulary(tokenizer.vocabularySize()),
                 spec.blockLength(),
                 spec.shardTokens(),
-                spec.cutsSingleShard(),
-                pad());
+                spec.shrinksSingleShard(),
+                padTokenId());
     }
 
     /** Packs the inputs and discards notices. */
@@ -82,18 +82,18 @@ public final class PackRun {
     }
 
     private PackReport pack(Consumer<PackProgress> listener) throws IOException {
-        String options = Sha256.of(List.of(RULES_VERSION, spec.rules(), format, tokenizer.digest(), eos())
+        String optionsDigest = Sha256.of(List.of(RULES_VERSION, spec.rules(), format, tokenizer.digest(), eosTokenId())
                 .toString());
         InputStamps stamps = new InputStamps(plan);
         ShardFolder folder = ShardFolder.open(spec.out(), spec.tokenizer());
-        try (PackJournal journal = new PackJournal(folder, options, stamps)) {
+        try (PackJournal journal = new PackJournal(folder, optionsDigest, stamps)) {
             try {
                 recover(folder, journal);
-                long written = journal.shards().stream()
+                long writtenBytes = journal.shards().stream()
                         .mapToLong(shard -> shard.header().fileBytes())
                         .sum();
                 new PackSpace(spec, inputs, encoder, format.type())
-                        .check(Disk.freeBytes(spec.out()), written)
+                        .check(Disk.freeBytes(spec.out()), writtenBytes)
                         .ifPresent(notices);
                 PackReport report = write(folder, journal, listener);
                 folder.publish(report.index());
@@ -115,14 +115,14 @@ public final class PackRun {
                     + "; --in takes files with one JSON object a line that has a \"text\"");
         }
         Optional<String> problem = journal.recover();
-        int kept = journal.shards().size();
-        if (kept > 0) {
-            notices.accept(spec.out() + ": resuming the interrupted packing after " + kept + " finished shards"
-                    + problem.map(why -> "; later ones are packed again, because " + why)
+        int finishedShards = journal.shards().size();
+        if (finishedShards > 0) {
+            notices.accept(spec.out() + ": resuming the interrupted packing after " + finishedShards + " finished shards"
+                    + problem.map(reason -> "; later ones are packed again, because " + reason)
                             .orElse(""));
         } else {
             problem.ifPresent(
-                    why -> notices.accept(spec.out() + ": the interrupted packing starts again, because " + why));
+                    reason -> notices.accept(spec.out() + ": the interrupted packing starts again, because " + reason));
         }
         folder.keepOnly(journal.files());
     }
@@ -144,16 +144,16 @@ public final class PackRun {
 
     private PackReport write(ShardFolder folder, PackJournal journal, Consumer<PackProgress> listener)
             throws IOException {
-        ResumePoint resumed = journal.point();
+        ResumePoint resumePoint = journal.point();
         Tally tally = new Tally(
-                inputs.bytes(), listener, resumed.counts(), journal.shards().size());
+                inputs.bytes(), listener, resumePoint.counts(), journal.shards().size());
         int groupRows = spec.rules() instanceof PackRules.Original original ? original.groupRows() : 1;
-        try (RejectLog quarantine = new RejectLog(folder.staging(), resumed)) {
+        try (RejectLog quarantine = new RejectLog(folder.staging(), resumePoint)) {
             PackProcess.Shared shared = new PackProcess.Shared(plan, quarantine, tally, journal, groupRows);
-            for (int process = journal.remainders().size();
-                    process < plan.shares().size();
+            for (int process = journal.remainderNotes().size();
+                    process < plan.partitions().size();
                     process++) {
-                process(folder, shared, process, process == resumed.process() ? resumed : ResumePoint.START);
+                process(folder, shared, process, process == resumePoint.process() ? resumePoint : ResumePoint.START);
             }
             journal.flush();
             if (journal.shards().isEmpty()) {
@@ -162,7 +162,7 @@ public final class PackRun {
                         + quarantine.count() + " rows were rejected"
                         + (quarantine.count() == 0
                                 ? ""
-                                : ", the first: " + quarantine.first().get(0))
+                                : ", the first: " + quarantine.firstRejects().get(0))
                         + "; --in takes files with one JSON object a line that has a \"text\"");
             }
             return report(journal, tally.counts(), quarantine);
@@ -171,27 +171,27 @@ public final class PackRun {
 
     private void process(ShardFolder folder, PackProcess.Shared shared, int process, ResumePoint from)
             throws IOException {
-        PackPlan.Share share = plan.shares().get(process);
-        int finished = shared.journal().shardsOf(process);
-        try (BatchReader reader = new BatchReader(share.files(), from.position(), encoder, spec.parallelism());
-                ShardWriter writer = new ShardWriter(folder.staging(), share.prefix(), format, finished);
-                SourceWriter sources = writer.sources(eos())) {
-            Packer packer = new Packer(spec.shardTokens(), writer, finished, from.tokens());
+        PackPlan.Share partition = plan.partitions().get(process);
+        int finishedShards = shared.journal().shardCount(process);
+        try (BatchReader reader = new BatchReader(partition.files(), from.position(), encoder, spec.parallelism());
+                ShardWriter writer = new ShardWriter(folder.staging(), partition.prefix(), format, finishedShards);
+                SourceWriter sources = writer.newSourceWriter(eosTokenId())) {
+            Packer packer = new Packer(spec.shardTokens(), writer, finishedShards, from.tokens());
             new PackProcess(shared, process, writer, sources, packer).run(reader, from.position());
         }
     }
 
-    private int eos() throws InvalidTokenizer {
-        return tokenizer.special().eos().orElseThrow(() -> missingSpecialToken("eos_token", "ends each document"));
+    private int eosTokenId() throws InvalidTokenizer {
+        return tokenizer.specialTokens().eos().orElseThrow(() -> missingSpecialToken("eos_token", "ends each document"));
     }
 
     /** Returns the pad token ID, or the EOS ID if the tokenizer has none, as with Llama and Mistral. */
-    private int pad() throws InvalidTokenizer {
-        return tokenizer.special().pad().orElse(eos());
+    private int padTokenId() throws InvalidTokenizer {
+        return tokenizer.specialTokens().pad().orElse(eosTokenId());
     }
 
-    private InvalidTokenizer missingSpecialToken(String key, String use) {
-        return new InvalidTokenizer(tokenizer + ": names no " + key + ", which " + use + "; set \"" + key
+    private InvalidTokenizer missingSpecialToken(String key, String purpose) {
+        return new InvalidTokenizer(tokenizer + ": names no " + key + ", which " + purpose + "; set \"" + key
                 + "\" in tokenizer_config.json to a token of its vocabulary");
     }
 
@@ -200,19 +200,19 @@ public final class PackRun {
                 spec.blockLength(),
                 tokenizer.digest(),
                 tokenizer.vocabularySize(),
-                pad(),
-                eos(),
+                padTokenId(),
+                eosTokenId(),
                 counts.documents(),
                 journal.shards());
         List<String> notes = new ArrayList<>(inputs.notes());
-        notes.addAll(journal.remainders());
+        notes.addAll(journal.remainderNotes());
         return new PackReport(
                 index,
                 counts.documents(),
                 counts.tokens(),
                 counts.blankLines(),
                 quarantine.count(),
-                quarantine.first(),
+                quarantine.firstRejects(),
                 tokenizer.engine(),
                 notes);
     }

@@ -25,30 +25,30 @@ record PackSpace(PackSpec spec, InputFiles inputs, RowEncoder encoder, TokenType
      * Warns if the estimate exceeds the free space. A sample can mislead, so this throws only if half the estimate does
      * not fit.
      *
-     * @param written the size of the finished shards
+     * @param writtenBytes the size of the finished shards
      */
-    Optional<String> check(long free, long written) throws IOException {
-        if (bytesOf((double) inputs.bytes() * MAX_TOKENS_PER_BYTE) - written <= free) {
+    Optional<String> check(long freeBytes, long writtenBytes) throws IOException {
+        if (shardBytes((double) inputs.bytes() * MAX_TOKENS_PER_BYTE) - writtenBytes <= freeBytes) {
             return Optional.empty();
         }
-        double total = bytesOf(inputs.bytes() * tokensPerByte());
-        if (total - written <= free) {
+        double estimatedBytes = shardBytes(inputs.bytes() * tokensPerByte());
+        if (estimatedBytes - writtenBytes <= freeBytes) {
             return Optional.empty();
         }
-        String shortage = String.format(
+        String message = String.format(
                 Locale.ROOT,
                 "%s: the shards need about %,.0f MB of disk space, but only %,.0f MB are free; make room or choose another folder with --out",
                 spec.out(),
-                (total - written) / 1e6,
-                free / 1e6);
-        if (total / 2 - written > free) {
-            throw new IOException(shortage);
+                (estimatedBytes - writtenBytes) / 1e6,
+                freeBytes / 1e6);
+        if (estimatedBytes / 2 - writtenBytes > freeBytes) {
+            throw new IOException(message);
         }
-        return Optional.of("warning: " + shortage);
+        return Optional.of("warning: " + message);
     }
 
-    private double bytesOf(double tokens) {
-        boolean padded = !encoder.usesSteelLlmRules() && !(spec.cutsSingleShard() && tokens < spec.shardTokens());
+    private double shardBytes(double tokens) {
+        boolean padded = !encoder.usesSteelLlmRules() && !(spec.shrinksSingleShard() && tokens < spec.shardTokens());
         return (padded ? Math.ceil(tokens / spec.shardTokens()) * spec.shardTokens() : tokens) * type.bytes();
     }
 
@@ -56,13 +56,13 @@ record PackSpace(PackSpec spec, InputFiles inputs, RowEncoder encoder, TokenType
     private double tokensPerByte() throws IOException {
         double spacing = (double) inputs.bytes() / SAMPLES;
         double sum = 0;
-        long before = 0;
+        long fileOffset = 0;
         for (InputFiles.Input file : inputs.files()) {
-            long hits = Math.round((before + file.bytes()) / spacing) - Math.round(before / spacing);
-            if (hits > 0) {
-                sum += hits * tokensPerByte(file);
+            long samplePoints = Math.round((fileOffset + file.bytes()) / spacing) - Math.round(fileOffset / spacing);
+            if (samplePoints > 0) {
+                sum += samplePoints * tokensPerByte(file);
             }
-            before += file.bytes();
+            fileOffset += file.bytes();
         }
         return sum / SAMPLES;
     }
@@ -74,7 +74,7 @@ record PackSpace(PackSpec spec, InputFiles inputs, RowEncoder encoder, TokenType
                 new BatchReader(List.of(file), InputPosition.startOf(0), encoder, spec.parallelism())) {
             while (bytes < SAMPLE_BYTES && reader.hasNext()) {
                 PackBatch batch = reader.next();
-                bytes = batch.end();
+                bytes = batch.endOffset();
                 for (PackBatch.Row row : batch.rows()) {
                     if (row instanceof PackBatch.Document document && document.ids() != null) {
                         tokens += document.ids().length;

@@ -10,8 +10,8 @@ import java.util.List;
  * @param tokenizer the tokenizer's folder
  * @param out the output folder, which must not contain shards yet
  * @param blockLength the number of tokens per block: the sequence length plus one
- * @param blocksPerShard the number of blocks per shard. {@link #FIT} selects {@value #FIT_BLOCKS}, or fewer if all text
- *     fits in one shard. Under Steel-LLM's rules it selects {@value #ORIGINAL_BLOCKS}.
+ * @param blocksPerShard the number of blocks per shard. {@link #AUTO_SIZE} selects {@value #DEFAULT_BLOCKS}, or fewer if all text
+ *     fits in one shard. Under Steel-LLM's rules it selects {@value #STEEL_LLM_BLOCKS}.
  * @param rules how rows become documents and how bad rows are handled
  * @param parallelism the number of threads that parse and tokenize, which does not affect the result
  */
@@ -24,10 +24,10 @@ public record PackSpec(
         PackRules rules,
         int parallelism) {
     /** Chooses the shard size automatically. */
-    public static final int FIT = 0;
+    public static final int AUTO_SIZE = 0;
 
-    static final int FIT_BLOCKS = 16_384;
-    static final int ORIGINAL_BLOCKS = 204_800;
+    static final int DEFAULT_BLOCKS = 16_384;
+    static final int STEEL_LLM_BLOCKS = 204_800;
 
     public PackSpec {
         inputs = List.copyOf(inputs);
@@ -49,12 +49,12 @@ public record PackSpec(
 
     /** Tokens of a full shard. */
     long shardTokens() {
-        int chosen = rules instanceof PackRules.Original ? ORIGINAL_BLOCKS : FIT_BLOCKS;
-        return (long) blockLength * (blocksPerShard == FIT ? chosen : blocksPerShard);
+        int defaultBlocks = rules instanceof PackRules.Original ? STEEL_LLM_BLOCKS : DEFAULT_BLOCKS;
+        return (long) blockLength * (blocksPerShard == AUTO_SIZE ? defaultBlocks : blocksPerShard);
     }
 
     /** Returns whether the shard is shrunk to fit if all the text fits in a single shard. */
-    boolean cutsSingleShard() {
-        return blocksPerShard == FIT && rules instanceof PackRules.Corrected;
+    boolean shrinksSingleShard() {
+        return blocksPerShard == AUTO_SIZE && rules instanceof PackRules.Corrected;
     }
 }

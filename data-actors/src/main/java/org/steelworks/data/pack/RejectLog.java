@@ -22,7 +22,7 @@ import org.steelworks.data.shard.ShardWriter;
 final class RejectLog implements AutoCloseable {
 
     private final Path file;
-    private final List<Reject> first = new ArrayList<>();
+    private final List<Reject> firstRejects = new ArrayList<>();
     private OutputStream writer;
     private long count;
     private long bytes;
@@ -36,8 +36,8 @@ final class RejectLog implements AutoCloseable {
             try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE);
                     BufferedReader lines = Files.newBufferedReader(file)) {
                 channel.truncate(bytes);
-                for (String line : lines.lines().limit(PackReport.FIRST_REJECTS).toList()) {
-                    first.add(JSON.readValue(line, Reject.class));
+                for (String line : lines.lines().limit(PackReport.MAX_REPORTED_REJECTS).toList()) {
+                    firstRejects.add(JSON.readValue(line, Reject.class));
                 }
             }
         }
@@ -45,8 +45,8 @@ final class RejectLog implements AutoCloseable {
 
     void add(Reject reject) throws IOException {
         count++;
-        if (first.size() < PackReport.FIRST_REJECTS) {
-            first.add(reject);
+        if (firstRejects.size() < PackReport.MAX_REPORTED_REJECTS) {
+            firstRejects.add(reject);
         }
         byte[] line = (Quarantine.line(reject) + "\n").getBytes(StandardCharsets.UTF_8);
         bytes += line.length;
@@ -57,7 +57,7 @@ final class RejectLog implements AutoCloseable {
             }
             writer.write(line);
         } catch (IOException e) {
-            throw ShardWriter.unwritable(file, e);
+            throw ShardWriter.fileWriteError(file, e);
         }
     }
 
@@ -67,7 +67,7 @@ final class RejectLog implements AutoCloseable {
                 writer.flush();
             }
         } catch (IOException e) {
-            throw ShardWriter.unwritable(file, e);
+            throw ShardWriter.fileWriteError(file, e);
         }
     }
 
@@ -79,8 +79,8 @@ final class RejectLog implements AutoCloseable {
         return count;
     }
 
-    List<Reject> first() {
-        return List.copyOf(first);
+    List<Reject> firstRejects() {
+        return List.copyOf(firstRejects);
     }
 
     @Override

@@ -30,28 +30,28 @@ record RowEncoder(PackRules rules, Tokenizer tokenizer, int eos) {
             // The parser accepts a byte order mark in line 1, which must be the file's first line.
             RawLine numbered = fromStart
                     ? line
-                    : new RawLine(line.number() + 1, line.index(), line.bytes(), line.problem(), line.last());
+                    : new RawLine(line.number() + 1, line.index(), line.bytes(), line.problem(), line.laterRecordsLost());
             rows.add(
                     usesSteelLlmRules()
                             ? encodeLikeSteelLlm(line)
-                            : corrected(line.number(), input.row(parser, numbered)));
+                            : encodeCorrected(line.number(), input.row(parser, numbered)));
         }
         return rows;
     }
 
-    private PackBatch.Row corrected(long number, PackInput.Row row) {
+    private PackBatch.Row encodeCorrected(long lineNumber, PackInput.Row row) {
         if (row.reject() != null) {
             return new PackBatch.Rejected(
-                    number, row.reject().reason(), row.reject().excerpt(), false);
+                    lineNumber, row.reject().reason(), row.reject().excerpt(), false);
         }
-        int[] text = tokenizer.encode(row.text());
-        int[] ids = Arrays.copyOf(text, text.length + 1);
-        ids[text.length] = eos;
-        return document(number, ids);
+        int[] textIds = tokenizer.encode(row.text());
+        int[] ids = Arrays.copyOf(textIds, textIds.length + 1);
+        ids[textIds.length] = eos;
+        return document(lineNumber, ids);
     }
 
-    private PackBatch.Row document(long number, int[] ids) {
-        return new PackBatch.Document(number, ids, ids != null && SourceWriter.isDelimited(ids, eos));
+    private PackBatch.Row document(long lineNumber, int[] ids) {
+        return new PackBatch.Document(lineNumber, ids, ids != null && SourceWriter.isDelimited(ids, eos));
     }
 
     private PackBatch.Row encodeLikeSteelLlm(RawLine line) {
@@ -67,7 +67,7 @@ record RowEncoder(PackRules rules, Tokenizer tokenizer, int eos) {
         }
         FieldRule.Row row = rules.fields().read(json);
         if (row instanceof FieldRule.Unusable unusable) {
-            return new PackBatch.Rejected(line.number(), unusable.reason(), json, unusable.stops());
+            return new PackBatch.Rejected(line.number(), unusable.reason(), json, unusable.fatalInSteelLlm());
         }
         String text = ((FieldRule.Text) row).text();
         boolean valid = Tokenizer.unpairedSurrogate(text) < 0;

@@ -26,17 +26,17 @@ final class Tally {
         this.shards = shards;
     }
 
-    void document(int ids) {
+    void addDocument(int tokenCount) {
         documents++;
-        tokens += ids;
+        tokens += tokenCount;
     }
 
-    void blankLines(long more) {
-        blankLines += more;
+    void blankLines(long count) {
+        blankLines += count;
     }
 
-    void sealed(int more) {
-        shards += more;
+    void addSealedShards(int count) {
+        shards += count;
     }
 
     void report(InputFiles.Input file, long bytesOfFile) {

@@ -47,10 +47,10 @@ public final class FeedRule {
     /**
      * A candidate node.
      *
-     * @param own whether it is the coordinator's node
+     * @param isCoordinatorNode whether it is the coordinator's node
      * @param reason why it lacks the shards or has failed, otherwise empty
      */
-    public record Candidate(String node, boolean own, NodeStatus standing, String reason) {}
+    public record Candidate(String node, boolean isCoordinatorNode, NodeStatus status, String reason) {}
 
     /** An action and its reason. */
     public sealed interface Decision {
@@ -94,17 +94,17 @@ public final class FeedRule {
             int current,
             Reason failoverReason,
             boolean isNewRun,
-            JoinOutlook others,
+            JoinOutlook joinOutlook,
             Retry retry) {
         Candidate currentNode = current < 0 ? null : candidates.get(current);
-        if (currentNode != null && currentNode.standing() == NodeStatus.HAS) {
+        if (currentNode != null && currentNode.status() == NodeStatus.HAS) {
             return new Keep(ReasonCode.FEED_STAYS.of(currentNode.node()));
         }
         List<String> opening = names(candidates, NodeStatus.ASKED);
         if (isNewRun && !opening.isEmpty()) {
             return new Wait(ReasonCode.FEED_OPENING.of(String.join(", ", opening)));
         }
-        int next = withShards(candidates);
+        int next = findNodeWithShards(candidates);
         if (next >= 0) {
             return new Take(
                     next,
@@ -115,37 +115,37 @@ public final class FeedRule {
         if (!opening.isEmpty()) {
             return new Wait(ReasonCode.FEED_OPENING.of(String.join(", ", opening)));
         }
-        boolean broke = candidates.stream().anyMatch(candidate -> candidate.standing() == NodeStatus.BROKE);
-        boolean unasked = candidates.stream().anyMatch(candidate -> candidate.standing() == NodeStatus.UNASKED);
-        if (unasked && others == JoinOutlook.AWAITED && !broke) {
-            return waiting(ReasonCode.FEED_AWAITS_NODES.of(), candidates, retry);
+        boolean anyFailed = candidates.stream().anyMatch(candidate -> candidate.status() == NodeStatus.BROKE);
+        boolean unasked = candidates.stream().anyMatch(candidate -> candidate.status() == NodeStatus.UNASKED);
+        if (unasked && joinOutlook == JoinOutlook.AWAITED && !anyFailed) {
+            return waitOrRetry(ReasonCode.FEED_AWAITS_NODES.of(), candidates, retry);
         }
         if (unasked) {
             return new AskOwn(withReasons(ReasonCode.NO_DATA_NODE_HAS_SHARDS.of(), candidates));
         }
-        if (currentNode != null && currentNode.standing() == NodeStatus.SILENT) {
-            return waiting(
+        if (currentNode != null && currentNode.status() == NodeStatus.SILENT) {
+            return waitOrRetry(
                     withReasons(ReasonCode.ONLY_FEED_SILENT.of(currentNode.node()), candidates), candidates, retry);
         }
-        if (!broke && others != JoinOutlook.NONE) {
-            return waiting(ReasonCode.FEED_AWAITS_SHARDS.of(noFeedReason(candidates)), candidates, retry);
+        if (!anyFailed && joinOutlook != JoinOutlook.NONE) {
+            return waitOrRetry(ReasonCode.FEED_AWAITS_SHARDS.of(noFeedReason(candidates)), candidates, retry);
         }
         return retry.beforeFailing() && anyLacksShards(candidates)
                 ? new AskAgain(true, noFeedReason(candidates))
                 : new Fail(noFeedReason(candidates));
     }
 
-    private static Decision waiting(Reason reason, List<Candidate> candidates, Retry retry) {
+    private static Decision waitOrRetry(Reason reason, List<Candidate> candidates, Retry retry) {
         return retry.due() && anyLacksShards(candidates) ? new AskAgain(false, reason) : new Wait(reason);
     }
 
     private static boolean anyLacksShards(List<Candidate> candidates) {
-        return candidates.stream().anyMatch(candidate -> candidate.standing() == NodeStatus.LACKS);
+        return candidates.stream().anyMatch(candidate -> candidate.status() == NodeStatus.LACKS);
     }
 
-    private static List<String> names(List<Candidate> candidates, NodeStatus standing) {
+    private static List<String> names(List<Candidate> candidates, NodeStatus status) {
         return candidates.stream()
-                .filter(candidate -> candidate.standing() == standing)
+                .filter(candidate -> candidate.status() == status)
                 .map(Candidate::node)
                 .toList();
     }
@@ -153,11 +153,11 @@ public final class FeedRule {
     /**
      * Returns the index of the first data node with the shards, else of the coordinator's node if it has them, else -1.
      */
-    private static int withShards(List<Candidate> candidates) {
+    private static int findNodeWithShards(List<Candidate> candidates) {
         int coordinatorIndex = -1;
         for (int i = 0; i < candidates.size(); i++) {
-            if (candidates.get(i).standing() == NodeStatus.HAS) {
-                if (!candidates.get(i).own()) {
+            if (candidates.get(i).status() == NodeStatus.HAS) {
+                if (!candidates.get(i).isCoordinatorNode()) {
                     return i;
                 }
                 coordinatorIndex = i;
@@ -167,19 +167,19 @@ public final class FeedRule {
     }
 
     private static Reason lossReason(Candidate lost) {
-        return switch (lost.standing()) {
+        return switch (lost.status()) {
             case SILENT -> ReasonCode.FEED_SILENT.of(lost.node());
             case ASKED -> ReasonCode.FEED_OUTDATED.of(lost.node());
             case UNASKED, HAS, LACKS, BROKE -> ReasonCode.FEED_BROKE.of(lost.node(), lost.reason());
         };
     }
 
-    private static Reason selectionReason(Candidate next, boolean first) {
-        return first ? ReasonCode.FEED_CHOSEN.of(next.node()) : ReasonCode.FEED_REPLACED.of(next.node());
+    private static Reason selectionReason(Candidate next, boolean isInitialChoice) {
+        return isInitialChoice ? ReasonCode.FEED_CHOSEN.of(next.node()) : ReasonCode.FEED_REPLACED.of(next.node());
     }
 
     private static Reason withReasons(Reason summary, List<Candidate> candidates) {
-        Reason details = Reason.all(candidates.stream()
+        Reason details = Reason.combine(candidates.stream()
                 .filter(candidate -> !candidate.reason().isEmpty())
                 .map(candidate -> ReasonCode.NAMED.of(candidate.node(), candidate.reason()))
                 .toList());

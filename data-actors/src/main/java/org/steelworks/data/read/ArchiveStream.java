@@ -13,11 +13,11 @@ import org.steelworks.data.read.record.DamagedInput;
 final class ArchiveStream extends BlockStream {
     private static final int BLOCK = 512;
     private static final int NAME_BYTES = 100;
-    private static final int SIZE_AT = 124;
+    private static final int SIZE_OFFSET = 124;
     private static final int SIZE_BYTES = 12;
-    private static final int CHECKSUM_AT = 148;
+    private static final int CHECKSUM_OFFSET = 148;
     private static final int CHECKSUM_BYTES = 8;
-    private static final int TYPE_AT = 156;
+    private static final int TYPE_OFFSET = 156;
     private static final String EXTENSION = ".jsonl";
     /** The size limit of an extended header, which is an entry that describes the next entry. */
     private static final int MAX_EXTENDED_HEADER_BYTES = 1 << 16;
@@ -33,7 +33,7 @@ final class ArchiveStream extends BlockStream {
     private long longSize = -1;
 
     private boolean foundFile;
-    private boolean lineOpen;
+    private boolean needsNewline;
     private boolean ended;
 
     ArchiveStream(InputStream in) {
@@ -46,8 +46,8 @@ final class ArchiveStream extends BlockStream {
             return 0;
         }
         if (remaining == 0) {
-            if (lineOpen) {
-                lineOpen = false;
+            if (needsNewline) {
+                needsNewline = false;
                 into[from] = '\n';
                 return 1;
             }
@@ -60,7 +60,7 @@ final class ArchiveStream extends BlockStream {
             throw truncated();
         }
         remaining -= read;
-        lineOpen = into[from + read - 1] != '\n';
+        needsNewline = into[from + read - 1] != '\n';
         return read;
     }
 
@@ -112,18 +112,18 @@ final class ArchiveStream extends BlockStream {
     private boolean isJsonl() {
         String name = longName.isEmpty() ? text(0, NAME_BYTES) : longName;
         String fileName = name.substring(name.lastIndexOf('/') + 1);
-        boolean regular = header[TYPE_AT] == '0' || header[TYPE_AT] == 0;
+        boolean regular = header[TYPE_OFFSET] == '0' || header[TYPE_OFFSET] == 0;
         // macOS stores file attributes in extra entries whose names start with "._".
         return regular && fileName.endsWith(EXTENSION) && !fileName.startsWith("._");
     }
 
     /** Whether the entry is an extended header for the next entry, in GNU (L) or POSIX (x) format. */
     private boolean isExtendedHeader() {
-        return header[TYPE_AT] == 'L' || header[TYPE_AT] == 'x';
+        return header[TYPE_OFFSET] == 'L' || header[TYPE_OFFSET] == 'x';
     }
 
     private void parseExtendedHeader(String content) {
-        if (header[TYPE_AT] == 'L') {
+        if (header[TYPE_OFFSET] == 'L') {
             longName = content.replace("\0", "");
             return;
         }
@@ -144,32 +144,32 @@ final class ArchiveStream extends BlockStream {
     }
 
     private long size() throws DamagedInput {
-        if ((header[SIZE_AT] & 0x80) != 0) {
+        if ((header[SIZE_OFFSET] & 0x80) != 0) {
             long size = 0;
             for (int i = 1; i < SIZE_BYTES; i++) {
                 if (size >>> 48 != 0) {
                     throw invalidHeader();
                 }
-                size = size << 8 | (header[SIZE_AT + i] & 0xFF);
+                size = size << 8 | (header[SIZE_OFFSET + i] & 0xFF);
             }
             return size;
         }
-        return octal(SIZE_AT, SIZE_BYTES);
+        return octal(SIZE_OFFSET, SIZE_BYTES);
     }
 
     private void verifyChecksum() throws DamagedInput {
         long sum = 0;
         for (int i = 0; i < BLOCK; i++) {
-            boolean inChecksumField = i >= CHECKSUM_AT && i < CHECKSUM_AT + CHECKSUM_BYTES;
+            boolean inChecksumField = i >= CHECKSUM_OFFSET && i < CHECKSUM_OFFSET + CHECKSUM_BYTES;
             sum += inChecksumField ? ' ' : header[i] & 0xFF;
         }
-        if (sum != octal(CHECKSUM_AT, CHECKSUM_BYTES)) {
+        if (sum != octal(CHECKSUM_OFFSET, CHECKSUM_BYTES)) {
             throw invalidHeader();
         }
     }
 
-    private long octal(int at, int bytes) throws DamagedInput {
-        String digits = text(at, bytes).strip();
+    private long octal(int offset, int bytes) throws DamagedInput {
+        String digits = text(offset, bytes).strip();
         try {
             return digits.isEmpty() ? 0 : Long.parseUnsignedLong(digits, 8);
         } catch (NumberFormatException e) {
@@ -183,12 +183,12 @@ final class ArchiveStream extends BlockStream {
                         + "read");
     }
 
-    private String text(int at, int bytes) {
-        int end = at;
-        while (end < at + bytes && header[end] != 0) {
+    private String text(int offset, int bytes) {
+        int end = offset;
+        while (end < offset + bytes && header[end] != 0) {
             end++;
         }
-        return new String(header, at, end - at, StandardCharsets.UTF_8);
+        return new String(header, offset, end - offset, StandardCharsets.UTF_8);
     }
 
     private boolean isZero() {

@@ -17,8 +17,8 @@ final class ArraySource implements RecordSource {
 
     private final ByteCursor in;
     private final int maxBytes;
-    private boolean begun;
-    private boolean closed;
+    private boolean arrayOpened;
+    private boolean arrayClosed;
     private boolean ended;
     private long elements;
 
@@ -35,10 +35,10 @@ final class ArraySource implements RecordSource {
         }
         JsonValueBytes element = new JsonValueBytes(maxBytes);
         try {
-            if (!begun && !readArrayStart()) {
+            if (!arrayOpened && !readArrayStart()) {
                 return fatalError(element, "the file is not a JSON array; name the format that it has");
             }
-            return closed ? readTrailingData(element) : read(element);
+            return arrayClosed ? readTrailingData(element) : read(element);
         } catch (DamagedInput e) {
             return fatalError(element, e.getMessage());
         }
@@ -61,7 +61,7 @@ final class ArraySource implements RecordSource {
 
     /** Reads the opening bracket, and the closing bracket if the array is empty. Returns false if there is no array. */
     private boolean readArrayStart() throws IOException {
-        begun = true;
+        arrayOpened = true;
         int first = skipWhitespace();
         if (first == 0xEF) {
             // A byte order mark, which is three bytes.
@@ -75,7 +75,7 @@ final class ArraySource implements RecordSource {
         in.read();
         if (skipWhitespace() == ']') {
             in.read();
-            closed = true;
+            arrayClosed = true;
         }
         return true;
     }
@@ -84,7 +84,7 @@ final class ArraySource implements RecordSource {
         for (int c = skipWhitespace(); c != ByteCursor.END; c = in.advanceAndPeek()) {
             if (element.isEndedBy(c)) {
                 in.read();
-                closed = c == ']';
+                arrayClosed = c == ']';
                 return toRecord(element);
             }
             element.add(c);

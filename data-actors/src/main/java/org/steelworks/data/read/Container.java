@@ -48,10 +48,10 @@ public enum Container {
     private static final Pattern SPREADSHEET = Pattern.compile("\\.(xls[xmb]?|ods)\\z");
     private static final Pattern ARROW_FILE = Pattern.compile("\\.(arrows?|feather)\\z");
     private static final byte[] ZIP_MAGIC = {'P', 'K', 3, 4};
-    private static final Pattern CRAWL = Pattern.compile("\\.(warc|wet)(\\.(gz|zst|bz2|xz|zip))?\\z");
-    private static final Pattern CRAWL_START = Pattern.compile("WARC/\\d\\.\\d+\\r?\\n");
+    private static final Pattern WARC_FILE = Pattern.compile("\\.(warc|wet)(\\.(gz|zst|bz2|xz|zip))?\\z");
+    private static final Pattern WARC_HEADER = Pattern.compile("WARC/\\d\\.\\d+\\r?\\n");
     /** Matches a JSON object that continues on the next line. A one-line object would end with its closing brace. */
-    private static final Pattern OPEN_VALUE = Pattern.compile("\\{([^\\r\\n]*[{\\[,])?[ \\t]*\\r?\\n");
+    private static final Pattern MULTILINE_OBJECT = Pattern.compile("\\{([^\\r\\n]*[{\\[,])?[ \\t]*\\r?\\n");
 
     /**
      * Detects a file's layout from its name and content. Under the Steel-LLM compatibility rules, the data set's format
@@ -87,10 +87,10 @@ public enum Container {
         }
         String text = text(start);
         if (format == RawFormat.AUTO
-                && (CRAWL.matcher(lowerName).find() || CRAWL_START.matcher(text).lookingAt())) {
+                && (WARC_FILE.matcher(lowerName).find() || WARC_HEADER.matcher(text).lookingAt())) {
             return WARC;
         }
-        return text.startsWith("[") ? ARRAY : OPEN_VALUE.matcher(text).lookingAt() ? VALUES : LINES;
+        return text.startsWith("[") ? ARRAY : MULTILINE_OBJECT.matcher(text).lookingAt() ? VALUES : LINES;
     }
 
     private static boolean startsWith(byte[] start, byte[] magic) {
@@ -126,7 +126,7 @@ public enum Container {
     }
 
     private static byte[] start(String name, Path path, Encoding encoding) throws IOException {
-        try (InputStream in = Transcoded.of(RawFile.beforeDamage(name, path), encoding)) {
+        try (InputStream in = Transcoded.of(RawFile.openUntilCorruption(name, path), encoding)) {
             return in.readNBytes(PROBE_BYTES);
         }
     }

@@ -18,7 +18,7 @@ import org.steelworks.data.read.record.RecordSource;
 final class DocumentSource implements RecordSource {
     private static final String SENTENCE_ENDS = "。！？!?";
 
-    private static final String LEFT_OUT = "the line is not UTF-8 and was left out of its document";
+    private static final String INVALID_LINE_MESSAGE = "the line is not UTF-8 and was left out of its document";
 
     private record Damaged(long number, byte[] bytes, String problem) {}
 
@@ -30,9 +30,9 @@ final class DocumentSource implements RecordSource {
     private byte[] text = new byte[1 << 12];
     private int size;
     private int charCount;
-    private boolean afterReturn;
+    private boolean afterCarriageReturn;
     private boolean ended;
-    private String damage = "";
+    private String corruptionMessage = "";
     private long startLine = 1;
     private long lines;
     private long documents;
@@ -48,8 +48,8 @@ final class DocumentSource implements RecordSource {
     }
 
     /** Adds error records for pages or chapters whose text could not be extracted. Returns this source. */
-    DocumentSource withLosses(List<String> losses) {
-        losses.forEach(loss -> damaged.add(new Damaged(0, new byte[0], loss)));
+    DocumentSource withExtractionErrors(List<String> errors) {
+        errors.forEach(error -> damaged.add(new Damaged(0, new byte[0], error)));
         return this;
     }
 
@@ -62,12 +62,12 @@ final class DocumentSource implements RecordSource {
         while (!ended || size > 0) {
             boolean full = !ended && !fill();
             int end = full ? boundaries.best(size) : size;
-            byte[] all = Arrays.copyOf(text, end);
-            DamagedLines parts = DamagedLines.of(all);
+            byte[] chunk = Arrays.copyOf(text, end);
+            DamagedLines parts = DamagedLines.of(chunk);
             byte[] document = parts.text();
             RawLine record = new RawLine(startLine, documents, document, "", false);
-            parts.lines().forEach(line -> damaged.add(new Damaged(startLine + line.offset(), line.bytes(), LEFT_OUT)));
-            dropFirst(end, all);
+            parts.lines().forEach(line -> damaged.add(new Damaged(startLine + line.offset(), line.bytes(), INVALID_LINE_MESSAGE)));
+            dropFirst(end, chunk);
             if (!isBlank(document)) {
                 documents++;
                 return record;
@@ -76,11 +76,11 @@ final class DocumentSource implements RecordSource {
         if (!damaged.isEmpty()) {
             return next();
         }
-        if (damage.isEmpty()) {
+        if (corruptionMessage.isEmpty()) {
             return null;
         }
-        RawLine errorRecord = new RawLine(lines, documents++, new byte[0], damage, true);
-        damage = "";
+        RawLine errorRecord = new RawLine(lines, documents++, new byte[0], corruptionMessage, true);
+        corruptionMessage = "";
         return errorRecord;
     }
 
@@ -107,15 +107,15 @@ final class DocumentSource implements RecordSource {
                 ended = true;
                 return true;
             }
-            if (b == '\n' && afterReturn) {
+            if (b == '\n' && afterCarriageReturn) {
                 in.read();
-                afterReturn = false;
+                afterCarriageReturn = false;
                 continue;
             }
-            afterReturn = b == '\r';
+            afterCarriageReturn = b == '\r';
             boolean startsChar = (b & 0xC0) != 0x80;
             if (size >= maxBytes || (startsChar && (charCount == maxChars || size >= maxBytes - 4))) {
-                afterReturn = false;
+                afterCarriageReturn = false;
                 return false;
             }
             in.read();
@@ -138,7 +138,7 @@ final class DocumentSource implements RecordSource {
         try {
             return in.peek();
         } catch (DamagedInput e) {
-            damage = e.getMessage();
+            corruptionMessage = e.getMessage();
             return ByteCursor.END;
         }
     }

@@ -30,19 +30,19 @@ public final class FormatDetection {
 
     /** Returns the format that matches the record's keys, or empty if none matches or the record is unreadable. */
     public static Optional<RawFormat> of(RawLine line, TextField field) {
-        GenericReader ordinary = new GenericReader(field);
+        GenericReader genericReader = new GenericReader(field);
         RawParser parser = new RecordParser(
                 record -> {
-                    RawFormat dataSet = field.in(record).isPresent() ? null : dataSetOf(record::has);
+                    RawFormat dataSet = field.findIn(record).isPresent() ? null : dataSetOf(record::has);
                     if (dataSet == null) {
                         // Throws if the record has no text.
-                        ordinary.read(record);
+                        genericReader.read(record);
                     }
                     return new RawRecord.Skipped((dataSet == null ? RawFormat.RECORDS : dataSet).key());
                 },
                 ReadingRules.CORRECTED);
-        return parser.parse(line) instanceof RawRecord.Skipped found
-                ? Optional.of(RawFormat.of(found.reason()))
+        return parser.parse(line) instanceof RawRecord.Skipped detected
+                ? Optional.of(RawFormat.of(detected.reason()))
                 : Optional.empty();
     }
 
@@ -67,8 +67,8 @@ public final class FormatDetection {
     /** The format of a table with these columns. */
     public static Optional<RawFormat> ofColumns(List<String> columns, TextField field) {
         RawFormat dataSet = field.columns().stream().anyMatch(columns::contains) ? null : dataSetOf(columns::contains);
-        boolean ordinary = columns.stream().anyMatch(new WantedColumns(RawFormat.RECORDS.columns(field))::has);
-        return Optional.ofNullable(dataSet != null ? dataSet : ordinary ? RawFormat.RECORDS : null);
+        boolean hasGenericTextColumn = columns.stream().anyMatch(new WantedColumns(RawFormat.RECORDS.columns(field))::includes);
+        return Optional.ofNullable(dataSet != null ? dataSet : hasGenericTextColumn ? RawFormat.RECORDS : null);
     }
 
     /** Returns the known data set that these keys uniquely identify, or null. */

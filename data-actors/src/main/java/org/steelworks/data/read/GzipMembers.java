@@ -34,16 +34,16 @@ final class GzipMembers extends BlockStream {
     /** The file offset of the current member. */
     private long memberOffset;
 
-    private long reread;
+    private long rereadBytes;
     private byte[] output = new byte[BLOCK];
-    private int delivered;
-    private int size;
+    private int outputPosition;
+    private int outputLimit;
     private boolean inMember;
     /** Whether the current member has outgrown {@link #MAX_BUFFERED_BYTES}. */
     private boolean streaming;
 
-    private boolean endsLine = true;
-    private IOException damage;
+    private boolean membersEndWithNewline = true;
+    private IOException pendingError;
 
     GzipMembers(InputStream in) {
         this.in = in;
@@ -51,26 +51,26 @@ final class GzipMembers extends BlockStream {
 
     @Override
     public int read(byte[] into, int from, int length) throws IOException {
-        while (delivered == size) {
-            if (damage != null) {
-                throw damage;
+        while (outputPosition == outputLimit) {
+            if (pendingError != null) {
+                throw pendingError;
             }
             try {
                 if (!inflate()) {
                     return -1;
                 }
             } catch (EOFException e) {
-                damage = e;
+                pendingError = e;
             } catch (ZipException e) {
-                damage = e;
+                pendingError = e;
                 // Corrupt data can produce wrong bytes before it is detected. Discard the buffered output, unless the
                 // member is being streamed or is the file's only one.
-                size = streaming || (memberOffset == 0 && !hasAnotherMember()) ? size : 0;
+                outputLimit = streaming || (memberOffset == 0 && !hasAnotherMember()) ? outputLimit : 0;
             }
         }
-        int count = Math.min(length, size - delivered);
-        System.arraycopy(output, delivered, into, from, count);
-        delivered += count;
+        int count = Math.min(length, outputLimit - outputPosition);
+        System.arraycopy(output, outputPosition, into, from, count);
+        outputPosition += count;
         return count;
     }
 
@@ -80,16 +80,16 @@ final class GzipMembers extends BlockStream {
      * @return the file offset at which reading resumes, or -1 if it cannot resume
      */
     long resume() throws IOException {
-        while (endsLine && seekMember()) {
+        while (membersEndWithNewline && seekMember()) {
             try {
                 inflate();
-                if (size > 0) {
-                    damage = endsLine && !streaming ? null : damage;
-                    size = damage == null ? size : 0;
-                    return damage == null ? memberOffset : -1;
+                if (outputLimit > 0) {
+                    pendingError = membersEndWithNewline && !streaming ? null : pendingError;
+                    outputLimit = pendingError == null ? outputLimit : 0;
+                    return pendingError == null ? memberOffset : -1;
                 }
             } catch (EOFException | ZipException e) {
-                size = 0;
+                outputLimit = 0;
             }
         }
         return -1;
@@ -103,70 +103,70 @@ final class GzipMembers extends BlockStream {
 
     /** Fills the output with a whole member or a block of a large one. Returns false at the end of the file. */
     private boolean inflate() throws IOException {
-        delivered = 0;
-        size = 0;
-        if (!inMember && !header()) {
+        outputPosition = 0;
+        outputLimit = 0;
+        if (!inMember && !readHeader()) {
             return false;
         }
-        while (!inflater.finished() && size < (streaming ? BLOCK : MAX_BUFFERED_BYTES)) {
-            if (size == output.length) {
-                output = Arrays.copyOf(output, 2 * size);
+        while (!inflater.finished() && outputLimit < (streaming ? BLOCK : MAX_BUFFERED_BYTES)) {
+            if (outputLimit == output.length) {
+                output = Arrays.copyOf(output, 2 * outputLimit);
             }
-            size += inflateBlock();
+            outputLimit += inflateBlock();
         }
         streaming |= !inflater.finished();
         if (inflater.finished()) {
-            if (number(4) != checksum.getValue() || number(4) != (inflater.getBytesWritten() & 0xFFFFFFFFL)) {
+            if (readLittleEndian(4) != checksum.getValue() || readLittleEndian(4) != (inflater.getBytesWritten() & 0xFFFFFFFFL)) {
                 throw new ZipException("wrong checksum");
             }
             inMember = false;
-            endsLine &= size == 0 || output[size - 1] == '\n';
+            membersEndWithNewline &= outputLimit == 0 || output[outputLimit - 1] == '\n';
         }
         return true;
     }
 
     private int inflateBlock() throws IOException {
         // The inflater may hold output even if no input is left.
-        boolean more = available(1);
+        boolean hasInput = ensureBuffered(1);
         inflater.setInput(input, position, limit - position);
         long before = inflater.getBytesWritten();
         try {
-            int count = inflater.inflate(output, size, output.length - size);
-            checksum.update(output, size, count);
+            int count = inflater.inflate(output, outputLimit, output.length - outputLimit);
+            checksum.update(output, outputLimit, count);
             position = limit - inflater.getRemaining();
-            if (count == 0 && !more && !inflater.finished()) {
+            if (count == 0 && !hasInput && !inflater.finished()) {
                 throw new EOFException();
             }
             return count;
         } catch (DataFormatException e) {
-            size += (int) (inflater.getBytesWritten() - before);
+            outputLimit += (int) (inflater.getBytesWritten() - before);
             throw new ZipException("invalid data");
         }
     }
 
-    private boolean header() throws IOException {
+    private boolean readHeader() throws IOException {
         // Tapes and block devices pad files with zeros.
-        while (offset + position > 0 && available(1) && input[position] == 0) {
+        while (offset + position > 0 && ensureBuffered(1) && input[position] == 0) {
             position++;
         }
         memberOffset = offset + position;
         streaming = false;
-        if (!available(1)) {
+        if (!ensureBuffered(1)) {
             return false;
         }
-        if (number(3) != 0x088B1F) {
+        if (readLittleEndian(3) != 0x088B1F) {
             throw new ZipException(memberOffset == 0 ? "it is not in gzip format" : "invalid header");
         }
-        long flags = number(1);
-        number(6);
-        for (long extra = (flags & 4) == 0 ? 0 : number(2); extra > 0; extra--) {
-            number(1);
+        long flags = readLittleEndian(1);
+        readLittleEndian(6);
+        for (long extra = (flags & 4) == 0 ? 0 : readLittleEndian(2); extra > 0; extra--) {
+            readLittleEndian(1);
         }
         // The name and the comment each end with a zero.
         for (int strings = Long.bitCount(flags & 24); strings > 0; ) {
-            strings -= number(1) == 0 ? 1 : 0;
+            strings -= readLittleEndian(1) == 0 ? 1 : 0;
         }
-        number((flags & 2) == 0 ? 0 : 2);
+        readLittleEndian((flags & 2) == 0 ? 0 : 2);
         inflater.reset();
         checksum.reset();
         inMember = true;
@@ -175,7 +175,7 @@ final class GzipMembers extends BlockStream {
 
     /** Whether the input in memory contains a further header. */
     private boolean hasAnotherMember() throws IOException {
-        available(BLOCK);
+        ensureBuffered(BLOCK);
         for (int at = 1; at + 3 < limit; at++) {
             if (isHeader(at)) {
                 return true;
@@ -186,11 +186,11 @@ final class GzipMembers extends BlockStream {
 
     /** Moves to the next bytes that look like a header. The damaged member may have consumed some of them. */
     private boolean seekMember() throws IOException {
-        int back = (int) Math.max(0, Math.min(position, memberOffset + 1 - offset));
-        reread += position - back;
-        position = reread <= REREAD_BYTES + offset + position ? back : position;
+        int rewindPosition = (int) Math.max(0, Math.min(position, memberOffset + 1 - offset));
+        rereadBytes += position - rewindPosition;
+        position = rereadBytes <= REREAD_BYTES + offset + position ? rewindPosition : position;
         inMember = false;
-        for (; available(4); position++) {
+        for (; ensureBuffered(4); position++) {
             memberOffset = offset + position;
             if (isHeader(position)) {
                 return true;
@@ -204,32 +204,32 @@ final class GzipMembers extends BlockStream {
     }
 
     /** Reads a little-endian number. */
-    private long number(int bytes) throws IOException {
-        if (!available(bytes)) {
+    private long readLittleEndian(int bytes) throws IOException {
+        if (!ensureBuffered(bytes)) {
             throw new EOFException();
         }
-        long number = 0;
+        long value = 0;
         for (int i = 0; i < bytes; i++) {
-            number |= (input[position++] & 0xFFL) << (8 * i);
+            value |= (input[position++] & 0xFFL) << (8 * i);
         }
-        return number;
+        return value;
     }
 
     /**
      * Buffers at least {@code bytes} unread bytes, and returns false if the input ends first. A small member stays
      * buffered from its start, so that it can be rescanned.
      */
-    private boolean available(int bytes) throws IOException {
+    private boolean ensureBuffered(int bytes) throws IOException {
         while (limit - position < bytes) {
             if (limit == input.length) {
-                long member = memberOffset - offset;
-                int drop = member >= 0 && position - member <= MAX_BUFFERED_BYTES ? (int) member : position;
-                byte[] next = limit - drop > input.length / 2 ? new byte[2 * input.length] : input;
-                System.arraycopy(input, drop, next, 0, limit - drop);
+                long memberStart = memberOffset - offset;
+                int discardBytes = memberStart >= 0 && position - memberStart <= MAX_BUFFERED_BYTES ? (int) memberStart : position;
+                byte[] next = limit - discardBytes > input.length / 2 ? new byte[2 * input.length] : input;
+                System.arraycopy(input, discardBytes, next, 0, limit - discardBytes);
                 input = next;
-                offset += drop;
-                position -= drop;
-                limit -= drop;
+                offset += discardBytes;
+                position -= discardBytes;
+                limit -= discardBytes;
             }
             int count = in.read(input, limit, Math.min(BLOCK, input.length - limit));
             if (count < 0) {

@@ -58,8 +58,8 @@ final class NestedCells implements TableCells {
         }
 
         /** The first primitive column under this node. Its levels represent the whole node. */
-        TableColumn first() {
-            return values != null ? values : parts.get(0).first();
+        TableColumn firstLeafColumn() {
+            return values != null ? values : parts.get(0).firstLeafColumn();
         }
     }
 
@@ -68,9 +68,9 @@ final class NestedCells implements TableCells {
     private final Chunks chunks;
     private final String writer;
     private final int maxPageBytes;
-    private final List<TableColumn> all = new ArrayList<>();
+    private final List<TableColumn> leafColumns = new ArrayList<>();
     private final SchemaNode root;
-    private int next;
+    private int nextElementIndex;
 
     /** Reads the first pages. Corrupt data causes a {@link DamagedInput} or any runtime exception. */
     NestedCells(FileChannel file, TableFooter.Column column, Chunks chunks, String writer, int maxPageBytes)
@@ -80,12 +80,12 @@ final class NestedCells implements TableCells {
         this.chunks = chunks;
         this.writer = writer;
         this.maxPageBytes = maxPageBytes;
-        this.root = part(List.of(), 0, 0, false);
+        this.root = parseSchemaNode(List.of(), 0, 0, false);
     }
 
-    private SchemaNode part(List<String> parentPath, int defined, int repeated, boolean parentOmitsNulls)
+    private SchemaNode parseSchemaNode(List<String> parentPath, int defined, int repeated, boolean parentOmitsNulls)
             throws IOException {
-        SchemaElement element = tree.get(next++);
+        SchemaElement element = tree.get(nextElementIndex++);
         List<String> path = new ArrayList<>(parentPath);
         path.add(element.getName());
         boolean repeats = element.getRepetition_type() == FieldRepetitionType.REPEATED;
@@ -94,15 +94,15 @@ final class NestedCells implements TableCells {
         if (!element.isSetNum_children() || element.getNum_children() == 0) {
             TableColumn values = new TableColumn(
                     file, path, element, repetitionLevel, definitionLevel, chunks.of(path), writer, maxPageBytes);
-            all.add(values);
+            leafColumns.add(values);
             return new SchemaNode(element, definitionLevel, repetitionLevel, List.of(), values, false);
         }
         boolean omitsNulls = parentOmitsNulls || NullMembers.areOmittedIn(element.getName());
-        List<SchemaNode> parts = new ArrayList<>();
+        List<SchemaNode> children = new ArrayList<>();
         for (int i = 0; i < element.getNum_children(); i++) {
-            parts.add(part(path, definitionLevel, repetitionLevel, omitsNulls));
+            children.add(parseSchemaNode(path, definitionLevel, repetitionLevel, omitsNulls));
         }
-        return new SchemaNode(element, definitionLevel, repetitionLevel, parts, null, omitsNulls);
+        return new SchemaNode(element, definitionLevel, repetitionLevel, children, null, omitsNulls);
     }
 
     @Override
@@ -111,108 +111,108 @@ final class NestedCells implements TableCells {
         write(root, row);
     }
 
-    private void write(SchemaNode part, RowBytes row) {
-        if (!part.isRepeated()) {
-            writeSingle(part, row);
+    private void write(SchemaNode node, RowBytes row) {
+        if (!node.isRepeated()) {
+            writeSingle(node, row);
             return;
         }
-        row.mark('[');
-        if (part.first().definitionLevel() < part.defined()) {
-            skip(part);
+        row.punctuation('[');
+        if (node.firstLeafColumn().definitionLevel() < node.defined()) {
+            skip(node);
         } else {
-            writeSingle(part, row);
-            while (part.first().repetitionLevel() == part.repeated()) {
-                row.mark(',');
-                writeSingle(part, row);
+            writeSingle(node, row);
+            while (node.firstLeafColumn().repetitionLevel() == node.repeated()) {
+                row.punctuation(',');
+                writeSingle(node, row);
             }
         }
-        row.mark(']');
+        row.punctuation(']');
     }
 
-    private void writeSingle(SchemaNode part, RowBytes row) {
-        if (part.first().definitionLevel() < part.defined()) {
-            skip(part);
+    private void writeSingle(SchemaNode node, RowBytes row) {
+        if (node.firstLeafColumn().definitionLevel() < node.defined()) {
+            skip(node);
             row.literal("null");
-        } else if (part.values() != null) {
-            part.values().writeValue(row);
-        } else if (part.isList()) {
-            writeList(part.parts().get(0), row);
-        } else if (part.isMap()) {
-            entries(part.parts().get(0), row);
+        } else if (node.values() != null) {
+            node.values().writeValue(row);
+        } else if (node.isList()) {
+            writeList(node.parts().get(0), row);
+        } else if (node.isMap()) {
+            writeMap(node.parts().get(0), row);
         } else {
-            writeStruct(part, row);
+            writeStruct(node, row);
         }
     }
 
     /** Writes a list. The repeated node normally wraps the element, but older writers make it the element itself. */
-    private void writeList(SchemaNode repeating, RowBytes row) {
+    private void writeList(SchemaNode repeatedNode, RowBytes row) {
         boolean wrapped =
-                repeating.parts().size() == 1 && !repeating.element().getName().equals("array");
+                repeatedNode.parts().size() == 1 && !repeatedNode.element().getName().equals("array");
         if (!wrapped) {
-            write(repeating, row);
+            write(repeatedNode, row);
             return;
         }
-        row.mark('[');
-        if (repeating.first().definitionLevel() < repeating.defined()) {
-            skip(repeating);
+        row.punctuation('[');
+        if (repeatedNode.firstLeafColumn().definitionLevel() < repeatedNode.defined()) {
+            skip(repeatedNode);
         } else {
-            write(repeating.parts().get(0), row);
-            while (repeating.first().repetitionLevel() == repeating.repeated()) {
-                row.mark(',');
-                write(repeating.parts().get(0), row);
+            write(repeatedNode.parts().get(0), row);
+            while (repeatedNode.firstLeafColumn().repetitionLevel() == repeatedNode.repeated()) {
+                row.punctuation(',');
+                write(repeatedNode.parts().get(0), row);
             }
         }
-        row.mark(']');
+        row.punctuation(']');
     }
 
-    private void writeStruct(SchemaNode part, RowBytes row) {
-        boolean first = true;
-        row.mark('{');
-        for (SchemaNode member : part.parts()) {
-            if (part.omitsNulls() && !member.isRepeated() && member.first().definitionLevel() < member.defined()) {
+    private void writeStruct(SchemaNode node, RowBytes row) {
+        boolean isFirstField = true;
+        row.punctuation('{');
+        for (SchemaNode member : node.parts()) {
+            if (node.omitsNulls() && !member.isRepeated() && member.firstLeafColumn().definitionLevel() < member.defined()) {
                 skip(member);
                 continue;
             }
-            if (!first) {
-                row.mark(',');
+            if (!isFirstField) {
+                row.punctuation(',');
             }
-            first = false;
-            row.label(member.element().getName());
+            isFirstField = false;
+            row.nestedKey(member.element().getName());
             write(member, row);
         }
-        row.mark('}');
+        row.punctuation('}');
     }
 
-    private void entries(SchemaNode repeating, RowBytes row) {
-        row.mark('{');
-        if (repeating.first().definitionLevel() < repeating.defined()) {
-            skip(repeating);
+    private void writeMap(SchemaNode repeatedNode, RowBytes row) {
+        row.punctuation('{');
+        if (repeatedNode.firstLeafColumn().definitionLevel() < repeatedNode.defined()) {
+            skip(repeatedNode);
         } else {
-            writeEntry(repeating, row);
-            while (repeating.first().repetitionLevel() == repeating.repeated()) {
-                row.mark(',');
-                writeEntry(repeating, row);
+            writeEntry(repeatedNode, row);
+            while (repeatedNode.firstLeafColumn().repetitionLevel() == repeatedNode.repeated()) {
+                row.punctuation(',');
+                writeEntry(repeatedNode, row);
             }
         }
-        row.mark('}');
+        row.punctuation('}');
     }
 
-    private void writeEntry(SchemaNode repeating, RowBytes row) {
-        write(repeating.parts().get(0), row);
-        row.mark(':');
-        write(repeating.parts().get(1), row);
+    private void writeEntry(SchemaNode repeatedNode, RowBytes row) {
+        write(repeatedNode.parts().get(0), row);
+        row.punctuation(':');
+        write(repeatedNode.parts().get(1), row);
     }
 
     /** Skips a missing value, which still occupies one entry in each primitive column. */
-    private static void skip(SchemaNode part) {
-        if (part.values() != null) {
-            part.values().skip();
+    private static void skip(SchemaNode node) {
+        if (node.values() != null) {
+            node.values().skip();
         }
-        part.parts().forEach(NestedCells::skip);
+        node.parts().forEach(NestedCells::skip);
     }
 
     @Override
     public long takeBytesRead() {
-        return all.stream().mapToLong(TableColumn::takeBytesRead).sum();
+        return leafColumns.stream().mapToLong(TableColumn::takeBytesRead).sum();
     }
 }

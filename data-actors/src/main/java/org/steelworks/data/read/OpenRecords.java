@@ -44,69 +44,69 @@ public record OpenRecords(RecordSource records, LongSupplier bytesRead) {
      * @param columns the columns to read if the file is a table
      */
     public static OpenRecords open(
-            Path path, String name, Container container, List<String> columns, ReadOptions reading) throws IOException {
-        return open(path, name, container, columns, TableLayout.ofTexts(columns), reading);
+            Path path, String name, Container container, List<String> columns, ReadOptions options) throws IOException {
+        return open(path, name, container, columns, TableLayout.ofTexts(columns), options);
     }
 
     /** Opens a file with a custom layout for CSV files and workbooks. */
     public static OpenRecords open(
-            Path path, String name, Container container, List<String> columns, TableLayout layout, ReadOptions reading)
+            Path path, String name, Container container, List<String> columns, TableLayout layout, ReadOptions options)
             throws IOException {
-        if (reading.rules() == ReadingRules.COMPAT) {
+        if (options.rules() == ReadingRules.COMPAT) {
             Optional<String> error =
                     switch (container) {
                         case ARRAY -> findArrayError(path, name);
-                        case TABLE -> findTableError(path, columns, reading);
+                        case TABLE -> findTableError(path, columns, options);
                         case LINES, PARAGRAPHS, ARCHIVE, VALUES, CSV, WHOLE, HTML, OFFICE, WORKBOOK, ARROW, WARC ->
                             Optional.empty();
                     };
             if (error.isPresent()) {
-                return unreadable(error.get(), reading);
+                return unreadable(error.get(), options);
             }
         }
         if (container == Container.OFFICE) {
-            return office(path, reading);
+            return openOfficeDocument(path, options);
         }
         return container.isBinaryTable()
-                ? table(path, container, columns, layout, reading)
-                : stream(path, name, container, layout, reading);
+                ? table(path, container, columns, layout, options)
+                : openStream(path, name, container, layout, options);
     }
 
-    private static OpenRecords office(Path path, ReadOptions reading) throws IOException {
+    private static OpenRecords openOfficeDocument(Path path, ReadOptions options) throws IOException {
         try {
             OfficeText document = OfficeReader.shared().read(path);
-            return new OpenRecords(documentSource(document.text(), reading).withLosses(document.losses()), () -> 0);
+            return new OpenRecords(documentSource(document.text(), options).withExtractionErrors(document.warnings()), () -> 0);
         } catch (OfficeReader.NoText e) {
-            return unreadable(e.getMessage(), reading);
+            return unreadable(e.getMessage(), options);
         }
     }
 
-    private static DocumentSource documentSource(String text, ReadOptions reading) {
+    private static DocumentSource documentSource(String text, ReadOptions options) {
         InputStream in = new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8));
-        return new DocumentSource(in, reading.maxRecordBytes(), reading.maxChars());
+        return new DocumentSource(in, options.maxRecordBytes(), options.maxChars());
     }
 
     private static OpenRecords table(
-            Path path, Container container, List<String> columns, TableLayout layout, ReadOptions reading)
+            Path path, Container container, List<String> columns, TableLayout layout, ReadOptions options)
             throws IOException {
         try {
             if (container == Container.WORKBOOK) {
-                return new OpenRecords(WorkbookSource.open(path, layout, reading.maxRecordBytes()), () -> 0);
+                return new OpenRecords(WorkbookSource.open(path, layout, options.maxRecordBytes()), () -> 0);
             }
             if (container == Container.ARROW) {
-                return arrow(path, new WantedColumns(columns), reading);
+                return openArrow(path, new WantedColumns(columns), options);
             }
-            TableSource table = TableSource.open(path, columns, reading);
+            TableSource table = TableSource.open(path, columns, options);
             return new OpenRecords(table, table::bytesRead);
         } catch (DamagedInput e) {
-            return unreadable(e.getMessage(), reading);
+            return unreadable(e.getMessage(), options);
         }
     }
 
-    private static OpenRecords arrow(Path path, WantedColumns wanted, ReadOptions reading) throws IOException {
-        ArrowSource table = ArrowSource.open(path, wanted::has, reading.maxRecordBytes());
+    private static OpenRecords openArrow(Path path, WantedColumns selectedColumns, ReadOptions options) throws IOException {
+        ArrowSource table = ArrowSource.open(path, selectedColumns::includes, options.maxRecordBytes());
         try {
-            wanted.check(table.names());
+            selectedColumns.check(table.names());
             return new OpenRecords(table, table::bytesRead);
         } catch (DamagedInput e) {
             table.close();
@@ -115,23 +115,23 @@ public record OpenRecords(RecordSource records, LongSupplier bytesRead) {
     }
 
     /** Reports an error that affects the whole file. Only the file's first byte range reports it. */
-    private static OpenRecords unreadable(String problem, ReadOptions reading) {
-        return new OpenRecords(new UnreadableSource(problem, reading.start() == 0), () -> 0);
+    private static OpenRecords unreadable(String problem, ReadOptions options) {
+        return new OpenRecords(new UnreadableSource(problem, options.start() == 0), () -> 0);
     }
 
-    private static OpenRecords stream(
-            Path path, String name, Container container, TableLayout layout, ReadOptions reading) throws IOException {
+    private static OpenRecords openStream(
+            Path path, String name, Container container, TableLayout layout, ReadOptions options) throws IOException {
         boolean splittable = container.isDivisible(name);
-        boolean fromStart = reading.start() == 0;
-        RawFile.CountingStream raw = RawFile.open(path, fromStart ? 0 : reading.start() - 1);
+        boolean fromStart = options.start() == 0;
+        RawFile.CountingStream raw = RawFile.open(path, fromStart ? 0 : options.start() - 1);
         try {
-            InputStream content = content(name, raw, container, reading);
-            long skipped = fromStart ? 0 : RawFile.skipToBoundary(content, reading.bytes() + 1) - 1;
+            InputStream content = content(name, raw, container, options);
+            long skipped = fromStart ? 0 : RawFile.skipToBoundary(content, options.bytes() + 1) - 1;
             // Offsets in a compressed file do not correspond to offsets in its content.
-            long stopAt = splittable ? reading.end() : Long.MAX_VALUE;
-            long offset = reading.start() + skipped;
-            int maxBytes = reading.maxRecordBytes();
-            boolean reportBlank = reading.rules() == ReadingRules.COMPAT;
+            long stopAt = splittable ? options.end() : Long.MAX_VALUE;
+            long offset = options.start() + skipped;
+            int maxBytes = options.maxRecordBytes();
+            boolean reportBlank = options.rules() == ReadingRules.COMPAT;
             RecordSource records =
                     switch (container) {
                         case LINES -> new LineSource(content, offset, stopAt, maxBytes, reportBlank);
@@ -140,8 +140,8 @@ public record OpenRecords(RecordSource records, LongSupplier bytesRead) {
                         case ARRAY -> new ArraySource(content, maxBytes);
                         case VALUES -> new ValueSource(content, maxBytes);
                         case CSV -> SheetSource.csv(content, layout, maxBytes);
-                        case WHOLE -> new DocumentSource(content, maxBytes, reading.maxChars());
-                        case HTML -> page(content, reading);
+                        case WHOLE -> new DocumentSource(content, maxBytes, options.maxChars());
+                        case HTML -> openHtmlPage(content, options);
                         case WARC -> new WarcSource(content, maxBytes);
                         case ARCHIVE ->
                             new LineSource(new ArchiveStream(content), offset, stopAt, maxBytes, reportBlank);
@@ -160,29 +160,29 @@ public record OpenRecords(RecordSource records, LongSupplier bytesRead) {
      * is decoded separately later.
      */
     private static InputStream content(
-            String name, RawFile.CountingStream raw, Container container, ReadOptions reading) {
-        boolean lines = container == Container.LINES
-                && reading.encoding() == Encoding.UTF_8
-                && reading.rules() == ReadingRules.CORRECTED;
-        if (lines || container == Container.WARC) {
-            return RawFile.resuming(name, raw);
+            String name, RawFile.CountingStream raw, Container container, ReadOptions options) {
+        boolean isResumableLineFile = container == Container.LINES
+                && options.encoding() == Encoding.UTF_8
+                && options.rules() == ReadingRules.CORRECTED;
+        if (isResumableLineFile || container == Container.WARC) {
+            return RawFile.decompressedResumable(name, raw);
         }
         InputStream decompressed = RawFile.decompressed(name, raw);
-        return container == Container.HTML ? decompressed : Transcoded.of(decompressed, reading.encoding());
+        return container == Container.HTML ? decompressed : Transcoded.of(decompressed, options.encoding());
     }
 
-    private static RecordSource page(InputStream content, ReadOptions reading) throws IOException {
+    private static RecordSource openHtmlPage(InputStream content, ReadOptions options) throws IOException {
         try (content) {
-            byte[] html = content.readNBytes(reading.maxRecordBytes() + 1);
-            if (html.length > reading.maxRecordBytes()) {
+            byte[] html = content.readNBytes(options.maxRecordBytes() + 1);
+            if (html.length > options.maxRecordBytes()) {
                 return new UnreadableSource(
-                        "the page has more than " + reading.maxRecordBytes() + " bytes; split it", true);
+                        "the page has more than " + options.maxRecordBytes() + " bytes; split it", true);
             }
-            String text = PageText.of(html, reading.encoding());
+            String text = PageText.of(html, options.encoding());
             return text.isEmpty()
                     ? new UnreadableSource(
                             "the page shows no text; if a script loads it, save the page from a browser", true)
-                    : documentSource(text, reading);
+                    : documentSource(text, options);
         } catch (DamagedInput e) {
             return new UnreadableSource(e.getMessage(), true);
         }
@@ -209,9 +209,9 @@ public record OpenRecords(RecordSource records, LongSupplier bytesRead) {
         }
     }
 
-    private static Optional<String> findTableError(Path path, List<String> columns, ReadOptions reading)
+    private static Optional<String> findTableError(Path path, List<String> columns, ReadOptions options)
             throws IOException {
-        try (TableSource table = TableSource.open(path, columns, reading)) {
+        try (TableSource table = TableSource.open(path, columns, options)) {
             for (RawLine row = table.next(); row != null; row = table.next()) {
                 if (table.isDamaged()) {
                     return Optional.of(row.problem());

@@ -55,9 +55,9 @@ final class PageCodec {
         }
     }
 
-    private static byte[] checkSize(byte[] page, long expected, long found) throws DamagedInput {
-        if (found != expected) {
-            throw new DamagedInput("a page is damaged (" + found + " bytes where " + expected + " were expected)");
+    private static byte[] checkSize(byte[] page, long expected, long actual) throws DamagedInput {
+        if (actual != expected) {
+            throw new DamagedInput("a page is damaged (" + actual + " bytes where " + expected + " were expected)");
         }
         return page;
     }

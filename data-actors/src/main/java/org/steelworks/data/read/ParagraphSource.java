@@ -38,7 +38,7 @@ final class ParagraphSource implements RecordSource {
             paragraph.add(line);
             nextLine = lines.next();
         } while (nextLine != null && nextLine.number() == line.number() + 1);
-        return paragraph.record(documents++, line.last());
+        return paragraph.record(documents++, line.laterRecordsLost());
     }
 
     @Override

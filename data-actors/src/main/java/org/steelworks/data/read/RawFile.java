@@ -22,9 +22,9 @@ public final class RawFile {
     private static final int BUFFER_BYTES = 1 << 16;
     private static final Pattern COMPRESSED_EXTENSION = Pattern.compile("(?i)\\.(gz|tgz|zst|bz2|xz|zip)$");
     /** A 2 GiB window, the maximum in zstd. The memory limit for xz is the same. */
-    private static final int WINDOW_LOG = 31;
+    private static final int ZSTD_MAX_WINDOW_LOG = 31;
 
-    private static final int XZ_KIB = 2 << 20;
+    private static final int XZ_MEMORY_LIMIT_KIB = 2 << 20;
 
     private RawFile() {}
 
@@ -91,7 +91,7 @@ public final class RawFile {
      * Returns a decompressed stream that can resume after a corrupt gzip member, for line readers. See
      * {@link DamagedInput#resumes}.
      */
-    static InputStream resuming(String name, CountingStream compressed) {
+    static InputStream decompressedResumable(String name, CountingStream compressed) {
         return isCompressed(name) ? new DecompressingStream(name, compressed, true) : compressed;
     }
 
@@ -99,7 +99,7 @@ public final class RawFile {
      * Returns the decompressed bytes up to any corruption, for format detection. The corruption is reported later, when
      * the records are read.
      */
-    public static InputStream beforeDamage(String name, Path path) throws IOException {
+    public static InputStream openUntilCorruption(String name, Path path) throws IOException {
         InputStream in = decompressed(name, open(path, 0));
         return new BlockStream() {
             @Override
@@ -144,7 +144,7 @@ public final class RawFile {
      * bytes.
      */
     private static final class Bzip2Streams extends BZip2CompressorInputStream {
-        private IOException damage;
+        private IOException corruption;
 
         Bzip2Streams(InputStream compressed) throws IOException {
             super(compressed, true);
@@ -154,7 +154,7 @@ public final class RawFile {
         public int read(byte[] into, int from, int length) throws IOException {
             int count = 0;
             try {
-                while (damage == null && count < length) {
+                while (corruption == null && count < length) {
                     int b = read();
                     if (b < 0) {
                         return count == 0 ? -1 : count;
@@ -162,10 +162,10 @@ public final class RawFile {
                     into[from + count++] = (byte) b;
                 }
             } catch (IOException e) {
-                damage = e;
+                corruption = e;
             }
-            if (count == 0 && damage != null) {
-                throw damage;
+            if (count == 0 && corruption != null) {
+                throw corruption;
             }
             return count;
         }
@@ -174,22 +174,22 @@ public final class RawFile {
     private static final class DecompressingStream extends BlockStream {
         private final String name;
         private final CountingStream compressed;
-        private final boolean resumes;
+        private final boolean resumable;
         private InputStream in;
         private long count;
         /** Rethrown by every later read, so that a lookahead cannot hide the error from the real reader. */
-        private DamagedInput damage;
+        private DamagedInput corruption;
 
-        DecompressingStream(String name, CountingStream compressed, boolean resumes) {
-            this.resumes = resumes;
+        DecompressingStream(String name, CountingStream compressed, boolean resumable) {
+            this.resumable = resumable;
             this.name = name;
             this.compressed = compressed;
         }
 
         @Override
         public int read(byte[] into, int from, int length) throws IOException {
-            if (damage != null) {
-                throw damage;
+            if (corruption != null) {
+                throw corruption;
             }
             try {
                 if (in == null) {
@@ -203,7 +203,7 @@ public final class RawFile {
                 }
                 return read;
             } catch (DamagedInput e) {
-                damage = e;
+                corruption = e;
                 throw e;
             } catch (IOException e) {
                 if (compressed.failed) {
@@ -212,12 +212,12 @@ public final class RawFile {
                 String problem = "the compressed data is damaged ("
                         + (e instanceof EOFException || e.getMessage() == null ? "it ends too early" : e.getMessage())
                         + "); copy or download the file again; ";
-                long next = resumes && in instanceof GzipMembers members ? members.resume() : -1;
-                if (next >= 0) {
-                    throw new DamagedInput(problem + "reading continued at byte " + next, true);
+                long resumeOffset = resumable && in instanceof GzipMembers members ? members.resume() : -1;
+                if (resumeOffset >= 0) {
+                    throw new DamagedInput(problem + "reading continued at byte " + resumeOffset, true);
                 }
-                damage = new DamagedInput(problem + "the rest was not read");
-                throw damage;
+                corruption = new DamagedInput(problem + "the rest was not read");
+                throw corruption;
             }
         }
 
@@ -225,7 +225,7 @@ public final class RawFile {
         private InputStream openDecompressor() throws IOException {
             String lowerName = name.toLowerCase(Locale.ROOT);
             if (lowerName.endsWith(".zst")) {
-                return new ZstdInputStream(compressed).setLongMax(WINDOW_LOG);
+                return new ZstdInputStream(compressed).setLongMax(ZSTD_MAX_WINDOW_LOG);
             }
             if (lowerName.endsWith(".bz2")) {
                 return new Bzip2Streams(new BufferedInputStream(compressed, BUFFER_BYTES));
@@ -233,7 +233,7 @@ public final class RawFile {
             if (lowerName.endsWith(".zip")) {
                 return new ZippedFile(compressed);
             }
-            return lowerName.endsWith(".xz") ? new XZInputStream(compressed, XZ_KIB) : new GzipMembers(compressed);
+            return lowerName.endsWith(".xz") ? new XZInputStream(compressed, XZ_MEMORY_LIMIT_KIB) : new GzipMembers(compressed);
         }
 
         @Override

@@ -22,14 +22,14 @@ import org.steelworks.data.read.record.RowBytes;
 /** The values of one column of a row group, in the order of the rows. Not thread-safe. */
 final class TableColumn implements TableCells {
     private final String name;
-    private final PrimitiveTypeName kind;
+    private final PrimitiveTypeName primitiveType;
     private final boolean isJson;
     private final int maxDefinitionLevel;
     private final ColumnPages pages;
     private final ColumnReader values;
 
     /** Opens a flat column, which has one primitive value per row. */
-    TableColumn(FileChannel file, TableFooter.Column column, ColumnMetaData chunk, String writer, int maxPageBytes)
+    TableColumn(FileChannel file, TableFooter.Column column, ColumnMetaData chunk, String createdBy, int maxPageBytes)
             throws IOException {
         this(
                 file,
@@ -38,7 +38,7 @@ final class TableColumn implements TableCells {
                 0,
                 column.element().getRepetition_type() == FieldRepetitionType.OPTIONAL ? 1 : 0,
                 chunk,
-                writer,
+                createdBy,
                 maxPageBytes);
     }
 
@@ -56,22 +56,22 @@ final class TableColumn implements TableCells {
             int maxRepetitionLevel,
             int maxDefinitionLevel,
             ColumnMetaData chunk,
-            String writer,
+            String createdBy,
             int maxPageBytes)
             throws IOException {
         boolean optional = element.getRepetition_type() == FieldRepetitionType.OPTIONAL;
         this.name = element.getName();
-        this.kind = kind(chunk);
+        this.primitiveType = primitiveType(chunk);
         this.isJson = element.getConverted_type() == ConvertedType.JSON;
         this.maxDefinitionLevel = maxDefinitionLevel;
         this.pages = new ColumnPages(file, chunk, maxPageBytes);
         PrimitiveType type = new PrimitiveType(
-                optional ? Repetition.OPTIONAL : Repetition.REQUIRED, kind, element.getType_length(), name);
+                optional ? Repetition.OPTIONAL : Repetition.REQUIRED, primitiveType, element.getType_length(), name);
         this.values = new ColumnReaderImpl(
                 new ColumnDescriptor(path.toArray(String[]::new), type, maxRepetitionLevel, maxDefinitionLevel),
                 pages,
                 new PrimitiveConverter() {},
-                version(writer));
+                version(createdBy));
     }
 
     @Override
@@ -85,7 +85,7 @@ final class TableColumn implements TableCells {
         if (values.getCurrentDefinitionLevel() < maxDefinitionLevel) {
             row.literal("null");
         } else {
-            switch (kind) {
+            switch (primitiveType) {
                 case BINARY, FIXED_LEN_BYTE_ARRAY -> {
                     if (isJson) {
                         row.json(values.getBinary().getBytesUnsafe());
@@ -125,7 +125,7 @@ final class TableColumn implements TableCells {
         return pages.takeBytesRead();
     }
 
-    private static PrimitiveTypeName kind(ColumnMetaData chunk) {
+    private static PrimitiveTypeName primitiveType(ColumnMetaData chunk) {
         return switch (chunk.getType()) {
             case BOOLEAN -> PrimitiveTypeName.BOOLEAN;
             case INT32 -> PrimitiveTypeName.INT32;
@@ -139,9 +139,9 @@ final class TableColumn implements TableCells {
     }
 
     /** The reader works around bugs of some early Parquet writers. An unknown writer is assumed to be correct. */
-    private static VersionParser.ParsedVersion version(String writer) {
+    private static VersionParser.ParsedVersion version(String createdBy) {
         try {
-            return writer == null ? null : VersionParser.parse(writer);
+            return createdBy == null ? null : VersionParser.parse(createdBy);
         } catch (VersionParser.VersionParseException | ParquetRuntimeException e) {
             return null;
         }

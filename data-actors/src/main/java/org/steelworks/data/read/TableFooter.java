@@ -60,7 +60,7 @@ record TableFooter(FileMetaData metadata, List<Column> columns) {
         }
         ByteBuffer tail = ByteBuffer.wrap(bytes(file, length - TRAILER_BYTES, TRAILER_BYTES))
                 .order(ByteOrder.LITTLE_ENDIAN);
-        int footer = tail.getInt();
+        int footerLength = tail.getInt();
         byte[] magic = new byte[Container.PARQUET_MAGIC.length];
         tail.get(magic);
         if (Arrays.equals(magic, "PARE".getBytes(StandardCharsets.US_ASCII))) {
@@ -69,13 +69,13 @@ record TableFooter(FileMetaData metadata, List<Column> columns) {
         if (!Arrays.equals(magic, Container.PARQUET_MAGIC)) {
             throw new DamagedInput("the Parquet file has no end marker: it is truncated, or is not Parquet");
         }
-        if (footer <= 0
-                || footer > MAX_FOOTER_BYTES
-                || footer > length - TRAILER_BYTES - Container.PARQUET_MAGIC.length) {
+        if (footerLength <= 0
+                || footerLength > MAX_FOOTER_BYTES
+                || footerLength > length - TRAILER_BYTES - Container.PARQUET_MAGIC.length) {
             throw new DamagedInput(
-                    "the Parquet file's footer cannot have " + Integer.toUnsignedString(footer) + " bytes");
+                    "the Parquet file's footer cannot have " + Integer.toUnsignedString(footerLength) + " bytes");
         }
-        return parse(bytes(file, length - TRAILER_BYTES - footer, footer));
+        return parse(bytes(file, length - TRAILER_BYTES - footerLength, footerLength));
     }
 
     private static TableFooter parse(byte[] footer) throws DamagedInput {
@@ -90,26 +90,26 @@ record TableFooter(FileMetaData metadata, List<Column> columns) {
 
     private static List<Column> columns(List<SchemaElement> schema) {
         List<Column> columns = new ArrayList<>();
-        int at = 1;
+        int index = 1;
         for (int i = 0; i < schema.get(0).getNum_children(); i++) {
-            SchemaElement element = schema.get(at);
+            SchemaElement element = schema.get(index);
             boolean isFlat = !element.isSetNum_children() || element.getNum_children() == 0;
             boolean notRepeated = element.getRepetition_type() != FieldRepetitionType.REPEATED;
-            int subtreeEnd = subtreeEnd(schema, at, 1);
+            int subtreeEnd = subtreeEnd(schema, index, 1);
             columns.add(
-                    new Column(element.getName(), isFlat && notRepeated, List.copyOf(schema.subList(at, subtreeEnd))));
-            at = subtreeEnd;
+                    new Column(element.getName(), isFlat && notRepeated, List.copyOf(schema.subList(index, subtreeEnd))));
+            index = subtreeEnd;
         }
         return columns;
     }
 
-    /** Returns the index after the subtree that starts at {@code at}. The schema lists the tree in preorder. */
-    private static int subtreeEnd(List<SchemaElement> schema, int at, int depth) {
+    /** Returns the index after the subtree that starts at {@code index}. The schema lists the tree in preorder. */
+    private static int subtreeEnd(List<SchemaElement> schema, int index, int depth) {
         if (depth > MAX_DEPTH) {
             throw new IllegalArgumentException("a column has more than " + MAX_DEPTH + " levels");
         }
-        int next = at + 1;
-        for (int child = 0; child < schema.get(at).getNum_children(); child++) {
+        int next = index + 1;
+        for (int child = 0; child < schema.get(index).getNum_children(); child++) {
             next = subtreeEnd(schema, next, depth + 1);
         }
         return next;

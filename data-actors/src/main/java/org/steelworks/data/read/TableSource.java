@@ -25,19 +25,19 @@ import org.steelworks.data.read.record.RowBytes;
  */
 final class TableSource implements RecordSource {
     /** The page size limit, as a multiple of the record size limit. */
-    private static final int PAGE_RECORDS = 4;
+    private static final int PAGE_SIZE_FACTOR = 4;
 
     /** A row group that declares more rows is corrupt, and could overflow the row counter. */
     private static final long MAX_ROWS_PER_GROUP = 1L << 40;
 
     private final FileChannel file;
     private final List<TableFooter.Column> columns;
-    private final String writer;
+    private final String createdBy;
     private final Iterator<RowGroup> groups;
     private final int maxRowBytes;
     private final long maxDecompressedBytes;
     private final RowBytes row;
-    private List<TableCells> values = List.of();
+    private List<TableCells> columnReaders = List.of();
     private long rowsLeft;
     private boolean damaged;
     private boolean ended;
@@ -46,13 +46,13 @@ final class TableSource implements RecordSource {
     private long decompressedBytes;
     private long bytesRead;
 
-    private TableSource(FileChannel file, TableFooter footer, List<TableFooter.Column> columns, ReadOptions reading)
+    private TableSource(FileChannel file, TableFooter footer, List<TableFooter.Column> columns, ReadOptions options)
             throws IOException {
         this.file = file;
         this.columns = columns;
-        this.writer = footer.metadata().getCreated_by();
-        this.groups = groups(footer, file.size(), reading).iterator();
-        this.maxRowBytes = reading.maxRecordBytes();
+        this.createdBy = footer.metadata().getCreated_by();
+        this.groups = groups(footer, file.size(), options).iterator();
+        this.maxRowBytes = options.maxRecordBytes();
         this.maxDecompressedBytes = ExpansionLimit.of(file.size());
         this.row = new RowBytes(maxRowBytes);
     }
@@ -60,29 +60,29 @@ final class TableSource implements RecordSource {
     /**
      * Opens a byte range of a table.
      *
-     * @param wanted the columns to read if present, or empty for all columns
+     * @param columnNames the columns to read if present, or empty for all columns
      * @throws DamagedInput if no row can be read
      */
-    static TableSource open(Path path, List<String> wanted, ReadOptions reading) throws IOException {
+    static TableSource open(Path path, List<String> columnNames, ReadOptions options) throws IOException {
         FileChannel file = FileChannel.open(path, StandardOpenOption.READ);
         try {
             TableFooter footer = TableFooter.read(file);
-            return new TableSource(file, footer, columns(footer, wanted), reading);
+            return new TableSource(file, footer, columns(footer, columnNames), options);
         } catch (IOException e) {
             file.close();
             throw e;
         }
     }
 
-    private static List<TableFooter.Column> columns(TableFooter footer, List<String> wanted) throws DamagedInput {
-        WantedColumns chosen = new WantedColumns(wanted);
-        chosen.check(footer.names());
+    private static List<TableFooter.Column> columns(TableFooter footer, List<String> columnNames) throws DamagedInput {
+        WantedColumns selection = new WantedColumns(columnNames);
+        selection.check(footer.names());
         return footer.columns().stream()
-                .filter(column -> chosen.has(column.name()))
+                .filter(column -> selection.includes(column.name()))
                 .toList();
     }
 
-    private static List<RowGroup> groups(TableFooter footer, long fileBytes, ReadOptions reading) throws DamagedInput {
+    private static List<RowGroup> groups(TableFooter footer, long fileBytes, ReadOptions options) throws DamagedInput {
         List<RowGroup> groups = new ArrayList<>();
         for (RowGroup group : footer.metadata().getRow_groups()) {
             long start = fileBytes;
@@ -92,8 +92,8 @@ final class TableSource implements RecordSource {
                 }
                 start = Math.min(start, ColumnPages.start(chunk.getMeta_data()));
             }
-            long inFile = Math.max(0, Math.min(start, fileBytes - 1));
-            if (inFile >= reading.start() && inFile < reading.end()) {
+            long clampedStart = Math.max(0, Math.min(start, fileBytes - 1));
+            if (clampedStart >= options.start() && clampedStart < options.end()) {
                 groups.add(group);
             }
         }
@@ -110,10 +110,10 @@ final class TableSource implements RecordSource {
                 if (!groups.hasNext()) {
                     return null;
                 }
-                begin(groups.next());
+                openRowGroup(groups.next());
             }
             row.begin();
-            for (TableCells column : values) {
+            for (TableCells column : columnReaders) {
                 column.writeTo(row);
             }
         } catch (DamagedInput e) {
@@ -137,7 +137,7 @@ final class TableSource implements RecordSource {
 
     /** Bytes of pages read from the file. */
     long bytesRead() {
-        values.forEach(column -> bytesRead += column.takeBytesRead());
+        columnReaders.forEach(column -> bytesRead += column.takeBytesRead());
         return bytesRead;
     }
 
@@ -156,9 +156,9 @@ final class TableSource implements RecordSource {
         file.close();
     }
 
-    private void begin(RowGroup group) throws IOException {
+    private void openRowGroup(RowGroup group) throws IOException {
         bytesRead();
-        values = List.of();
+        columnReaders = List.of();
         if (group.getNum_rows() < 0 || group.getNum_rows() > MAX_ROWS_PER_GROUP) {
             throw new DamagedInput("the row group is damaged (it has " + group.getNum_rows() + " rows)");
         }
@@ -166,10 +166,10 @@ final class TableSource implements RecordSource {
         if (rowsLeft == 0) {
             return;
         }
-        List<TableCells> opened = new ArrayList<>();
+        List<TableCells> readers = new ArrayList<>();
         for (TableFooter.Column column : columns) {
             if (!column.isFlat()) {
-                opened.add(new NestedCells(file, column, path -> chunk(group, path), writer, maxPageBytes()));
+                readers.add(new NestedCells(file, column, path -> chunk(group, path), createdBy, maxPageBytes()));
                 continue;
             }
             ColumnMetaData chunk = chunk(group, List.of(column.name()));
@@ -177,13 +177,13 @@ final class TableSource implements RecordSource {
                 throw new DamagedInput("column \"" + column.name() + "\" has " + chunk.getNum_values() + " values for "
                         + rowsLeft + " rows");
             }
-            opened.add(new TableColumn(file, column, chunk, writer, maxPageBytes()));
+            readers.add(new TableColumn(file, column, chunk, createdBy, maxPageBytes()));
         }
-        values = opened;
+        columnReaders = readers;
     }
 
     private int maxPageBytes() {
-        return (int) Math.min(Integer.MAX_VALUE, (long) PAGE_RECORDS * Math.max(maxRowBytes, 1 << 20));
+        return (int) Math.min(Integer.MAX_VALUE, (long) PAGE_SIZE_FACTOR * Math.max(maxRowBytes, 1 << 20));
     }
 
     private static ColumnMetaData chunk(RowGroup group, List<String> path) throws DamagedInput {
@@ -220,7 +220,7 @@ final class TableSource implements RecordSource {
         rows += rowsLeft;
         String message = problem + "; " + rowsLeft + " rows from here to the end of the row group were not read";
         rowsLeft = 0;
-        values = List.of();
+        columnReaders = List.of();
         return errorRecord(first, new byte[0], message, false);
     }
 

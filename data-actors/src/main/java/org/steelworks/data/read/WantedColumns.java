@@ -10,13 +10,13 @@ import org.steelworks.text.chat.NormalizedKeys;
  * @param names the column names, or empty for all. A name normalized by {@link NormalizedKeys} matches all its spellings
  */
 record WantedColumns(List<String> names) {
-    boolean has(String column) {
+    boolean includes(String column) {
         return names.isEmpty() || names.contains(column) || names.contains(NormalizedKeys.normalize(column));
     }
 
     /** @throws DamagedInput if the table has none of the selected columns */
     void check(List<String> columns) throws DamagedInput {
-        if (!names.isEmpty() && columns.stream().noneMatch(this::has)) {
+        if (!names.isEmpty() && columns.stream().noneMatch(this::includes)) {
             throw new DamagedInput("the table has none of the columns " + names + " but " + columns);
         }
     }

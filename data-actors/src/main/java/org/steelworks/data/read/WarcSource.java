@@ -28,8 +28,8 @@ import org.steelworks.text.encoding.Encoding;
  */
 final class WarcSource implements RecordSource {
     private static final byte[] MAGIC = "WARC/".getBytes(StandardCharsets.US_ASCII);
-    private static final int HEADER_BYTES = 1 << 20;
-    private static final int URL_CHARACTERS = 300;
+    private static final int MAX_HEADER_BYTES = 1 << 20;
+    private static final int MAX_URL_CHARS = 300;
     private static final String DOWNLOAD_HINT = "; download the file again";
 
     private final InputStream in;
@@ -38,7 +38,7 @@ final class WarcSource implements RecordSource {
     private final Input input = new Input();
     private long records;
     private long documents;
-    private boolean searching;
+    private boolean resynchronizing;
     private boolean ended;
     private String url = "";
 
@@ -46,14 +46,14 @@ final class WarcSource implements RecordSource {
     private final class Input implements ReadableByteChannel {
         private IOException failure;
         /** Whether jwarc's last read threw an exception, which leaves stale bytes in the buffer. */
-        private boolean interrupted;
+        private boolean readAborted;
         /** The remaining read budget in bytes, which bounds the memory used for headers. */
-        private long allowed;
+        private long remainingBudget;
 
         @Override
         public int read(ByteBuffer into) throws IOException {
-            interrupted = true;
-            if (allowed <= 0) {
+            readAborted = true;
+            if (remainingBudget <= 0) {
                 throw new IOException("the record's header is too long");
             }
             int count = fill(into);
@@ -61,8 +61,8 @@ final class WarcSource implements RecordSource {
                 // jwarc would wait forever for the rest of a body that it skips.
                 throw new EOFException();
             }
-            allowed -= count;
-            interrupted = false;
+            remainingBudget -= count;
+            readAborted = false;
             return count;
         }
 
@@ -98,7 +98,7 @@ final class WarcSource implements RecordSource {
             try {
                 line = record();
             } catch (IOException | IllegalArgumentException | ArithmeticException e) {
-                line = damaged();
+                line = recoverFromCorruption();
             }
             if (line != null) {
                 return line;
@@ -107,12 +107,12 @@ final class WarcSource implements RecordSource {
         return documents > 0 ? null : problem("the WARC file has no pages or texts; use the crawl's WET files", true);
     }
 
-    private RawLine damaged() throws IOException {
+    private RawLine recoverFromCorruption() throws IOException {
         IOException failure = input.failure;
         input.failure = null;
-        searching = true;
-        if (input.interrupted) {
-            input.interrupted = false;
+        resynchronizing = true;
+        if (input.readAborted) {
+            input.readAborted = false;
             buffer.clear().flip();
         }
         if (failure == null) {
@@ -133,7 +133,7 @@ final class WarcSource implements RecordSource {
             ended = true;
             return null;
         }
-        input.allowed = HEADER_BYTES;
+        input.remainingBudget = MAX_HEADER_BYTES;
         // Use a new reader for each record, so that this class can validate the bytes between records.
         WarcReader reader = new WarcReader(input, buffer);
         reader.setLenient(true);
@@ -141,18 +141,18 @@ final class WarcSource implements RecordSource {
         url = record.headers().first("WARC-Target-URI").orElse("");
         String type = record.headers().first("WARC-Type").orElse("");
         String contentType = record.headers().first("Content-Type").orElse("text/plain");
-        boolean wanted = type.equals("conversion") || type.equals("response") || type.equals("resource");
+        boolean isDocument = type.equals("conversion") || type.equals("response") || type.equals("resource");
         long size = record.body().size();
         if (size < 0) {
             throw new IOException("negative length");
         }
-        input.allowed = Long.MAX_VALUE;
-        byte[] body = wanted && size <= maxBytes ? record.body().stream().readAllBytes() : null;
+        input.remainingBudget = Long.MAX_VALUE;
+        byte[] body = isDocument && size <= maxBytes ? record.body().stream().readAllBytes() : null;
         record.body().consume();
-        if (has(1) && !(isLineEnd(0) && (!has(2) || isLineEnd(1)))) {
+        if (ensureBuffered(1) && !(isLineEnd(0) && (!ensureBuffered(2) || isLineEnd(1)))) {
             throw new IOException("no blank line after the record");
         }
-        if (!wanted) {
+        if (!isDocument) {
             return null;
         }
         return body == null
@@ -167,7 +167,7 @@ final class WarcSource implements RecordSource {
             if (response.status() != 200) {
                 return problem("the crawler received an HTTP error or redirect instead of the page", false);
             }
-            byte[] body = decoded(response);
+            byte[] body = decodeBody(response);
             return body.length > maxBytes
                     ? tooLong()
                     : text(body, response.headers().first("Content-Type").orElse("text/html"));
@@ -178,7 +178,7 @@ final class WarcSource implements RecordSource {
     }
 
     /** Removes the body's transfer and content encodings. Reads at most one byte more than the record size limit. */
-    private byte[] decoded(HttpResponse response) throws IOException {
+    private byte[] decodeBody(HttpResponse response) throws IOException {
         // The size is negative for a chunked body.
         long size = response.body().size();
         if (size >= 0
@@ -206,8 +206,8 @@ final class WarcSource implements RecordSource {
             return problem("the record is neither a web page nor plain text; extract it to read it", false);
         }
         try {
-            boolean declared = type.contains("html") || type.contains("charset");
-            Encoding encoding = declared ? PageEncoding.likeliest(body, type) : Encoding.UTF_8;
+            boolean detectEncoding = type.contains("html") || type.contains("charset");
+            Encoding encoding = detectEncoding ? PageEncoding.detectOrUtf8(body, type) : Encoding.UTF_8;
             byte[] text = type.contains("html")
                     ? PageText.of(body, encoding).getBytes(StandardCharsets.UTF_8)
                     : encoding == Encoding.UTF_8
@@ -226,7 +226,7 @@ final class WarcSource implements RecordSource {
     /** Creates an error record with the URL as its excerpt. */
     private RawLine problem(String problem, boolean last) {
         byte[] excerpt =
-                url.substring(0, Math.min(url.length(), URL_CHARACTERS)).getBytes(StandardCharsets.UTF_8);
+                url.substring(0, Math.min(url.length(), MAX_URL_CHARS)).getBytes(StandardCharsets.UTF_8);
         return new RawLine(records, documents++, excerpt, problem, last);
     }
 
@@ -236,17 +236,17 @@ final class WarcSource implements RecordSource {
      */
     private boolean seekRecord() throws IOException {
         boolean lineStart = true;
-        while (has(1)) {
+        while (ensureBuffered(1)) {
             if (lineStart
                     && buffer.get(buffer.position()) == 'W'
-                    && has(MAGIC.length)
+                    && ensureBuffered(MAGIC.length)
                     && buffer.slice(buffer.position(), MAGIC.length).equals(ByteBuffer.wrap(MAGIC))) {
-                searching = false;
+                resynchronizing = false;
                 records++;
                 return true;
             }
             lineStart = isLineEnd(0);
-            if (!lineStart && !searching) {
+            if (!lineStart && !resynchronizing) {
                 records++;
                 throw new IOException("not a record header");
             }
@@ -260,7 +260,7 @@ final class WarcSource implements RecordSource {
         return b == '\r' || b == '\n';
     }
 
-    private boolean has(int bytes) throws IOException {
+    private boolean ensureBuffered(int bytes) throws IOException {
         while (buffer.remaining() < bytes) {
             buffer.compact();
             try {

@@ -62,12 +62,12 @@ public final class BlockSource {
     }
 
     /**
-     * Copies a sample's token IDs to {@code into}, starting at {@code offset}.
+     * Copies a sample's token IDs to {@code destination}, starting at {@code offset}.
      *
      * @throws InvalidShard if the shard was changed or removed, or contains IDs outside the model's vocabulary
      */
-    public void read(long sample, int[] into, int offset) throws IOException {
-        System.arraycopy(read(List.of(address(sample))), 0, into, offset, blockLength);
+    public void read(long sample, int[] destination, int offset) throws IOException {
+        System.arraycopy(read(List.of(address(sample))), 0, destination, offset, blockLength);
     }
 
     /** Returns the locations of consecutive samples. */
@@ -89,12 +89,12 @@ public final class BlockSource {
             shards.get(reads.getKey()).shard().read(reads.getValue(), ids);
         }
         for (int i = 0; i < blocks.size(); i++) {
-            requireKnownIds(blocks.get(i), ids, i * blockLength);
+            checkIdRange(blocks.get(i), ids, i * blockLength);
         }
         return ids;
     }
 
-    private void requireKnownIds(BlockAddress address, int[] ids, int offset) throws IOException {
+    private void checkIdRange(BlockAddress address, int[] ids, int offset) throws IOException {
         for (int i = 0; i < blockLength && idLimit != NO_ID_LIMIT; i++) {
             int id = ids[offset + i];
             if (id < 0 || id >= idLimit) {

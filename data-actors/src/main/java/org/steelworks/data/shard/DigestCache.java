@@ -53,7 +53,7 @@ public final class DigestCache {
     }
 
     /** Records silent corruption: the file's content changed but its stamp did not. */
-    void damaged(Path file, FileStamp stamp, ShardDamage damage) throws IOException {
+    void recordCorruption(Path file, FileStamp stamp, ShardDamage damage) throws IOException {
         log(file).put(file, Map.of(STAMP, stamp.key(), EXPECTED, damage.sha256(), DigestLog.DAMAGE, damage.id()));
     }
 
@@ -76,10 +76,10 @@ public final class DigestCache {
         private final Path file;
         private final FileStamp stamp;
         private final DigestLog log;
-        private final Map<String, String> facts;
+        private final Map<String, String> cachedValues;
         private final String damage;
-        private boolean computed;
-        private boolean settled = true;
+        private boolean dirty;
+        private boolean stampReliable = true;
 
         private Entry(Path file, FileStamp stamp, DigestLog log) {
             this.file = file;
@@ -87,9 +87,9 @@ public final class DigestCache {
             this.log = log;
             Map<String, String> stored = log.get(file);
             String key = stamp.key();
-            this.facts = new HashMap<>(key.equals(stored.get(STAMP)) ? stored : Map.of(STAMP, key));
+            this.cachedValues = new HashMap<>(key.equals(stored.get(STAMP)) ? stored : Map.of(STAMP, key));
             this.damage = stored.get(DigestLog.DAMAGE);
-            facts.remove(DigestLog.DAMAGE);
+            cachedValues.remove(DigestLog.DAMAGE);
         }
 
         DigestCache cache() {
@@ -105,7 +105,7 @@ public final class DigestCache {
         }
 
         boolean isHashed() {
-            return facts.containsKey(SHA256);
+            return cachedValues.containsKey(SHA256);
         }
 
         /** Returns the last silent corruption detected at this path, even if the file has since been restored. */
@@ -114,30 +114,30 @@ public final class DigestCache {
         }
 
         String sha256(LongConsumer progress) throws IOException {
-            return fact(SHA256, () -> FileDigest.sha256(file, progress));
+            return getOrCompute(SHA256, () -> FileDigest.sha256(file, progress));
         }
 
         /**
          * Returns the cached value, computing it if absent. The value must depend only on the key and the file's
          * content.
          */
-        String fact(String key, Futures.Blocking<String> compute) throws IOException {
-            String value = facts.get(key);
+        String getOrCompute(String key, Futures.Blocking<String> compute) throws IOException {
+            String value = cachedValues.get(key);
             if (value == null) {
-                settled &= stamp.isSettled(System.currentTimeMillis());
+                stampReliable &= stamp.isSettled(System.currentTimeMillis());
                 value = compute.get();
-                facts.put(key, value);
-                computed = true;
+                cachedValues.put(key, value);
+                dirty = true;
             }
             return value;
         }
 
         /** Persists newly computed values, unless the file may have changed during the computation. */
         void save() throws IOException {
-            String expected = facts.get(EXPECTED);
-            boolean intact = expected == null || expected.equals(facts.get(SHA256));
-            if (computed && settled && intact && FileStamp.of(file).equals(stamp)) {
-                log.put(file, facts);
+            String expected = cachedValues.get(EXPECTED);
+            boolean intact = expected == null || expected.equals(cachedValues.get(SHA256));
+            if (dirty && stampReliable && intact && FileStamp.of(file).equals(stamp)) {
+                log.put(file, cachedValues);
             }
         }
     }

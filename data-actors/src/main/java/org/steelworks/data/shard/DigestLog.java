@@ -29,7 +29,7 @@ final class DigestLog {
 
     private static final Logger LOG = LoggerFactory.getLogger(DigestLog.class);
     private static final Duration MAX_IDLE_AGE = Duration.ofDays(180);
-    private static final int SPARE_LINES = 64;
+    private static final int COMPACTION_SLACK_LINES = 64;
     private static final AtomicBoolean WARNED = new AtomicBoolean();
     private static final AtomicBoolean PRUNED = new AtomicBoolean();
 
@@ -51,39 +51,39 @@ final class DigestLog {
         int lines = 0;
         for (String line : Files.readString(file, StandardCharsets.ISO_8859_1).split("\n", -1)) {
             lines++;
-            String[] words = line.split(" ", -1);
-            if (words.length > 2 && words[0].equals(checksum(line.substring(words[0].length() + 1)))) {
-                Map<String, String> facts = new HashMap<>();
-                for (int i = 2; i < words.length; i++) {
-                    int sign = words[i].indexOf('=');
-                    facts.put(words[i].substring(0, Math.max(0, sign)), words[i].substring(sign + 1));
+            String[] fields = line.split(" ", -1);
+            if (fields.length > 2 && fields[0].equals(checksum(line.substring(fields[0].length() + 1)))) {
+                Map<String, String> values = new HashMap<>();
+                for (int i = 2; i < fields.length; i++) {
+                    int equalsIndex = fields[i].indexOf('=');
+                    values.put(fields[i].substring(0, Math.max(0, equalsIndex)), fields[i].substring(equalsIndex + 1));
                 }
-                remember(words[1], facts);
+                putEntry(fields[1], values);
             }
         }
-        if (lines > 2 * entries.size() + SPARE_LINES) {
+        if (lines > 2 * entries.size() + COMPACTION_SLACK_LINES) {
             compact();
         }
         Files.setLastModifiedTime(file, FileTime.from(Instant.now()));
     }
 
-    private void remember(String name, Map<String, String> facts) {
+    private void putEntry(String name, Map<String, String> values) {
         String damage = entries.getOrDefault(name, Map.of()).get(DAMAGE);
         if (damage != null) {
-            facts.putIfAbsent(DAMAGE, damage);
+            values.putIfAbsent(DAMAGE, damage);
         }
-        entries.put(name, facts);
+        entries.put(name, values);
     }
 
     private void compact() throws IOException {
         StringBuilder text = new StringBuilder();
-        entries.forEach((name, facts) -> text.append(line(name, facts)));
-        Path next = Files.createTempFile(file.getParent(), "compact", ".tmp");
+        entries.forEach((name, values) -> text.append(line(name, values)));
+        Path tempFile = Files.createTempFile(file.getParent(), "compact", ".tmp");
         try {
-            Files.writeString(next, text);
-            Disk.publish(next, file);
+            Files.writeString(tempFile, text);
+            Disk.publish(tempFile, file);
         } finally {
-            Files.deleteIfExists(next);
+            Files.deleteIfExists(tempFile);
         }
     }
 
@@ -93,15 +93,15 @@ final class DigestLog {
     }
 
     /** Keys and values are ASCII without spaces. A cache that cannot be written causes one warning. */
-    synchronized void put(Path target, Map<String, String> facts) {
-        remember(name(target), new HashMap<>(facts));
+    synchronized void put(Path target, Map<String, String> values) {
+        putEntry(name(target), new HashMap<>(values));
         try {
             if (!Files.exists(file)) {
                 Files.createDirectories(file.getParent());
                 prune();
             }
-            Files.writeString(file, line(name(target), facts), StandardOpenOption.CREATE, StandardOpenOption.APPEND);
-            if (facts.containsKey(DAMAGE)) {
+            Files.writeString(file, line(name(target), values), StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+            if (values.containsKey(DAMAGE)) {
                 Disk.sync(file);
             }
         } catch (IOException e) {
@@ -112,8 +112,8 @@ final class DigestLog {
     /** Deletes the cache files of folders that nobody has opened for months. */
     private void prune() throws IOException {
         if (PRUNED.compareAndSet(false, true)) {
-            long limit = Instant.now().minus(MAX_IDLE_AGE).toEpochMilli();
-            for (Path old : Disk.list(file.getParent(), other -> other.toFile().lastModified() < limit)) {
+            long cutoffMs = Instant.now().minus(MAX_IDLE_AGE).toEpochMilli();
+            for (Path old : Disk.list(file.getParent(), other -> other.toFile().lastModified() < cutoffMs)) {
                 Files.deleteIfExists(old);
             }
         }
@@ -124,9 +124,9 @@ final class DigestLog {
     }
 
     /** Formats an entry. The leading newline isolates it from a partially written previous line. */
-    private static String line(String name, Map<String, String> facts) {
+    private static String line(String name, Map<String, String> values) {
         StringBuilder text = new StringBuilder(name);
-        facts.forEach((key, value) -> text.append(' ').append(key).append('=').append(value));
+        values.forEach((key, value) -> text.append(' ').append(key).append('=').append(value));
         return "\n" + checksum(text.toString()) + " " + text;
     }
 

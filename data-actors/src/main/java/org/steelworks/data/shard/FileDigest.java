@@ -36,7 +36,7 @@ public final class FileDigest {
      * Returns the key by which Steel-LLM's loader sorts files: the MD5 of the file, or of its first and last 25 MB if
      * it has 50 MB or more.
      */
-    static String originalIdentity(Path file) throws IOException {
+    static String steelLlmSortKey(Path file) throws IOException {
         long bytes = Files.size(file);
         MessageDigest digest = md5();
         try (InputStream in = Files.newInputStream(file)) {

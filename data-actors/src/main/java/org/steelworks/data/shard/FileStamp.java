@@ -23,15 +23,15 @@ record FileStamp(long bytes, long modifiedNs, long changedNs, long inode) {
 
     /** @throws NoSuchFileException unless the path leads to a regular file */
     static FileStamp of(Path file) throws IOException {
-        Map<String, Object> now = Files.readAttributes(file, "unix:isRegularFile,size,lastModifiedTime,ctime,ino");
-        if (!(Boolean) now.get("isRegularFile")) {
+        Map<String, Object> attributes = Files.readAttributes(file, "unix:isRegularFile,size,lastModifiedTime,ctime,ino");
+        if (!(Boolean) attributes.get("isRegularFile")) {
             throw new NoSuchFileException(file.toString());
         }
         return new FileStamp(
-                (Long) now.get("size"),
-                ((FileTime) now.get("lastModifiedTime")).to(TimeUnit.NANOSECONDS),
-                ((FileTime) now.get("ctime")).to(TimeUnit.NANOSECONDS),
-                (Long) now.get("ino"));
+                (Long) attributes.get("size"),
+                ((FileTime) attributes.get("lastModifiedTime")).to(TimeUnit.NANOSECONDS),
+                ((FileTime) attributes.get("ctime")).to(TimeUnit.NANOSECONDS),
+                (Long) attributes.get("ino"));
     }
 
     /** Whether a write from now on would change the stamp. A write within the same clock tick would not. */
@@ -41,7 +41,7 @@ record FileStamp(long bytes, long modifiedNs, long changedNs, long inode) {
     }
 
     /** Returns whether the stamps are equal except for ctime, which chmod or a new hard link also changes. */
-    boolean looksLike(FileStamp other) {
+    boolean equalsIgnoringCtime(FileStamp other) {
         return bytes == other.bytes && modifiedNs == other.modifiedNs && inode == other.inode;
     }
 

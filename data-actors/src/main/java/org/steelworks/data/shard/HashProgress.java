@@ -16,7 +16,7 @@ public final class HashProgress {
     public record State(String path, long bytes, long totalBytes) {}
 
     private State state = new State("", 0, 0);
-    private long loggedNs = System.nanoTime();
+    private long lastLogNs = System.nanoTime();
     private boolean cancelled;
     private Reason download = Reason.NONE;
 
@@ -53,13 +53,13 @@ public final class HashProgress {
         state = new State(path.toString(), 0, totalBytes);
     }
 
-    synchronized void hashed(long bytes) {
+    synchronized void addHashedBytes(long bytes) {
         if (cancelled) {
             throw new CancellationException("the hashing of " + state.path() + " was cancelled");
         }
         state = new State(state.path(), state.bytes() + bytes, state.totalBytes());
-        if (System.nanoTime() - loggedNs >= LOG_EVERY_NS) {
-            loggedNs = System.nanoTime();
+        if (System.nanoTime() - lastLogNs >= LOG_EVERY_NS) {
+            lastLogNs = System.nanoTime();
             LOG.info(
                     "hashing the shards in {}: {} of {} MiB",
                     state.path(),

@@ -26,7 +26,7 @@ public final class ListingRule {
      *
      * @param sets the shards of each set
      */
-    public static String refusal(List<List<ListedShard>> sets) {
+    public static String sizeError(List<List<ListedShard>> sets) {
         long shards = 0;
         long bytes = 0;
         for (List<ListedShard> set : sets) {
@@ -43,12 +43,12 @@ public final class ListingRule {
     }
 
     /** Truncates a long list of messages, and appends the number omitted. */
-    public static List<String> shortened(List<String> messages) {
+    public static List<String> truncate(List<String> messages) {
         if (messages.size() <= MAX_MESSAGES) {
             return messages;
         }
-        List<String> first = new ArrayList<>(messages.subList(0, MAX_MESSAGES));
-        first.add("and " + (messages.size() - MAX_MESSAGES) + " more of this sort");
-        return first;
+        List<String> truncated = new ArrayList<>(messages.subList(0, MAX_MESSAGES));
+        truncated.add("and " + (messages.size() - MAX_MESSAGES) + " more of this sort");
+        return truncated;
     }
 }

@@ -18,15 +18,15 @@ public record PackedWith(String folder, int blockLength, int vocabularySize, Str
 
     /** Reads the index in each folder or next to each file, in order. Paths without an index are skipped. */
     public static List<PackedWith> of(List<Path> paths) throws IOException {
-        List<PackedWith> found = new ArrayList<>();
+        List<PackedWith> settings = new ArrayList<>();
         for (Path path : paths) {
             Path folder = Files.isRegularFile(path) ? path.toAbsolutePath().getParent() : path;
             if (Files.exists(folder.resolve(ShardIndex.FILE))) {
                 ShardIndex index = ShardIndex.read(folder);
-                found.add(new PackedWith(
+                settings.add(new PackedWith(
                         folder.toString(), index.blockLength(), index.vocabularySize(), index.tokenizerDigest()));
             }
         }
-        return found;
+        return settings;
     }
 }

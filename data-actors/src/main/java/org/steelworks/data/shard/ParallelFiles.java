@@ -17,7 +17,7 @@ final class ParallelFiles {
 
     /** The work for the file with this index. */
     interface Work<T> {
-        T on(int index) throws IOException;
+        T apply(int index) throws IOException;
     }
 
     private ParallelFiles() {}
@@ -28,12 +28,12 @@ final class ParallelFiles {
      */
     static <T> List<T> map(int count, Work<T> work) throws IOException {
         if (count == 1) {
-            return List.of(work.on(0));
+            return List.of(work.apply(0));
         }
         ExecutorService threads = Executors.newFixedThreadPool(THREADS, Daemons.named("shard-open"));
         try {
             List<Future<T>> tasks = IntStream.range(0, count)
-                    .mapToObj(index -> threads.submit(() -> work.on(index)))
+                    .mapToObj(index -> threads.submit(() -> work.apply(index)))
                     .toList();
             List<T> results = new ArrayList<>(count);
             for (Future<T> task : tasks) {

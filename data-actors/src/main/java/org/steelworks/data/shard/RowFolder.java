@@ -22,7 +22,7 @@ public final class RowFolder implements AutoCloseable {
     private final SourceWriter sources;
     private final List<ShardIndex.Shard> shards = new ArrayList<>();
     private final int rowLength;
-    private final long shardRows;
+    private final long rowsPerShard;
     private long rows;
     private long rowsInShard;
 
@@ -33,13 +33,13 @@ public final class RowFolder implements AutoCloseable {
     public RowFolder(Path out, Path tokenizer, int rowLength, int padding) throws IOException {
         this.folder = ShardFolder.begin(out, tokenizer);
         this.rowLength = rowLength;
-        this.shardRows = Math.max(1, SHARD_ELEMENTS / rowLength);
+        this.rowsPerShard = Math.max(1, SHARD_ELEMENTS / rowLength);
         this.writer = new ShardWriter(
                 folder.staging(),
                 PREFIX,
-                new ShardWriter.Format(TokenType.INT32, rowLength, shardRows * rowLength, true, padding),
+                new ShardWriter.Format(TokenType.INT32, rowLength, rowsPerShard * rowLength, true, padding),
                 0);
-        this.sources = writer.sources(-1);
+        this.sources = writer.newSourceWriter(-1);
     }
 
     /**
@@ -58,17 +58,17 @@ public final class RowFolder implements AutoCloseable {
             writer.tokens(row, 0, row.length);
             rows++;
             rowsInShard++;
-            if (rowsInShard == shardRows) {
-                seal();
+            if (rowsInShard == rowsPerShard) {
+                finishShard();
             }
         } catch (UncheckedIOException e) {
             throw e.getCause();
         }
     }
 
-    private void seal() throws IOException {
+    private void finishShard() throws IOException {
         writer.seal(rowsInShard * rowLength);
-        shards.add(writer.takeSealed().get(0).hashed());
+        shards.add(writer.takeSealed().get(0).toIndexEntry());
         rowsInShard = 0;
     }
 
@@ -81,19 +81,19 @@ public final class RowFolder implements AutoCloseable {
     public void publish(Tokenizer tokenizer) throws IOException {
         try {
             if (rowsInShard > 0) {
-                seal();
+                finishShard();
             }
         } catch (UncheckedIOException e) {
             throw e.getCause();
         }
         sources.finish();
-        int end = tokenizer.special().eos().orElse(0);
+        int eosId = tokenizer.specialTokens().eos().orElse(0);
         folder.publish(new ShardIndex(
                 rowLength,
                 tokenizer.digest(),
                 tokenizer.vocabularySize(),
-                tokenizer.special().pad().orElse(end),
-                end,
+                tokenizer.specialTokens().pad().orElse(eosId),
+                eosId,
                 rows,
                 shards));
         folder.cleanUp();

@@ -37,15 +37,15 @@ public final class SampleFinder implements AutoCloseable {
     private final SampleOrder order;
     private final int blockLength;
     private final List<Path> roots;
-    private final Map<String, String> names = new HashMap<>();
-    private final Map<Integer, ShardFile> open = new HashMap<>();
+    private final Map<String, String> namesByDigest = new HashMap<>();
+    private final Map<Integer, ShardFile> openShards = new HashMap<>();
     private final DigestCache digests = DigestCache.ofUser();
     private Map<String, List<Path>> files;
-    private Fetcher fetcher = wanted -> {};
+    private Fetcher fetcher = filter -> {};
 
     /** Downloads files into the roots. */
     public interface Fetcher {
-        void fetch(Predicate<Path> wanted) throws IOException;
+        void fetch(Predicate<Path> filter) throws IOException;
     }
 
     /**
@@ -66,11 +66,11 @@ public final class SampleFinder implements AutoCloseable {
         this.roots = List.copyOf(roots);
         Stream.concat(record.first().stream(), record.additions().stream().map(Addition::shards))
                 .flatMap(List::stream)
-                .forEach(shard -> names.put(shard.entry().sha256(), shard.name()));
+                .forEach(shard -> namesByDigest.put(shard.entry().sha256(), shard.name()));
     }
 
     /** Sets the fetcher that downloads shards missing from the roots. */
-    public SampleFinder fetching(Fetcher source) {
+    public SampleFinder withFetcher(Fetcher source) {
         fetcher = source;
         return this;
     }
@@ -85,8 +85,8 @@ public final class SampleFinder implements AutoCloseable {
      * order.
      */
     public List<Long> samplesOf(Set<Long> blocks, long first, long end) {
-        long reach = Math.max(SEARCHED_SAMPLES, SEARCHED_EPOCHS * table.blocks());
-        return order.samplesOf(blocks, first, Math.min(end, first + reach))
+        long searchLimit = Math.max(SEARCHED_SAMPLES, SEARCHED_EPOCHS * table.blocks());
+        return order.samplesOf(blocks, first, Math.min(end, first + searchLimit))
                 .sorted()
                 .boxed()
                 .toList();
@@ -111,25 +111,25 @@ public final class SampleFinder implements AutoCloseable {
             return Optional.empty();
         }
         BlockAddress address = table.locate(block);
-        int[] numbers = new int[blockLength];
-        shard(address).read(address.block(), numbers, 0);
-        return Optional.of(numbers);
+        int[] tokens = new int[blockLength];
+        shard(address).read(address.block(), tokens, 0);
+        return Optional.of(tokens);
     }
 
     private ShardFile shard(BlockAddress address) throws IOException {
-        if (!open.containsKey(address.shard())) {
-            open.put(
+        if (!openShards.containsKey(address.shard())) {
+            openShards.put(
                     address.shard(),
                     ShardFile.open(file(entries.get(address.shard()).sha256()), blockLength));
         }
-        return open.get(address.shard());
+        return openShards.get(address.shard());
     }
 
     private Path file(String sha256) throws IOException {
         try {
             return localFile(sha256);
         } catch (InvalidShard absent) {
-            Path name = Path.of(names.get(sha256));
+            Path name = Path.of(namesByDigest.get(sha256));
             Path sources = SourceFile.of(name);
             fetcher.fetch(file -> file.endsWith(name) || file.endsWith(sources));
             files = null;
@@ -138,7 +138,7 @@ public final class SampleFinder implements AutoCloseable {
     }
 
     private Path localFile(String sha256) throws IOException {
-        String name = names.get(sha256);
+        String name = namesByDigest.get(sha256);
         List<Path> candidates = files().getOrDefault(name.substring(name.lastIndexOf('/') + 1), List.of());
         // Datasets often share file names. Try the best path match first to avoid hashing the others.
         List<Path> likeliestFirst = candidates.stream()
@@ -172,6 +172,6 @@ public final class SampleFinder implements AutoCloseable {
 
     @Override
     public void close() {
-        open.values().forEach(ShardFile::close);
+        openShards.values().forEach(ShardFile::close);
     }
 }

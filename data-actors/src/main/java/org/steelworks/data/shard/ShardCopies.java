@@ -21,16 +21,16 @@ public record ShardCopies(List<Copy> copies, Remote remote) {
     /**
      * A folder and its local copy.
      *
-     * @param of the path used in recipes
-     * @param at the path on this node
+     * @param recipePath the path used in recipes
+     * @param localPath the path on this node
      */
-    public record Copy(Path of, Path at) {
+    public record Copy(Path recipePath, Path localPath) {
         public Copy {
-            of = of.normalize();
-            at = at.normalize();
-            if (!of.isAbsolute() || !at.isAbsolute()) {
+            recipePath = recipePath.normalize();
+            localPath = localPath.normalize();
+            if (!recipePath.isAbsolute() || !localPath.isAbsolute()) {
                 throw new IllegalArgumentException(
-                        "a copy of " + of + " at " + at + ": both must be absolute paths, recipes name folders so");
+                        "a copy of " + recipePath + " at " + localPath + ": both must be absolute paths, recipes name folders so");
             }
         }
     }
@@ -54,8 +54,8 @@ public record ShardCopies(List<Copy> copies, Remote remote) {
         this(copies, null);
     }
 
-    public ShardCopies with(Remote other) {
-        return new ShardCopies(copies, other);
+    public ShardCopies withRemote(Remote newRemote) {
+        return new ShardCopies(copies, newRemote);
     }
 
     /**
@@ -86,20 +86,20 @@ public record ShardCopies(List<Copy> copies, Remote remote) {
 
     /** Resolves a path on this node, using the copy of its closest enclosing folder. */
     public Path localPath(Path path) {
-        Optional<S3Url> url = S3Url.givenAs(path);
+        Optional<S3Url> url = S3Url.fromPath(path);
         if (url.isPresent()) {
-            return S3Cache.ofProcess().path(url.get());
+            return S3Cache.fromEnvironment().path(url.get());
         }
         Path normalized = path.normalize();
         Copy closest = null;
         for (Copy copy : copies) {
-            boolean encloses = normalized.startsWith(copy.of());
+            boolean encloses = normalized.startsWith(copy.recipePath());
             if (encloses
                     && (closest == null
-                            || copy.of().getNameCount() > closest.of().getNameCount())) {
+                            || copy.recipePath().getNameCount() > closest.recipePath().getNameCount())) {
                 closest = copy;
             }
         }
-        return closest == null ? path : closest.at().resolve(closest.of().relativize(normalized));
+        return closest == null ? path : closest.localPath().resolve(closest.recipePath().relativize(normalized));
     }
 }

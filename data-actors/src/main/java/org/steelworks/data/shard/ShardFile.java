@@ -58,7 +58,7 @@ public final class ShardFile implements AutoCloseable {
         try {
             return new ShardFile(file, FileStamp.of(file), readHeader(file), blockLength, null);
         } catch (NoSuchFileException e) {
-            throw missing(file, e);
+            throw missingFileError(file, e);
         }
     }
 
@@ -66,16 +66,16 @@ public final class ShardFile implements AutoCloseable {
      * Opens a shard and determines its SHA-256, reading the file only for values that are not cached. The caller must
      * save the cache entry.
      */
-    static ShardFile open(DigestCache.Entry entry, int blockLength, LongConsumer hashed) throws IOException {
+    static ShardFile open(DigestCache.Entry entry, int blockLength, LongConsumer onBytesHashed) throws IOException {
         Path file = entry.file();
         TokenType type = TokenType.valueOf(
-                entry.fact("type", () -> open(file, blockLength).header.type().name()));
+                entry.getOrCompute("type", () -> open(file, blockLength).header.type().name()));
         ShardHeader header = new ShardHeader(type, (entry.stamp().bytes() - ShardHeader.BYTES) / type.bytes());
-        Identity identity = new Identity(entry.sha256(hashed), entry.cache(), entry.damage());
+        Identity identity = new Identity(entry.sha256(onBytesHashed), entry.cache(), entry.damage());
         return new ShardFile(file, entry.stamp(), header, blockLength, identity);
     }
 
-    static InvalidShard missing(Path file, NoSuchFileException cause) {
+    static InvalidShard missingFileError(Path file, NoSuchFileException cause) {
         return new InvalidShard(file + ": there is no such file; put the shard back, or pack the text again", cause);
     }
 
@@ -120,25 +120,25 @@ public final class ShardFile implements AutoCloseable {
     }
 
     /**
-     * Copies a block's token ids to {@code into[offset …]}.
+     * Copies a block's token ids to {@code destination[offset …]}.
      *
      * @param block 0 to {@link #blocks} - 1
      * @throws InvalidShard when the file was changed, replaced or removed since it was opened
      */
-    public void read(long block, int[] into, int offset) throws IOException {
-        read(List.of(new Read(block, offset)), into);
+    public void read(long block, int[] destination, int offset) throws IOException {
+        read(List.of(new Read(block, offset)), destination);
     }
 
-    void read(List<Read> reads, int[] into) throws IOException {
+    void read(List<Read> reads, int[] destination) throws IOException {
         requireIntact();
-        unchanged(() -> {
+        readIfUnchanged(() -> {
             try (FileChannel channel = FileChannel.open(file)) {
                 ByteBuffer bytes = blockBuffer();
                 for (Read read : reads) {
-                    read(channel, bytes, read, into);
+                    read(channel, bytes, read, destination);
                 }
             }
-            return into;
+            return destination;
         });
     }
 
@@ -146,7 +146,7 @@ public final class ShardFile implements AutoCloseable {
         return ByteBuffer.allocate(blockLength * header.type().bytes()).order(ByteOrder.LITTLE_ENDIAN);
     }
 
-    private void read(FileChannel channel, ByteBuffer bytes, Read read, int[] into) throws IOException {
+    private void read(FileChannel channel, ByteBuffer bytes, Read read, int[] destination) throws IOException {
         if (read.block() < 0 || read.block() >= blocks) {
             throw new IllegalArgumentException(file + ": block " + read.block() + " is not one of its " + blocks);
         }
@@ -154,12 +154,12 @@ public final class ShardFile implements AutoCloseable {
         if (!Disk.read(channel, bytes.clear(), ShardHeader.BYTES + read.block() * bytes.capacity())) {
             throw new IOException("it ends within block " + read.block());
         }
-        header.type().get(bytes, 0, into, read.offset(), blockLength);
+        header.type().get(bytes, 0, destination, read.offset(), blockLength);
     }
 
     /** Returns the number of blocks, excluding trailing blocks that contain only {@code padId}. */
     public long blocksBeforePadding(int padId) throws IOException {
-        return unchanged(() -> {
+        return readIfUnchanged(() -> {
             try (FileChannel channel = FileChannel.open(file)) {
                 ByteBuffer bytes = blockBuffer();
                 int[] ids = new int[blockLength];
@@ -177,13 +177,13 @@ public final class ShardFile implements AutoCloseable {
     /**
      * Rehashes the file, bypassing the digest cache.
      *
-     * @param hashed receives the size of each chunk read, and may block to throttle reading
+     * @param onBytesHashed receives the size of each chunk read, and may block to throttle reading
      * @throws InvalidShard if the file has changed. If its size and timestamps are unchanged, {@link #damage} is also
      *     set.
      */
-    public void verify(LongConsumer hashed) throws IOException {
+    public void verify(LongConsumer onBytesHashed) throws IOException {
         if (damage == null
-                && !sha256().equals(unchanged(() -> FileDigest.sha256(file, hashed.andThen(bytes -> requireOpen()))))) {
+                && !sha256().equals(readIfUnchanged(() -> FileDigest.sha256(file, onBytesHashed.andThen(bytes -> requireOpen()))))) {
             markDamaged();
         }
         requireIntact();
@@ -198,14 +198,14 @@ public final class ShardFile implements AutoCloseable {
     private synchronized void markDamaged() throws IOException {
         if (damage == null) {
             damage = new ShardDamage(file.toString(), sha256(), System.currentTimeMillis());
-            identity.cache().damaged(file, stamp, damage);
+            identity.cache().recordCorruption(file, stamp, damage);
         }
     }
 
     /**
      * Runs a read and then checks the file's size and timestamps, so that concurrently modified data is never returned.
      */
-    private <T> T unchanged(Futures.Blocking<T> read) throws IOException {
+    private <T> T readIfUnchanged(Futures.Blocking<T> read) throws IOException {
         while (true) {
             FileStamp before = stamp;
             T result;
@@ -227,7 +227,7 @@ public final class ShardFile implements AutoCloseable {
     void checkUnchanged() throws IOException {
         try {
             if (!FileStamp.of(file).equals(stamp)) {
-                acceptNewStamp();
+                revalidate();
             }
         } catch (NoSuchFileException e) {
             throw new InvalidShard(
@@ -239,21 +239,21 @@ public final class ShardFile implements AutoCloseable {
      * Accepts new file metadata if the content is unchanged. Only the hash can distinguish a chmod from a write whose
      * modification time was reset.
      */
-    private synchronized void acceptNewStamp() throws IOException {
-        FileStamp now = FileStamp.of(file);
-        if (!now.looksLike(stamp)) {
-            throw changed(stamp + " before; " + now + " now");
+    private synchronized void revalidate() throws IOException {
+        FileStamp currentStamp = FileStamp.of(file);
+        if (!currentStamp.equalsIgnoringCtime(stamp)) {
+            throw changedError(stamp + " before; " + currentStamp + " now");
         }
         if (identity != null
-                && !now.equals(stamp)
+                && !currentStamp.equals(stamp)
                 && !identity.cache().sha256(file).equals(sha256())) {
-            throw changed("it no longer has sha256 " + sha256());
+            throw changedError("it no longer has sha256 " + sha256());
         }
-        stamp = now;
+        stamp = currentStamp;
     }
 
-    private InvalidShard changed(String how) {
-        return new InvalidShard(file + ": was changed while it was in use (" + how
+    private InvalidShard changedError(String detail) {
+        return new InvalidShard(file + ": was changed while it was in use (" + detail
                 + "); restore the original file and resume: a run's data must not change");
     }
 

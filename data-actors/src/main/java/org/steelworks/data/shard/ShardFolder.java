@@ -73,7 +73,7 @@ public final class ShardFolder {
             throw new FileAlreadyExistsException(shards.get(0) + ": this folder holds " + shards.size()
                     + " token files already; choose another with --out, or remove them first");
         }
-        if (Files.exists(out.resolve(TOKENIZER)) && !holdsTokenizer()) {
+        if (Files.exists(out.resolve(TOKENIZER)) && !isTokenizerInPlace()) {
             throw new FileAlreadyExistsException(
                     out.resolve(TOKENIZER) + ": is in the way, the tokenizer's files are copied"
                             + " there; choose another folder with --out, or remove it first");
@@ -81,9 +81,9 @@ public final class ShardFolder {
     }
 
     /** Deletes all staged files except these and the journal. */
-    public void keepOnly(Set<Path> kept) throws IOException {
+    public void keepOnly(Set<Path> filesToKeep) throws IOException {
         for (Path file : stagedFiles()) {
-            if (!kept.contains(file)) {
+            if (!filesToKeep.contains(file)) {
                 Disk.delete(file);
             }
         }
@@ -111,7 +111,7 @@ public final class ShardFolder {
 
     /** Publishes the staged files, with the tokenizer's files and the index. */
     public void publish(ShardIndex index) throws IOException {
-        if (!holdsTokenizer()) {
+        if (!isTokenizerInPlace()) {
             copyTokenizer();
         }
         Path stagedIndex = staging.resolve(ShardIndex.FILE);
@@ -151,30 +151,30 @@ public final class ShardFolder {
         if (Files.exists(out.resolve(QUARANTINE)) && !Files.exists(staging.resolve(QUARANTINE))) {
             Files.copy(out.resolve(QUARANTINE), staging.resolve(QUARANTINE));
         }
-        if (!holdsTokenizer()) {
+        if (!isTokenizerInPlace()) {
             published.add(out.resolve(TOKENIZER));
         }
         for (Path file : published) {
-            Path back = staging.resolve(file.getFileName());
-            if (Files.exists(file) && !Files.exists(back)) {
-                Disk.rename(file, back);
+            Path stagedPath = staging.resolve(file.getFileName());
+            if (Files.exists(file) && !Files.exists(stagedPath)) {
+                Disk.rename(file, stagedPath);
             }
         }
     }
 
-    private boolean holdsTokenizer() throws IOException {
+    private boolean isTokenizerInPlace() throws IOException {
         Path destination = out.resolve(TOKENIZER);
         return Files.isDirectory(destination) && Files.isSameFile(destination, tokenizer);
     }
 
     private void copyTokenizer() throws IOException {
-        Path copies = Files.createDirectories(staging.resolve(TOKENIZER));
+        Path stagedTokenizer = Files.createDirectories(staging.resolve(TOKENIZER));
         for (String name : TOKENIZER_FILES) {
             if (Files.isRegularFile(tokenizer.resolve(name))) {
-                Files.copy(tokenizer.resolve(name), copies.resolve(name));
-                Disk.sync(copies.resolve(name));
+                Files.copy(tokenizer.resolve(name), stagedTokenizer.resolve(name));
+                Disk.sync(stagedTokenizer.resolve(name));
             }
         }
-        Disk.sync(copies);
+        Disk.sync(stagedTokenizer);
     }
 }

@@ -135,7 +135,7 @@ public record ShardIndex(
         }
         Fields header = new Fields(file, node.path("header"));
         String type = header.text("type");
-        TokenType known = Arrays.stream(TokenType.values())
+        TokenType tokenType = Arrays.stream(TokenType.values())
                 .filter(t -> t.name().toLowerCase(Locale.ROOT).equals(type))
                 .findFirst()
                 .orElseThrow(
@@ -143,7 +143,7 @@ public record ShardIndex(
         return new Shard(
                 name,
                 fields.text("sha256"),
-                new ShardHeader(known, header.number("elements")),
+                new ShardHeader(tokenType, header.number("elements")),
                 fields.number("blocks"),
                 fields.number("tokens"));
     }
@@ -164,8 +164,8 @@ public record ShardIndex(
             return node.path(key).longValue();
         }
 
-        private InvalidShard missing(String key, String what) {
-            return new InvalidShard(file + ": '" + key + "' is missing or not " + what
+        private InvalidShard missing(String key, String expectedType) {
+            return new InvalidShard(file + ": '" + key + "' is missing or not " + expectedType
                     + "; pack the text again, or delete the file to read the shards without it");
         }
     }

@@ -75,7 +75,7 @@ public final class ShardInspect {
                     Files.size(file),
                     shard.header(),
                     FileDigest.sha256(file),
-                    FileDigest.originalIdentity(file),
+                    FileDigest.steelLlmSortKey(file),
                     blockLength,
                     shard.blocks(),
                     shown);

@@ -34,16 +34,16 @@ public record ShardListing(
     public String difference(ShardListing other) {
         List<String> differences = new ArrayList<>();
         for (int set = 0; set < sets.size(); set++) {
-            Map<String, String> mine = names(sets.get(set));
-            Map<String, String> others = names(other.sets.get(set));
-            mine.forEach((content, name) -> {
-                if (!others.containsKey(content)) {
-                    differences.add(name + " with sha256 " + content + " exists only here");
+            Map<String, String> localNames = namesByHash(sets.get(set));
+            Map<String, String> remoteNames = namesByHash(other.sets.get(set));
+            localNames.forEach((sha256, name) -> {
+                if (!remoteNames.containsKey(sha256)) {
+                    differences.add(name + " with sha256 " + sha256 + " exists only here");
                 }
             });
-            others.forEach((content, name) -> {
-                if (!mine.containsKey(content)) {
-                    differences.add(name + " with sha256 " + content + " exists only there");
+            remoteNames.forEach((sha256, name) -> {
+                if (!localNames.containsKey(sha256)) {
+                    differences.add(name + " with sha256 " + sha256 + " exists only there");
                 }
             });
         }
@@ -53,9 +53,9 @@ public record ShardListing(
         return String.join("; ", differences);
     }
 
-    private static Map<String, String> names(List<ListedShard> set) {
-        Map<String, String> names = new TreeMap<>();
-        set.forEach(shard -> names.put(shard.entry().sha256(), shard.name()));
-        return names;
+    private static Map<String, String> namesByHash(List<ListedShard> set) {
+        Map<String, String> namesByHash = new TreeMap<>();
+        set.forEach(shard -> namesByHash.put(shard.entry().sha256(), shard.name()));
+        return namesByHash;
     }
 }

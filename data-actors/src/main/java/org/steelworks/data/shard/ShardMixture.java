@@ -15,12 +15,12 @@ import org.steelworks.data.shard.format.InvalidShard;
  * A run's open shard sets, in recipe order. Reads are thread-safe. Call {@link #close} only after all reads have ended.
  */
 public final class ShardMixture implements AutoCloseable {
-    private final String key;
+    private final String recipeKey;
     private final List<ShardSource> sources;
     private final List<ShardSet> sets;
 
-    private ShardMixture(String key, List<ShardSource> sources, List<ShardSet> sets) {
-        this.key = key;
+    private ShardMixture(String recipeKey, List<ShardSource> sources, List<ShardSet> sets) {
+        this.recipeKey = recipeKey;
         this.sources = List.copyOf(sources);
         this.sets = List.copyOf(sets);
     }
@@ -28,19 +28,19 @@ public final class ShardMixture implements AutoCloseable {
     /**
      * Opens the sets, and hashes new or changed shards.
      *
-     * @param key the recipe key, for error messages
+     * @param recipeKey the recipe key, for error messages
      * @param sources the key's value, with at least one source
      * @throws InvalidShard if a shard is missing, changed or damaged, or has the wrong block length. The message names
      *     it.
      */
     public static ShardMixture open(
-            String key, List<ShardSource> sources, ShardSet.Expectation expectation, HashProgress progress)
+            String recipeKey, List<ShardSource> sources, ShardSet.Expectation expectation, HashProgress progress)
             throws IOException {
         List<ShardSet> sets = new ArrayList<>();
         for (ShardSource source : sources) {
             sets.add(ShardSet.open(List.of(Path.of(source.path())), expectation, progress));
         }
-        return new ShardMixture(key, sources, sets);
+        return new ShardMixture(recipeKey, sources, sets);
     }
 
     /**
@@ -52,7 +52,7 @@ public final class ShardMixture implements AutoCloseable {
     public ShardMixture with(int set, ShardSet added) {
         List<ShardSet> changed = new ArrayList<>(sets);
         changed.set(set, sets.get(set).with(added));
-        return new ShardMixture(key, sources, changed);
+        return new ShardMixture(recipeKey, sources, changed);
     }
 
     /**
@@ -60,9 +60,9 @@ public final class ShardMixture implements AutoCloseable {
      * mixture.
      */
     public ShardMixture with(int set, ShardOffer offer) {
-        boolean held = offer.shards().members().stream()
+        boolean alreadyPresent = offer.shards().members().stream()
                 .allMatch(member -> sets.get(set).contains(member.entry()));
-        if (held) {
+        if (alreadyPresent) {
             offer.close();
             return this;
         }
@@ -70,7 +70,7 @@ public final class ShardMixture implements AutoCloseable {
     }
 
     /** Lists the shards of each set. */
-    public List<List<ListedShard>> listed() {
+    public List<List<ListedShard>> listShards() {
         return sets.stream().map(ShardListing::of).toList();
     }
 
@@ -89,7 +89,7 @@ public final class ShardMixture implements AutoCloseable {
      *
      * @throws InvalidShard if a set has no samples or two shards have the same content. The message names them.
      */
-    public AppendRule.Accept begin() throws InvalidShard {
+    public AppendRule.Accept initialLedger() throws InvalidShard {
         List<AppendRule.Candidate> candidates = new ArrayList<>();
         for (int set = 0; set < sets.size(); set++) {
             for (ShardSet.Member member : sets.get(set).members()) {
@@ -98,7 +98,7 @@ public final class ShardMixture implements AutoCloseable {
                 candidates.add(new AppendRule.Candidate(set, name, member.entry()));
             }
             if (sets.get(set).members().isEmpty()) {
-                throw new InvalidShard(key + ": " + sources.get(set).path()
+                throw new InvalidShard(recipeKey + ": " + sources.get(set).path()
                         + " holds nothing but padding; leave it out, or pack text into it");
             }
         }
@@ -108,7 +108,7 @@ public final class ShardMixture implements AutoCloseable {
         if (decision instanceof AppendRule.Accept accept) {
             return accept;
         }
-        throw new InvalidShard(key + ": " + decision.reason());
+        throw new InvalidShard(recipeKey + ": " + decision.reason());
     }
 
     @Override

@@ -12,27 +12,27 @@ import org.steelworks.data.shard.format.InvalidShard;
  */
 public final class ShardOffer implements AutoCloseable {
     private final ShardSet shards;
-    private final List<PackedWith> packed;
+    private final List<PackedWith> packingSettings;
 
-    private ShardOffer(ShardSet shards, List<PackedWith> packed) {
+    private ShardOffer(ShardSet shards, List<PackedWith> packingSettings) {
         this.shards = shards;
-        this.packed = packed;
+        this.packingSettings = packingSettings;
     }
 
     /**
      * Opens the shards. Blocks on I/O.
      *
      * @param paths shard files or folders
-     * @param sets the run's initial paths
+     * @param initialPaths the run's initial paths
      * @throws InvalidShard if the shards are missing, damaged or empty, or are inside an unindexed folder of
-     *     {@code sets}
+     *     {@code initialPaths}
      */
-    public static ShardOffer open(List<Path> paths, List<Path> sets, ShardSet.Expectation expectation)
+    public static ShardOffer open(List<Path> paths, List<Path> initialPaths, ShardSet.Expectation expectation)
             throws IOException {
         ShardSet shards = ShardSet.open(paths, expectation);
         try {
             for (ShardSet.Member member : shards.members()) {
-                requireOutside(sets, member.shard().file());
+                requireOutside(initialPaths, member.shard().file());
             }
             if (shards.members().isEmpty()) {
                 throw new InvalidShard(paths + ": these shards hold nothing but padding; pack text into them");
@@ -45,8 +45,8 @@ public final class ShardOffer implements AutoCloseable {
     }
 
     /** Rejects a file inside an unindexed initial folder, because a restart would count it among the initial shards. */
-    private static void requireOutside(List<Path> sets, Path file) throws IOException {
-        for (Path folder : sets) {
+    private static void requireOutside(List<Path> initialPaths, Path file) throws IOException {
+        for (Path folder : initialPaths) {
             boolean unindexed = Files.isDirectory(folder) && !Files.exists(folder.resolve(ShardIndex.FILE));
             if (unindexed && file.toRealPath().startsWith(folder.toRealPath())) {
                 throw new InvalidShard(file + " lies in " + folder + ", whose shards the run began with: the next start"
@@ -56,13 +56,13 @@ public final class ShardOffer implements AutoCloseable {
     }
 
     /** Lists the shards in order. */
-    public List<ListedShard> listed() {
+    public List<ListedShard> listShards() {
         return ShardListing.of(shards);
     }
 
     /** The packing settings from the shards' indexes. */
-    public List<PackedWith> packed() {
-        return packed;
+    public List<PackedWith> packingSettings() {
+        return packingSettings;
     }
 
     /** Exposes the shards for a transfer of ownership. */

@@ -67,7 +67,7 @@ public final class ShardSet implements AutoCloseable {
         for (Path root : roots) {
             reader.add(root);
         }
-        return new ShardSet(reader.arranged(), reader.notes());
+        return new ShardSet(reader.orderedMembers(), reader.notes());
     }
 
     /** Returns a set with the other set's shards appended. The result owns all shards, so close neither input. */

@@ -13,12 +13,12 @@ import org.steelworks.data.shard.format.InvalidShard;
 
 /** Finds and opens the shards of a {@link ShardSet}. Shards without a cached digest are hashed in parallel. */
 final class ShardSetReader {
-    private static final String ENDING = ".bin";
+    private static final String EXTENSION = ".bin";
 
     private final ShardSet.Expectation expectation;
     private final DigestCache cache;
     private final HashProgress progress;
-    private final List<Found> found = new ArrayList<>();
+    private final List<Found> openedShards = new ArrayList<>();
 
     /** @param originalIdentity the MD5 by which Steel-LLM sorts shards, or empty if that order is not used */
     private record Found(ShardFile shard, long samples, String originalIdentity) {}
@@ -31,10 +31,10 @@ final class ShardSetReader {
 
     void add(Path root) throws IOException {
         boolean hasIndex = Files.isRegularFile(root.resolve(ShardIndex.FILE));
-        List<ShardIndex.Shard> listed = hasIndex ? indexed(root) : List.of();
+        List<ShardIndex.Shard> indexEntries = hasIndex ? readIndexEntries(root) : List.of();
         List<Path> files = hasIndex
-                ? listed.stream().map(shard -> root.resolve(shard.file())).toList()
-                : plainFiles(root);
+                ? indexEntries.stream().map(shard -> root.resolve(shard.file())).toList()
+                : findUnindexedShards(root);
         List<DigestCache.Entry> entries = ParallelFiles.map(files.size(), i -> entry(files.get(i)));
         progress.begin(
                 root,
@@ -42,27 +42,27 @@ final class ShardSetReader {
                         .filter(entry -> !entry.isHashed())
                         .mapToLong(entry -> entry.stamp().bytes())
                         .sum());
-        found.addAll(ParallelFiles.map(files.size(), i -> open(entries.get(i), hasIndex ? listed.get(i) : null)));
+        openedShards.addAll(ParallelFiles.map(files.size(), i -> open(entries.get(i), hasIndex ? indexEntries.get(i) : null)));
     }
 
     private DigestCache.Entry entry(Path file) throws IOException {
         try {
             return cache.entry(file);
         } catch (NoSuchFileException e) {
-            throw ShardFile.missing(file, e);
+            throw ShardFile.missingFileError(file, e);
         }
     }
 
     List<String> notes() {
-        return found.stream()
+        return openedShards.stream()
                 .filter(candidate -> candidate.samples() == 0)
                 .map(candidate -> name(candidate.shard().file()) + " holds nothing but padding and was skipped")
                 .toList();
     }
 
-    List<ShardSet.Member> arranged() {
-        Stream<Found> used = found.stream().filter(candidate -> candidate.samples() != 0);
-        if (everyBlock()) {
+    List<ShardSet.Member> orderedMembers() {
+        Stream<Found> used = openedShards.stream().filter(candidate -> candidate.samples() != 0);
+        if (usesSteelLlmOrder()) {
             used = used.sorted(Comparator.comparing(Found::originalIdentity)
                     .thenComparing(candidate -> candidate.shard().file().toString()));
         }
@@ -73,11 +73,11 @@ final class ShardSetReader {
                 .toList();
     }
 
-    private boolean everyBlock() {
+    private boolean usesSteelLlmOrder() {
         return expectation.arrangement() == ShardSet.Arrangement.AS_ORIGINAL;
     }
 
-    private List<ShardIndex.Shard> indexed(Path folder) throws IOException {
+    private List<ShardIndex.Shard> readIndexEntries(Path folder) throws IOException {
         ShardIndex index = ShardIndex.read(folder);
         if (index.blockLength() != expectation.blockLength()) {
             throw new InvalidShard(folder.resolve(ShardIndex.FILE) + ": these shards are packed in blocks of "
@@ -88,32 +88,32 @@ final class ShardSetReader {
         return index.shards();
     }
 
-    /** @param listed the shard's index entry, or null if there is no index */
-    private Found open(DigestCache.Entry entry, ShardIndex.Shard listed) throws IOException {
-        ShardFile shard = ShardFile.open(entry, expectation.blockLength(), progress::hashed);
-        if (listed != null && !shard.sha256().equals(listed.sha256())) {
+    /** @param indexEntry the shard's index entry, or null if there is no index */
+    private Found open(DigestCache.Entry entry, ShardIndex.Shard indexEntry) throws IOException {
+        ShardFile shard = ShardFile.open(entry, expectation.blockLength(), progress::addHashedBytes);
+        if (indexEntry != null && !shard.sha256().equals(indexEntry.sha256())) {
             throw new InvalidShard(
                     shard.file() + ": its content has sha256 " + shard.sha256() + ", but the index beside it says "
-                            + listed.sha256() + ": it was changed after packing; copy it again or pack the text again");
+                            + indexEntry.sha256() + ": it was changed after packing; copy it again or pack the text again");
         }
-        Found opened = everyBlock()
-                ? new Found(shard, shard.blocks(), entry.fact("md5", () -> FileDigest.originalIdentity(shard.file())))
-                : new Found(shard, filledBlocks(entry, shard, listed), "");
+        Found opened = usesSteelLlmOrder()
+                ? new Found(shard, shard.blocks(), entry.getOrCompute("md5", () -> FileDigest.steelLlmSortKey(shard.file())))
+                : new Found(shard, nonPaddingBlocks(entry, shard, indexEntry), "");
         entry.save();
         return opened;
     }
 
-    private long filledBlocks(DigestCache.Entry entry, ShardFile shard, ShardIndex.Shard listed) throws IOException {
+    private long nonPaddingBlocks(DigestCache.Entry entry, ShardFile shard, ShardIndex.Shard indexEntry) throws IOException {
         int length = expectation.blockLength();
-        if (listed != null) {
-            return (listed.tokens() + length - 1) / length;
+        if (indexEntry != null) {
+            return (indexEntry.tokens() + length - 1) / length;
         }
         int pad = expectation.padId();
         return Long.parseLong(
-                entry.fact("filled:" + length + ":" + pad, () -> Long.toString(shard.blocksBeforePadding(pad))));
+                entry.getOrCompute("filled:" + length + ":" + pad, () -> Long.toString(shard.blocksBeforePadding(pad))));
     }
 
-    private static List<Path> plainFiles(Path root) throws IOException {
+    private static List<Path> findUnindexedShards(Path root) throws IOException {
         if (Files.isRegularFile(root)) {
             return List.of(root);
         }
@@ -122,11 +122,11 @@ final class ShardSetReader {
                     root + ": there is no such file or folder; put the shards back, or correct the path");
         }
         try (Stream<Path> files = Files.walk(root, 2)) {
-            List<Path> shards = files.filter(f -> f.toString().endsWith(ENDING) && Files.isRegularFile(f))
+            List<Path> shards = files.filter(f -> f.toString().endsWith(EXTENSION) && Files.isRegularFile(f))
                     .sorted(Comparator.comparing(Path::toString))
                     .toList();
             if (shards.isEmpty()) {
-                throw new InvalidShard(root + ": holds neither " + ShardIndex.FILE + " nor " + ENDING
+                throw new InvalidShard(root + ": holds neither " + ShardIndex.FILE + " nor " + EXTENSION
                         + " files; pack text into it with: steel pack --in … --tokenizer … --out " + root);
             }
             return shards;

@@ -30,7 +30,7 @@ public final class ShardWriter implements Packer.Shards, AutoCloseable {
     /** A shard whose file is complete. {@code tokens} does not count padding. */
     public record Sealed(Path file, ShardHeader header, long blocks, long tokens) {
         /** Hashes the file and returns its index entry. Thread-safe. */
-        public ShardIndex.Shard hashed() throws IOException {
+        public ShardIndex.Shard toIndexEntry() throws IOException {
             return new ShardIndex.Shard(file.getFileName().toString(), FileDigest.sha256(file), header, blocks, tokens);
         }
     }
@@ -40,12 +40,12 @@ public final class ShardWriter implements Packer.Shards, AutoCloseable {
     private final Format format;
     private final List<Sealed> sealed = new ArrayList<>();
     private final TokenOutput output;
-    private int current;
+    private int shardIndex;
     private FileChannel channel;
 
-    /** @param first number of the first shard to write */
-    public ShardWriter(Path folder, String prefix, Format format, int first) {
-        this.current = first;
+    /** @param firstShardIndex number of the first shard to write */
+    public ShardWriter(Path folder, String prefix, Format format, int firstShardIndex) {
+        this.shardIndex = firstShardIndex;
         this.folder = folder;
         this.prefix = prefix;
         this.format = format;
@@ -65,20 +65,20 @@ public final class ShardWriter implements Packer.Shards, AutoCloseable {
             openIfNeeded();
             output.write(ids, from, to);
         } catch (IOException e) {
-            throw failed(e);
+            throw writeError(e);
         }
     }
 
     @Override
-    public void seal(long used) {
+    public void seal(long usedTokens) {
         try {
             openIfNeeded();
-            boolean cut = format.fit() && current == 0 && used < format.elements();
-            long whole = (used + format.blockLength() - 1) / format.blockLength() * format.blockLength();
-            long elements = cut ? whole : format.elements();
-            int[] padding = new int[(int) Math.min(elements - used, PADDING_TOKENS)];
+            boolean shrink = format.fit() && shardIndex == 0 && usedTokens < format.elements();
+            long roundedUpTokens = (usedTokens + format.blockLength() - 1) / format.blockLength() * format.blockLength();
+            long elements = shrink ? roundedUpTokens : format.elements();
+            int[] padding = new int[(int) Math.min(elements - usedTokens, PADDING_TOKENS)];
             Arrays.fill(padding, format.padId());
-            for (long left = elements - used; left > 0; left -= padding.length) {
+            for (long left = elements - usedTokens; left > 0; left -= padding.length) {
                 tokens(padding, 0, (int) Math.min(left, padding.length));
             }
             output.flush();
@@ -86,32 +86,32 @@ public final class ShardWriter implements Packer.Shards, AutoCloseable {
             Disk.write(channel, header.encode());
             channel.close();
             channel = null;
-            sealed.add(new Sealed(folder.resolve(name(current)), header, elements / format.blockLength(), used));
-            current++;
+            sealed.add(new Sealed(folder.resolve(name(shardIndex)), header, elements / format.blockLength(), usedTokens));
+            shardIndex++;
         } catch (IOException e) {
-            throw failed(e);
+            throw writeError(e);
         }
     }
 
     /**
      * Creates a writer for the provenance sidecars of these shards.
      *
-     * @param end the EOS token ID
+     * @param eosTokenId the EOS token ID
      */
-    public SourceWriter sources(int end) {
-        return new SourceWriter(number -> folder.resolve(name((int) number)), format.elements(), end, current);
+    public SourceWriter newSourceWriter(int eosTokenId) {
+        return new SourceWriter(number -> folder.resolve(name((int) number)), format.elements(), eosTokenId, shardIndex);
     }
 
     /** Ends the series, and deletes a last shard that was not sealed. */
     public void finish() throws IOException {
         close();
-        Files.deleteIfExists(folder.resolve(name(current)));
+        Files.deleteIfExists(folder.resolve(name(shardIndex)));
     }
 
     private void openIfNeeded() throws IOException {
         if (channel == null) {
             channel = FileChannel.open(
-                    folder.resolve(name(current)), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+                    folder.resolve(name(shardIndex)), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
             output.begin(channel, ShardHeader.BYTES);
         }
     }
@@ -121,12 +121,12 @@ public final class ShardWriter implements Packer.Shards, AutoCloseable {
     }
 
     /** Creates the exception for a failed write to the current shard. */
-    public UncheckedIOException failed(IOException e) {
-        return new UncheckedIOException(unwritable(folder.resolve(name(current)), e));
+    public UncheckedIOException writeError(IOException e) {
+        return new UncheckedIOException(fileWriteError(folder.resolve(name(shardIndex)), e));
     }
 
     /** Creates the exception for a failed write to any output file of a packing job. */
-    public static IOException unwritable(Path path, IOException e) {
+    public static IOException fileWriteError(Path path, IOException e) {
         return new IOException(
                 path + ": cannot be written (" + e.getMessage()
                         + "); make room or choose another folder, then pack again",

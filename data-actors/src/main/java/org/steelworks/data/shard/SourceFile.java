@@ -51,24 +51,24 @@ public final class SourceFile {
         long from = block * shard.blockLength();
         long to = from + shard.blockLength();
         List<Entry> entries = new ArrayList<>();
-        int end = -1;
+        int eosTokenId = -1;
         try (InputStream in = new GZIPInputStream(Files.newInputStream(file));
                 MappingIterator<JsonNode> lines = JSON.readerFor(JsonNode.class).readValues(JSON.createParser(in))) {
             String name = "";
-            long token = 0;
+            long tokenPosition = 0;
             long record = 0;
-            while (token < to && lines.hasNextValue()) {
+            while (tokenPosition < to && lines.hasNextValue()) {
                 JsonNode line = lines.nextValue();
-                end = line.path("end").asInt(end);
+                eosTokenId = line.path("end").asInt(eosTokenId);
                 name = line.path("file").asText(name);
                 if (line.isArray()) {
-                    token += line.path(0).asLong();
+                    tokenPosition += line.path(0).asLong();
                     record += line.path(1).asLong();
-                    if (token <= from) {
+                    if (tokenPosition <= from) {
                         entries.clear();
                     }
                     entries.add(new Entry(
-                            token, new Source(name, record), line.path(2).asInt()));
+                            tokenPosition, new Source(name, record), line.path(2).asInt()));
                 }
             }
         } catch (IOException e) {
@@ -79,11 +79,11 @@ public final class SourceFile {
         List<Source> sources = new ArrayList<>();
         for (Entry entry : entries) {
             if (entry.token() < to) {
-                int last = entry.count() - 1;
+                int maxRecordIndex = entry.count() - 1;
                 long start = Math.max(0, entry.token());
-                int skipped = last == 0 ? 0 : Math.min(last, count(shard, end, start, from));
-                int reached = last == 0 ? 0 : Math.min(last, count(shard, end, start, to - 1));
-                for (int i = skipped; i <= reached; i++) {
+                int firstRecordIndex = maxRecordIndex == 0 ? 0 : Math.min(maxRecordIndex, count(shard, eosTokenId, start, from));
+                int lastRecordIndex = maxRecordIndex == 0 ? 0 : Math.min(maxRecordIndex, count(shard, eosTokenId, start, to - 1));
+                for (int i = firstRecordIndex; i <= lastRecordIndex; i++) {
                     sources.add(new Source(entry.first().file(), entry.first().record() + i));
                 }
             }
@@ -95,11 +95,11 @@ public final class SourceFile {
     private static int count(ShardFile shard, int token, long from, long to) throws IOException {
         int[] ids = new int[shard.blockLength()];
         int count = 0;
-        for (long at = from; at < to; at++) {
-            if (at == from || at % ids.length == 0) {
-                shard.read(at / ids.length, ids, 0);
+        for (long position = from; position < to; position++) {
+            if (position == from || position % ids.length == 0) {
+                shard.read(position / ids.length, ids, 0);
             }
-            count += ids[(int) (at % ids.length)] == token ? 1 : 0;
+            count += ids[(int) (position % ids.length)] == token ? 1 : 0;
         }
         return count;
     }

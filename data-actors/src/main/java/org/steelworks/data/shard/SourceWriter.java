@@ -18,42 +18,42 @@ public final class SourceWriter implements Closeable {
     /** Short documents share an entry until it has this many tokens. That keeps the file under 2 % of its shard. */
     private static final int ENTRY_TOKENS = 1024;
 
-    private final LongFunction<Path> shards;
+    private final LongFunction<Path> shardPath;
     private final long shardTokens;
-    private final int end;
+    private final int eosTokenId;
     private final long firstShard;
     private Writer out;
     private long shard = -1;
 
     private String file;
-    private long writtenToken;
-    private long writtenRecord;
+    private long previousTokenOffset;
+    private long previousRecord;
 
     // the entry that is not written yet
-    private long token;
-    private long record;
-    private int count;
-    private boolean shareable;
+    private long entryTokenOffset;
+    private long entryFirstRecord;
+    private int entryRecordCount;
+    private boolean canExtendEntry;
 
     /**
-     * @param shards maps a shard index to the shard's path
-     * @param end the EOS token ID
+     * @param shardPath maps a shard index to the shard's path
+     * @param eosTokenId the EOS token ID
      * @param firstShard the first shard to write a sidecar for. Earlier shards already have one.
      */
-    SourceWriter(LongFunction<Path> shards, long shardTokens, int end, long firstShard) {
+    SourceWriter(LongFunction<Path> shardPath, long shardTokens, int eosTokenId, long firstShard) {
         this.firstShard = firstShard;
-        this.shards = shards;
+        this.shardPath = shardPath;
         this.shardTokens = shardTokens;
-        this.end = end;
+        this.eosTokenId = eosTokenId;
     }
 
     /** Returns whether the document ends with EOS and contains no other EOS token. */
-    public static boolean isDelimited(int[] tokens, int end) {
-        int firstEnd = 0;
-        while (firstEnd < tokens.length && tokens[firstEnd] != end) {
-            firstEnd++;
+    public static boolean isDelimited(int[] tokens, int eosTokenId) {
+        int firstEosIndex = 0;
+        while (firstEosIndex < tokens.length && tokens[firstEosIndex] != eosTokenId) {
+            firstEosIndex++;
         }
-        return firstEnd == tokens.length - 1;
+        return firstEosIndex == tokens.length - 1;
     }
 
     /** Records the source of a fine-tuning example in the row that contains this token position. */
@@ -69,14 +69,14 @@ public final class SourceWriter implements Closeable {
      */
     public void add(SourceFile.Source source, long position, long tokens, boolean delimited) throws IOException {
         long first = Math.max(firstShard, position / shardTokens);
-        for (long number = first; number <= (position + tokens - 1) / shardTokens; number++) {
-            if (number != shard) {
-                begin(number);
+        for (long shardIndex = first; shardIndex <= (position + tokens - 1) / shardTokens; shardIndex++) {
+            if (shardIndex != shard) {
+                begin(shardIndex);
             }
-            long at = Math.max(0, position - number * shardTokens);
+            long offsetInShard = Math.max(0, position - shardIndex * shardTokens);
             boolean sameFile = source.file().equals(file);
-            if (shareable && delimited && sameFile && source.record() == record + count && at - token < ENTRY_TOKENS) {
-                count++;
+            if (canExtendEntry && delimited && sameFile && source.record() == entryFirstRecord + entryRecordCount && offsetInShard - entryTokenOffset < ENTRY_TOKENS) {
+                entryRecordCount++;
                 continue;
             }
             writeEntry();
@@ -84,39 +84,39 @@ public final class SourceWriter implements Closeable {
                 file = source.file();
                 out.write(JsonNodeFactory.instance.objectNode().put("file", file) + "\n");
             }
-            token = at;
-            record = source.record();
-            count = 1;
-            shareable = delimited;
+            entryTokenOffset = offsetInShard;
+            entryFirstRecord = source.record();
+            entryRecordCount = 1;
+            canExtendEntry = delimited;
         }
     }
 
-    private void begin(long number) throws IOException {
+    private void begin(long shardIndex) throws IOException {
         close();
         out = new BufferedWriter(new OutputStreamWriter(
-                new GZIPOutputStream(Files.newOutputStream(SourceFile.of(shards.apply(number)))),
+                new GZIPOutputStream(Files.newOutputStream(SourceFile.of(shardPath.apply(shardIndex)))),
                 StandardCharsets.UTF_8));
-        out.write("{\"end\":" + end + "}\n");
-        shard = number;
+        out.write("{\"end\":" + eosTokenId + "}\n");
+        shard = shardIndex;
         file = null;
-        writtenToken = 0;
-        writtenRecord = 0;
+        previousTokenOffset = 0;
+        previousRecord = 0;
     }
 
     private void writeEntry() throws IOException {
-        if (count > 0) {
-            out.write("[" + (token - writtenToken) + "," + (record - writtenRecord) + "," + count + "]\n");
-            writtenToken = token;
-            writtenRecord = record;
-            count = 0;
+        if (entryRecordCount > 0) {
+            out.write("[" + (entryTokenOffset - previousTokenOffset) + "," + (entryFirstRecord - previousRecord) + "," + entryRecordCount + "]\n");
+            previousTokenOffset = entryTokenOffset;
+            previousRecord = entryFirstRecord;
+            entryRecordCount = 0;
         }
     }
 
     /** Closes the last sidecar, and deletes it if its shard was discarded. Call this after the last shard is sealed. */
     public void finish() throws IOException {
         close();
-        if (shard >= 0 && !Files.exists(shards.apply(shard))) {
-            Files.delete(SourceFile.of(shards.apply(shard)));
+        if (shard >= 0 && !Files.exists(shardPath.apply(shard))) {
+            Files.delete(SourceFile.of(shardPath.apply(shard)));
         }
     }
 

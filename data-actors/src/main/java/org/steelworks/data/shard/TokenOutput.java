@@ -24,9 +24,9 @@ final class TokenOutput implements AutoCloseable {
 
     private final TokenType type;
     private final ExecutorService threads = Executors.newFixedThreadPool(BUFFERS, Daemons.named("shard-write"));
-    private final Deque<Future<int[]>> writing = new ArrayDeque<>();
+    private final Deque<Future<int[]>> pendingWrites = new ArrayDeque<>();
     private int[] buffer = new int[BUFFER_TOKENS];
-    private int used;
+    private int bufferedTokens;
     private FileChannel file;
     private long position;
 
@@ -43,13 +43,13 @@ final class TokenOutput implements AutoCloseable {
     void write(int[] ids, int from, int to) throws IOException {
         int at = from;
         while (at < to) {
-            int count = Math.min(to - at, buffer.length - used);
-            System.arraycopy(ids, at, buffer, used, count);
+            int count = Math.min(to - at, buffer.length - bufferedTokens);
+            System.arraycopy(ids, at, buffer, bufferedTokens, count);
             at += count;
-            used += count;
-            if (used == buffer.length) {
+            bufferedTokens += count;
+            if (bufferedTokens == buffer.length) {
                 submit();
-                buffer = writing.size() < BUFFERS ? new int[BUFFER_TOKENS] : awaitOldest();
+                buffer = pendingWrites.size() < BUFFERS ? new int[BUFFER_TOKENS] : awaitOldest();
             }
         }
     }
@@ -57,7 +57,7 @@ final class TokenOutput implements AutoCloseable {
     /** Blocks until all buffered tokens are written. */
     void flush() throws IOException {
         submit();
-        while (!writing.isEmpty()) {
+        while (!pendingWrites.isEmpty()) {
             buffer = awaitOldest();
         }
     }
@@ -65,9 +65,9 @@ final class TokenOutput implements AutoCloseable {
     private void submit() {
         FileChannel target = file;
         int[] ids = buffer;
-        int count = used;
+        int count = bufferedTokens;
         long start = position;
-        writing.add(threads.submit(() -> {
+        pendingWrites.add(threads.submit(() -> {
             ByteBuffer bytes = ByteBuffer.allocate(count * type.bytes()).order(ByteOrder.LITTLE_ENDIAN);
             for (int i = 0; i < count; i++) {
                 type.put(bytes, ids[i]);
@@ -79,12 +79,12 @@ final class TokenOutput implements AutoCloseable {
             return ids;
         }));
         position += (long) count * type.bytes();
-        used = 0;
+        bufferedTokens = 0;
     }
 
     private int[] awaitOldest() throws IOException {
         try {
-            return writing.remove().get();
+            return pendingWrites.remove().get();
         } catch (ExecutionException e) {
             throw new IOException(e.getCause().getMessage(), e.getCause());
         } catch (InterruptedException e) {

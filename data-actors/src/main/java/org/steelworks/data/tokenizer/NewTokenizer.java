@@ -22,7 +22,7 @@ public final class NewTokenizer {
     private NewTokenizer() {}
 
     /** How many special tokens follow the learned ones. */
-    public static int specialTokens() {
+    public static int specialTokenCount() {
         return SPECIAL.size();
     }
 
@@ -40,12 +40,12 @@ public final class NewTokenizer {
         ArrayNode added = TokenizerFolder.JSON.createArrayNode();
         for (String special : SPECIAL) {
             ObjectNode token = TokenizerFolder.JSON.createObjectNode().put("content", special);
-            added.add(BpeDefinition.added(tokens.size() + added.size(), token.put("special", true)));
+            added.add(BpeDefinition.addedTokenJson(tokens.size() + added.size(), token.put("special", true)));
         }
         Files.createDirectories(folder);
-        ObjectNode frame = BpeDefinition.frame(true, false, added);
+        ObjectNode baseJson = BpeDefinition.skeleton(true, false, added);
         try (OutputStream out = Files.newOutputStream(folder.resolve(TokenizerFolder.TOKENIZER_JSON))) {
-            new TokenizerDefinition(frame, vocabulary, merges).write(frame, out);
+            new TokenizerDefinition(baseJson, vocabulary, merges).write(baseJson, out);
         }
         Files.write(folder.resolve(CONFIG), Resources.bytes(NewTokenizer.class, "/quickstart/tokenizer/" + CONFIG));
     }

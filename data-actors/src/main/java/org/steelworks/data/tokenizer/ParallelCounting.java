@@ -57,9 +57,9 @@ final class ParallelCounting implements AutoCloseable {
         }
     }
 
-    private static void await(Future<?> counted) {
+    private static void await(Future<?> future) {
         try {
-            counted.get();
+            future.get();
         } catch (ExecutionException e) {
             throw new IllegalStateException("the words of a text could not be counted: " + e.getCause(), e.getCause());
         } catch (InterruptedException e) {

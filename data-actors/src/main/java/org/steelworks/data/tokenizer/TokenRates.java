@@ -57,7 +57,7 @@ public final class TokenRates {
     }
 
     private void add(String text) {
-        Sum sum = sums.computeIfAbsent(WritingSystem.of(text), writing -> new Sum(tokenizers.size()));
+        Sum sum = sums.computeIfAbsent(WritingSystem.of(text), writingSystem -> new Sum(tokenizers.size()));
         if (sum.characters >= MAX_CHARACTERS || Tokenizer.unpairedSurrogate(text) >= 0) {
             return;
         }
@@ -70,8 +70,8 @@ public final class TokenRates {
 
     private List<Rate> list() {
         List<Rate> rates = new ArrayList<>();
-        sums.forEach((writing, sum) -> rates.add(new Rate(
-                writing,
+        sums.forEach((writingSystem, sum) -> rates.add(new Rate(
+                writingSystem,
                 sum.documents,
                 sum.characters,
                 Arrays.stream(sum.tokens).boxed().toList())));

@@ -30,10 +30,10 @@ public final class TokenizerTraining {
     public record Spec(List<Path> in, Path out, int size, long minFrequency, int threads) {
         public Spec {
             in = List.copyOf(in);
-            int minSize = BYTE_TOKENS + NewTokenizer.specialTokens();
+            int minSize = BYTE_TOKENS + NewTokenizer.specialTokenCount();
             if (size < minSize || size > ByteLevelBpe.MAX_IDS) {
                 throw new IllegalArgumentException("--vocab-size " + size + ": a tokenizer of this kind has at least "
-                        + minSize + " tokens (256 bytes and " + NewTokenizer.specialTokens()
+                        + minSize + " tokens (256 bytes and " + NewTokenizer.specialTokenCount()
                         + " special tokens) and at most "
                         + ByteLevelBpe.MAX_IDS);
             }
@@ -74,8 +74,8 @@ public final class TokenizerTraining {
                     spec.out() + ": there is a tokenizer already; name another folder, or delete it first");
         }
         DocumentTexts texts = DocumentTexts.in(spec.in());
-        long memory = Runtime.getRuntime().maxMemory() / MEMORY_PER_BYTE;
-        WordCounts words = new WordCounts(Math.min(MAX_WORD_BYTES, memory));
+        long heapLimitedWordBytes = Runtime.getRuntime().maxMemory() / MEMORY_PER_BYTE;
+        WordCounts words = new WordCounts(Math.min(MAX_WORD_BYTES, heapLimitedWordBytes));
         try (ParallelCounting counting = new ParallelCounting(words, spec.threads())) {
             texts.forEach(counting::add, progress::reading);
             counting.finish();
@@ -87,14 +87,14 @@ public final class TokenizerTraining {
                             : "; the first rejected input: "
                                     + texts.firstRejects().get(0)));
         }
-        int learned = spec.size() - NewTokenizer.specialTokens();
+        int maxLearnedTokens = spec.size() - NewTokenizer.specialTokenCount();
         LearnedMerges merges =
-                MergeSearch.run(words, learned, spec.minFrequency(), tokens -> progress.merging(tokens, learned));
+                MergeSearch.run(words, maxLearnedTokens, spec.minFrequency(), tokens -> progress.merging(tokens, maxLearnedTokens));
         NewTokenizer.write(spec.out(), merges.tokens(), merges.merges());
         return new Outcome(
                 words.documents(),
-                words.counted(),
-                merges.tokens().size() + NewTokenizer.specialTokens(),
+                words.sampledDocuments(),
+                merges.tokens().size() + NewTokenizer.specialTokenCount(),
                 texts.rejected(),
                 texts.firstRejects());
     }

@@ -57,8 +57,8 @@ final class OperatorVectorsTest {
             strings = {"{}", "{num_bands: null, num_rows_per_band: null}", "{num_bands: 25, num_rows_per_band: 10}"})
     void shouldChooseTheBandsOfDataJuicer(String parameters) {
         MinHashDeduplicator minHash = (MinHashDeduplicator) Cases.operator("document_minhash_deduplicator", parameters);
-        assertThat(minHash.bands().count()).isEqualTo(25);
-        assertThat(minHash.bands().rows()).isEqualTo(10);
+        assertThat(minHash.bands().bandCount()).isEqualTo(25);
+        assertThat(minHash.bands().rowsPerBand()).isEqualTo(10);
     }
 
     @ParameterizedTest

@@ -126,7 +126,7 @@ class FeedAgentTest {
 
     /** Returns the initial data ledger for these shards. */
     static DataLedger ledger(RunShards shards) {
-        return new DataRecord(shards.listing().sets(), List.of()).firstLedger(List.of(1.0));
+        return new DataRecord(shards.listing().sets(), List.of()).initialLedger(List.of(1.0));
     }
 
     private void serve(RunShards shards, long generation, FakeFeedWorker... members) {
@@ -299,7 +299,7 @@ class FeedAgentTest {
         worker.request(RUN, 1, 0, new LeafRange(2, 2), 1, Long.MAX_VALUE);
         fetch(worker, 1, 0, new LeafRange(0, 1), 5, 6);
 
-        assertThat(agent.counters().get(Counter.SENSELESS)).isEqualTo(2);
+        assertThat(agent.counters().get(Counter.MALFORMED)).isEqualTo(2);
         assertThat(worker.arrivals()).extracting(FrameKey::step).containsOnly(5L);
     }
 

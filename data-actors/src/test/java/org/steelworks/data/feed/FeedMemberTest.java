@@ -16,7 +16,7 @@ class FeedMemberTest {
         member.request(new LeafRequest(2, 5));
         member.request(new LeafRequest(2, 4));
         assertThat(member.next()).isEqualTo(new LeafRequest(2, 4));
-        member.begin(new LeafRequest(2, 4));
+        member.markInFlight(new LeafRequest(2, 4));
         assertThat(member.next()).isEqualTo(new LeafRequest(2, 5));
         member.requeue(new LeafRequest(2, 4));
         assertThat(member.next()).isEqualTo(new LeafRequest(2, 4));
@@ -26,10 +26,10 @@ class FeedMemberTest {
     void shouldIgnoreRepeatedRequestsUntilTheLeafIsSent() {
         assertThat(member.request(new LeafRequest(1, 0))).isEqualTo(EnqueueResult.WAITS);
         assertThat(member.request(new LeafRequest(1, 0))).isEqualTo(EnqueueResult.REPEATED);
-        member.begin(new LeafRequest(1, 0));
+        member.markInFlight(new LeafRequest(1, 0));
         assertThat(member.request(new LeafRequest(1, 0))).isEqualTo(EnqueueResult.REPEATED);
         assertThat(member.waiting()).isZero();
-        member.end(new LeafRequest(1, 0));
+        member.markDone(new LeafRequest(1, 0));
         assertThat(member.request(new LeafRequest(1, 0))).isEqualTo(EnqueueResult.WAITS);
     }
 
@@ -43,7 +43,7 @@ class FeedMemberTest {
         assertThat(member.waiting()).isEqualTo(3);
         for (int step = 6; step <= 8; step++) {
             assertThat(member.next()).isEqualTo(new LeafRequest(step, 0));
-            member.begin(member.next());
+            member.markInFlight(member.next());
         }
         assertThat(member.next()).isNull();
     }

@@ -73,7 +73,7 @@ class LongListingTest {
             shards.add(
                     new ListedShard(name, new ShardEntry(HexFormat.of().formatHex(hash), 1 + random.nextInt(100_000))));
         }
-        assertThat(ListingRule.refusal(List.of(shards))).isEmpty();
+        assertThat(ListingRule.sizeError(List.of(shards))).isEmpty();
         ShardRequest request = new ShardRequest(
                 RUN,
                 List.of(new DataSpec.ShardSource("/shards", 1)),

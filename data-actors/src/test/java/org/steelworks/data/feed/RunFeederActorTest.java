@@ -274,7 +274,7 @@ class RunFeederActorTest {
         List<Integer> first = new ArrayList<>();
         RunShards reference = RunShards.open(request(), copies);
         for (ShardRequest.Added more : added) {
-            reference = reference.with(more.set(), reference.offer(more));
+            reference = reference.with(more.set(), reference.candidateShards(more));
         }
         try (RunShards opened = reference) {
             BlockSource source = opened.source(ledger);
@@ -323,7 +323,7 @@ class RunFeederActorTest {
         new Node("data-3", true).withShards();
         ActorRef<RunFeeder.Command> feeder = feeder(coordinatorNode, request());
         RunFeeder.Ready ready = next(RunFeeder.Ready.class);
-        DataLedger ledger = record(ready.listing()).firstLedger(List.of(1.0));
+        DataLedger ledger = record(ready.listing()).initialLedger(List.of(1.0));
         List<Integer> trained = new ArrayList<>();
         Endpoint feed = ready.source().endpoint();
         assertThat(ready.source().own()).isFalse();
@@ -373,7 +373,7 @@ class RunFeederActorTest {
         RunFeeder.Ready ready = next(RunFeeder.Ready.class);
         assertThat(ready.source().own()).isTrue();
         assertThat(nodeOf(ready.source())).isSameAs(coordinatorNode);
-        DataLedger ledger = record(ready.listing()).firstLedger(List.of(1.0));
+        DataLedger ledger = record(ready.listing()).initialLedger(List.of(1.0));
         serve(feeder, 1, ready.source().endpoint(), ledger);
         assertThat(step(1, 1)).isEqualTo(undisturbed(coordinatorNode, ledger, 1));
     }
@@ -538,8 +538,8 @@ class RunFeederActorTest {
     private List<ListedShard> offered(Node node, ShardRequest.Added more) throws IOException {
         ShardCopies copies = new ShardCopies(List.of(new ShardCopies.Copy(corpus(), node.copy())));
         try (RunShards opened = RunShards.open(request(), copies);
-                ShardOffer offer = opened.offer(more)) {
-            return offer.listed();
+                ShardOffer offer = opened.candidateShards(more)) {
+            return offer.listShards();
         }
     }
 

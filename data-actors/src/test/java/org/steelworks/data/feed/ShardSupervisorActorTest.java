@@ -100,7 +100,7 @@ class ShardSupervisorActorTest {
 
     /** Returns the initial data ledger for the opened shards. */
     private static DataLedger ledger(ShardSupervisor.Opened opened) {
-        return record(opened).firstLedger(List.of(1.0));
+        return record(opened).initialLedger(List.of(1.0));
     }
 
     private static DataRecord record(ShardSupervisor.Opened opened) {

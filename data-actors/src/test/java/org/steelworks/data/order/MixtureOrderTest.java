@@ -33,7 +33,7 @@ class MixtureOrderTest {
         assertThat(samples(SampleOrder.permuted(SEED, one), 0, 16))
                 .as("the vector of docs/internals/sample-order.md")
                 .containsExactly(9L, 5L, 3L, 7L, 6L, 4L, 8L, 12L, 15L, 10L, 13L, 14L, 11L, 2L, 0L, 1L);
-        assertThat(samples(SampleOrder.original(SEED, one), 0, 16))
+        assertThat(samples(SampleOrder.steelLlm(SEED, one), 0, 16))
                 .as("NumPy's permutation")
                 .containsExactly(7L, 0L, 2L, 5L, 13L, 14L, 4L, 9L, 15L, 3L, 11L, 8L, 12L, 1L, 10L, 6L);
     }
@@ -130,7 +130,7 @@ class MixtureOrderTest {
         Random random = new Random(seed);
         DataLedger ledger = ledger(List.of(7L, 3L, 5L), 11, 4, 25);
         List<Function<DataLedger, SampleOrder>> kinds = new ArrayList<>(exact());
-        kinds.add(l -> SampleOrder.original(SEED, l));
+        kinds.add(l -> SampleOrder.steelLlm(SEED, l));
         for (Function<DataLedger, SampleOrder> kind : kinds) {
             List<Long> forward = samples(kind.apply(ledger), 0, 300);
             List<Integer> positions = new ArrayList<>();
@@ -289,7 +289,7 @@ class MixtureOrderTest {
 
     @Test
     void shouldRejectWeightChangesInSteelLlmsOrder() {
-        assertThatThrownBy(() -> SampleOrder.original(SEED, mixed(ledger(List.of(1L, 2L), 6, 10), 7, 1, 1)))
+        assertThatThrownBy(() -> SampleOrder.steelLlm(SEED, mixed(ledger(List.of(1L, 2L), 6, 10), 7, 1, 1)))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("changed after sample 7");
     }
@@ -307,13 +307,13 @@ class MixtureOrderTest {
     @Test
     void shouldOrderEachSetLikeSteelLlm() {
         DataLedger ledger = ledger(List.of(7L, 3L), 16, 8);
-        List<Long> all = samples(SampleOrder.original(SEED, ledger), 0, 200);
+        List<Long> all = samples(SampleOrder.steelLlm(SEED, ledger), 0, 200);
         assertThat(of(all, 0, 16).subList(0, 16))
-                .isEqualTo(samples(SampleOrder.original(SEED, ledger(List.of(1L), 16)), 0, 16));
+                .isEqualTo(samples(SampleOrder.steelLlm(SEED, ledger(List.of(1L), 16)), 0, 16));
         assertThat(of(all, 16, 24).subList(0, 16))
                 .as("NumPy's two permutations of 8 from one generator")
                 .containsExactly(23L, 21L, 19L, 16L, 20L, 17L, 18L, 22L, 21L, 18L, 17L, 16L, 20L, 23L, 22L, 19L);
-        SampleOrder far = SampleOrder.original(SEED, ledger);
+        SampleOrder far = SampleOrder.steelLlm(SEED, ledger);
         long later = far.blockOf(200_000);
         assertThat(samples(far, 0, 200)).isEqualTo(all);
         assertThat(far.blockOf(200_000)).isEqualTo(later);

@@ -74,7 +74,7 @@ class OriginalOrderGoldenTest {
                 DataLedger ledger = append(DataLedger.empty(), candidates(set), 0);
                 assertThat(ledger.blocks()).isEqualTo(row.path("epoch_len").asLong());
                 SampleOrder order = row.path("shuffle").asBoolean()
-                        ? SampleOrder.original(row.path("seed_used").asLong(), ledger)
+                        ? SampleOrder.steelLlm(row.path("seed_used").asLong(), ledger)
                         : SampleOrder.sequential(ledger);
                 for (int i = 0; i < row.path("order").size(); i++) {
                     assertThat(order.blockOf(i))
@@ -92,7 +92,7 @@ class OriginalOrderGoldenTest {
             long consumed = row.path("consumed").asLong();
             try (ShardSet set = open("chat_p1", 65)) {
                 DataLedger base = append(DataLedger.empty(), pick(set, row.path("base_files")), 0);
-                SampleOrder plain = SampleOrder.original(SEED_OF_ADDED, base);
+                SampleOrder plain = SampleOrder.steelLlm(SEED_OF_ADDED, base);
                 for (int i = 0; i < 30; i++) {
                     assertThat(plain.blockOf(consumed + i))
                             .isEqualTo(row.path("resume_plain_next30").get(i).asLong());
@@ -100,7 +100,7 @@ class OriginalOrderGoldenTest {
                 DataLedger longer = append(base, pick(set, row.path("added_files")), consumed);
                 assertThat(longer.blocks())
                         .isEqualTo(row.path("total_blocks_after_add").asLong());
-                SampleOrder added = SampleOrder.original(SEED_OF_ADDED, longer);
+                SampleOrder added = SampleOrder.steelLlm(SEED_OF_ADDED, longer);
                 JsonNode rest = row.path("resume_with_added_rest_plus20");
                 for (int i = 0; i < rest.size(); i++) {
                     assertThat(added.blockOf(consumed + i))

@@ -76,7 +76,7 @@ class SampleOrderTest {
 
             assertThat(samples(newOrder, 0, at)).isEqualTo(samples(oldOrder, 0, at));
 
-            long rest = before.sets().get(0).restOfPass(at);
+            long rest = before.sets().get(0).remainingInEpoch(at);
             long added = after.blocks() - old;
             List<Long> expected = new ArrayList<>(samples(oldOrder, at, at + rest));
             LongStream.range(old, old + added).forEach(expected::add);
@@ -99,7 +99,7 @@ class SampleOrderTest {
             ledger = append(ledger, at, 1 + random.nextInt(6));
         }
         long end = ledger.sets().get(0).segments().get(6).firstSample()
-                + ledger.sets().get(0).segments().get(6).firstPass();
+                + ledger.sets().get(0).segments().get(6).firstEpochSamples();
         for (SampleOrder order : orders(ledger)) {
             Map<Long, Integer> counts = new HashMap<>();
             samples(order, 0, end).forEach(block -> counts.merge(block, 1, Integer::sum));
@@ -118,7 +118,7 @@ class SampleOrderTest {
         return List.of(
                 ledger -> SampleOrder.permuted(3407, ledger),
                 SampleOrder::sequential,
-                ledger -> SampleOrder.original(3407, ledger));
+                ledger -> SampleOrder.steelLlm(3407, ledger));
     }
 
     private DataLedger randomLedger(Random random) {

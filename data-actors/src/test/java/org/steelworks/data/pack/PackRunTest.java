@@ -74,7 +74,7 @@ class PackRunTest {
     @Test
     void shouldCutASingleShardToWhatIsNeeded() throws IOException {
         rows("a.jsonl", "abcdefgh");
-        PackReport report = PackRun.run(spec("out", 4, PackSpec.FIT), p -> {});
+        PackReport report = PackRun.run(spec("out", 4, PackSpec.AUTO_SIZE), p -> {});
         ShardIndex.Shard shard = report.index().shards().get(0);
         assertThat(shard.header().elements()).isEqualTo(12);
         assertThat(FileDigest.sha256(folder.resolve("out").resolve(shard.file())))

@@ -62,7 +62,7 @@ class ArraySourceTest {
 
         assertThat(read).hasSize(valid + 1);
         assertThat(read.get(valid).problem()).startsWith(problem).endsWith("the rest was not read");
-        assertThat(read.get(valid).last()).isTrue();
+        assertThat(read.get(valid).laterRecordsLost()).isTrue();
     }
 
     @Test
@@ -106,7 +106,7 @@ class ArraySourceTest {
 
         assertThat(read).hasSize(1);
         assertThat(read.get(0).bytes()).hasSizeLessThanOrEqualTo(800);
-        assertThat(read.get(0).last()).isTrue();
+        assertThat(read.get(0).laterRecordsLost()).isTrue();
     }
 
     @Test

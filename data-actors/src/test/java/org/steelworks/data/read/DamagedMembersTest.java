@@ -87,7 +87,7 @@ class DamagedMembersTest {
                     .as("byte %d", at)
                     .containsExactly(LINES.get(0), LINES.get(1), LINES.get(3), LINES.get(4));
             assertThat(problems(read)).singleElement().asString().contains("is damaged", "reading continued at byte");
-            assertThat(read.get(2).last()).as("pack refuses such a file").isTrue();
+            assertThat(read.get(2).laterRecordsLost()).as("pack refuses such a file").isTrue();
         }
     }
 

@@ -79,7 +79,7 @@ class RawFileTest {
         assertThat(lines).hasSize(2);
         assertThat(lines.get(0).bytes()).isEqualTo("a.jsonl".getBytes(UTF_8));
         assertThat(lines.get(1).problem()).contains("a.jsonl was read, b.jsonl and what follows were not; unpack it");
-        assertThat(lines.get(1).last()).isTrue();
+        assertThat(lines.get(1).laterRecordsLost()).isTrue();
     }
 
     @ParameterizedTest
@@ -98,7 +98,7 @@ class RawFileTest {
         RawLine last = lines.get(lines.size() - 1);
         assertThat(lines.size()).isBetween(10_000, 35_000);
         assertThat(last.problem()).contains("the compressed data is damaged").endsWith("the rest was not read");
-        assertThat(last.last()).isTrue();
+        assertThat(last.laterRecordsLost()).isTrue();
         assertThat(lines.get(0).bytes()).isEqualTo("0 line".getBytes(UTF_8));
     }
 

@@ -173,7 +173,7 @@ class TableSourceTest {
         assertThat(read).singleElement().satisfies(record -> {
             assertThat(record.problem()).contains("has no end marker");
             assertThat(record.number()).isZero();
-            assertThat(record.last()).isTrue();
+            assertThat(record.laterRecordsLost()).isTrue();
         });
         ReadOptions second = new ReadOptions(500, 1000, 1 << 20, ReadingRules.CORRECTED);
         assertThat(all(OpenRecords.open(cut, "cut.parquet", Container.TABLE, List.of("text"), second)

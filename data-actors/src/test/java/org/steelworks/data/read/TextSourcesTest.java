@@ -56,7 +56,7 @@ class TextSourcesTest {
                 .doesNotContain("第7行");
         assertThat(records.get(1).number()).isEqualTo(7);
         assertThat(records.get(1).problem()).isEqualTo("the line is not UTF-8 and was left out of its document");
-        assertThat(records.get(1).last()).isFalse();
+        assertThat(records.get(1).laterRecordsLost()).isFalse();
     }
 
     @Test

@@ -18,13 +18,13 @@ class ListingRuleTest {
     @Test
     void shouldAcceptAHundredThousandShardsWithLongNames() {
         // 100,000 × (48 + 99) = 14.7 million of 15.7 million bytes
-        assertThat(ListingRule.refusal(List.of(shards(100_000, 99)))).isEmpty();
+        assertThat(ListingRule.sizeError(List.of(shards(100_000, 99)))).isEmpty();
     }
 
     @Test
     void shouldCountTheShardsOfAllSets() {
         // 2 × 60,000 × (48 + 99) = 17.64 million
-        assertThat(ListingRule.refusal(List.of(shards(60_000, 99), shards(60_000, 99))))
+        assertThat(ListingRule.sizeError(List.of(shards(60_000, 99), shards(60_000, 99))))
                 .contains("120000 shards")
                 .contains("17640000 bytes")
                 .contains("--blocks-per-shard");
@@ -34,7 +34,7 @@ class ListingRuleTest {
     void shouldNameTheFirstOfManyAndCountTheRest() {
         List<String> many = IntStream.range(0, 23).mapToObj(Integer::toString).toList();
 
-        assertThat(ListingRule.shortened(many.subList(0, 20))).isEqualTo(many.subList(0, 20));
-        assertThat(ListingRule.shortened(many)).hasSize(21).startsWith("0").endsWith("19", "and 3 more of this sort");
+        assertThat(ListingRule.truncate(many.subList(0, 20))).isEqualTo(many.subList(0, 20));
+        assertThat(ListingRule.truncate(many)).hasSize(21).startsWith("0").endsWith("19", "and 3 more of this sort");
     }
 }

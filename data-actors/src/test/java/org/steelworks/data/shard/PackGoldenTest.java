@@ -51,7 +51,7 @@ class PackGoldenTest {
             expected.add(file);
             assertThat(folder.resolve("out").resolve(file))
                     .hasSameBinaryContentAs(Goldens.path(OPEN + name + "/" + file));
-            assertThat(FileDigest.originalIdentity(folder.resolve("out").resolve(file)))
+            assertThat(FileDigest.steelLlmSortKey(folder.resolve("out").resolve(file)))
                     .isEqualTo(bin.path("md5").textValue());
         }
         assertThat(report.index().shards()).extracting(ShardIndex.Shard::file).isEqualTo(expected);

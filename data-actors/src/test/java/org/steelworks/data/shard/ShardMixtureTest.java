@@ -28,7 +28,7 @@ class ShardMixtureTest {
         ShardFiles.counting(folder.resolve("y/a.bin"), TokenType.UINT16, 100, 8);
         DataLedger ledger;
         try (ShardMixture files = open(source("x", 0.5), source("y", 1))) {
-            ledger = files.begin().ledger();
+            ledger = files.initialLedger().ledger();
             assertThat(ledger.sets()).extracting(set -> set.weight()).containsExactly(1L, 2L);
             BlockSource source = new BlockSource(files, ledger, SampleOrder.sequential(ledger), 200);
             int[] first = new int[6];
@@ -42,7 +42,7 @@ class ShardMixtureTest {
         }
         Files.move(folder.resolve("x"), folder.resolve("moved"));
         try (ShardMixture files = open(source("moved", 1), source("y", 2))) {
-            assertThat(files.begin().ledger()).as("no paths in it").isEqualTo(ledger);
+            assertThat(files.initialLedger().ledger()).as("no paths in it").isEqualTo(ledger);
         }
     }
 
@@ -52,7 +52,7 @@ class ShardMixtureTest {
         ShardFiles.counting(folder.resolve("y/a.bin"), TokenType.INT32, 100, 8);
         DataLedger ledger;
         try (ShardMixture files = open(source("x", 1), source("y", 1))) {
-            ledger = files.begin().ledger();
+            ledger = files.initialLedger().ledger();
         }
         SampleOrder order = SampleOrder.sequential(ledger);
         try (ShardMixture files = open(source("x", 1))) {
@@ -73,7 +73,7 @@ class ShardMixtureTest {
         ShardFiles.counting(folder.resolve("y/b.bin"), TokenType.INT32, 0, 12);
         ShardFiles.counting(folder.resolve("y/c.bin"), TokenType.INT32, 50, 8);
         try (ShardMixture files = open(source("x", 1), source("y", 1))) {
-            assertThatThrownBy(files::begin)
+            assertThatThrownBy(files::initialLedger)
                     .isInstanceOf(InvalidShard.class)
                     .hasMessageContaining("data.train: " + folder.resolve("y/b.bin") + " has the same content as "
                             + folder.resolve("x/a.bin") + ": leave it out");
@@ -86,7 +86,7 @@ class ShardMixtureTest {
         ShardFiles.of(folder.resolve("y/b.bin"), TokenType.INT32, PAD, PAD, PAD, PAD);
         try (ShardMixture files = open(source("x", 1), source("y", 1))) {
             assertThat(files.notes()).singleElement().asString().contains("y/b.bin");
-            assertThatThrownBy(files::begin)
+            assertThatThrownBy(files::initialLedger)
                     .isInstanceOf(InvalidShard.class)
                     .hasMessageContaining(folder.resolve("y") + " holds nothing but padding");
         }

@@ -50,7 +50,7 @@ class ShardSetTest {
             assertThat(set.members()).extracting(m -> m.entry().blocks()).containsExactlyInAnyOrder(3L, 2L, 3L);
             List<String> identities = new ArrayList<>();
             for (ShardSet.Member member : set.members()) {
-                identities.add(FileDigest.originalIdentity(member.shard().file()));
+                identities.add(FileDigest.steelLlmSortKey(member.shard().file()));
             }
             assertThat(identities).isSorted();
         }
@@ -150,7 +150,7 @@ class ShardSetTest {
         ShardFiles.counting(folder.resolve("d/a.bin"), TokenType.INT32, 0, 12);
         ShardFiles.counting(folder.resolve("d/b.bin"), TokenType.UINT16, 100, 8);
         try (ShardMixture files = mixture("d")) {
-            DataLedger ledger = files.begin().ledger();
+            DataLedger ledger = files.initialLedger().ledger();
             BlockSource source = new BlockSource(files, ledger, SampleOrder.sequential(ledger), 200);
             assertThat(source.address(4)).isEqualTo(new BlockAddress(0, 0, 1, 1));
             int[] ids = new int[6];
@@ -174,7 +174,7 @@ class ShardSetTest {
         ShardFiles.counting(folder.resolve("d/b.bin"), TokenType.INT32, 100, 8);
         DataLedger ledger;
         try (ShardMixture files = mixture("d")) {
-            ledger = files.begin().ledger();
+            ledger = files.initialLedger().ledger();
         }
         Files.move(folder.resolve("d/b.bin"), folder.resolve("d/renamed.bin"));
         try (ShardMixture files = mixture("d")) {

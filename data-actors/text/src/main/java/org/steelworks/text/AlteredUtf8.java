@@ -165,18 +165,18 @@ final class AlteredUtf8 {
      */
     private static boolean isLossyTail(byte[] bytes, int from, int count) {
         int lost = 0;
-        int questions = 0;
+        int questionMarks = 0;
         for (int k = from; k < from + count; k++) {
             int b = at(bytes, k);
             if (b == '?') {
-                questions++;
+                questionMarks++;
             } else if (b == SingleByteEncoding.LOST_BYTE) {
                 lost++;
             } else if (!isContinuation(b)) {
                 return false;
             }
         }
-        return questions <= 1 && questions + lost > 0;
+        return questionMarks <= 1 && questionMarks + lost > 0;
     }
 
     /** A surrogate pair written as two three-byte sequences, one of whose last bytes is lost. */

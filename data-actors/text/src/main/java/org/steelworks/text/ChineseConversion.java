@@ -13,14 +13,14 @@ import java.util.Map;
  */
 public final class ChineseConversion {
     /**
-     * A sentinel in {@link #single} that redirects the lookup to {@link #entries}. It is used if a phrase may start
+     * A sentinel in {@link #singleCharMap} that redirects the lookup to {@link #entries}. It is used if a phrase may start
      * with the character, or if the character or its replacement is outside the BMP. NUL is free for this, because the
      * text is truncated there.
      */
     private static final char USE_ENTRIES = 0;
 
-    private final char[] single = new char[0x10000];
-    /** The entries that are not in {@link #single}, indexed by their first UTF-16 unit and sorted longest first. */
+    private final char[] singleCharMap = new char[0x10000];
+    /** The entries that are not in {@link #singleCharMap}, indexed by their first UTF-16 unit and sorted longest first. */
     private final Entry[][] entries = new Entry[0x10000][];
 
     /** A source string and its replacement, as UTF-16 units. */
@@ -35,8 +35,8 @@ public final class ChineseConversion {
      * @param characters maps single code points to their replacements
      */
     public ChineseConversion(Map<String, String> phrases, Map<String, String> characters) {
-        for (int c = 0; c < single.length; c++) {
-            single[c] = Character.isHighSurrogate((char) c) ? USE_ENTRIES : (char) c;
+        for (int c = 0; c < singleCharMap.length; c++) {
+            singleCharMap[c] = Character.isHighSurrogate((char) c) ? USE_ENTRIES : (char) c;
         }
         Map<Character, List<Entry>> byFirst = new HashMap<>();
         phrases.forEach((from, to) -> {
@@ -50,7 +50,7 @@ public final class ChineseConversion {
             list.sort(Comparator.comparingInt((Entry entry) -> entry.from().length)
                     .reversed());
             entries[first] = list.toArray(Entry[]::new);
-            single[first] = USE_ENTRIES;
+            singleCharMap[first] = USE_ENTRIES;
         });
     }
 
@@ -60,7 +60,7 @@ public final class ChineseConversion {
         }
         char first = from.charAt(0);
         if (from.length() == 1 && to.length() == 1 && !byFirst.containsKey(first)) {
-            single[first] = to.charAt(0);
+            singleCharMap[first] = to.charAt(0);
         } else {
             byFirst.computeIfAbsent(first, c -> new ArrayList<>()).add(new Entry(from, to));
         }
@@ -74,7 +74,7 @@ public final class ChineseConversion {
             length++;
         }
         int unchangedPrefix = 0;
-        while (unchangedPrefix < length && single[chars[unchangedPrefix]] == chars[unchangedPrefix]) {
+        while (unchangedPrefix < length && singleCharMap[chars[unchangedPrefix]] == chars[unchangedPrefix]) {
             unchangedPrefix++;
         }
         if (unchangedPrefix == length) {
@@ -82,25 +82,25 @@ public final class ChineseConversion {
         }
         CharBuilder out = new CharBuilder(length + 16);
         out.append(chars, 0, unchangedPrefix);
-        int at = unchangedPrefix;
-        while (at < length) {
-            char c = chars[at];
-            char to = single[c];
+        int position = unchangedPrefix;
+        while (position < length) {
+            char c = chars[position];
+            char to = singleCharMap[c];
             if (to != USE_ENTRIES) {
                 out.append(to);
-                at++;
+                position++;
                 continue;
             }
-            Entry entry = entryAt(chars, at, length);
+            Entry entry = entryAt(chars, position, length);
             if (entry != null) {
                 out.append(entry.to(), 0, entry.to().length);
-                at += entry.from().length;
+                position += entry.from().length;
             } else {
                 out.append(c);
-                at++;
-                if (Character.isHighSurrogate(c) && at < chars.length && Character.isLowSurrogate(chars[at])) {
-                    out.append(chars[at]);
-                    at++;
+                position++;
+                if (Character.isHighSurrogate(c) && position < chars.length && Character.isLowSurrogate(chars[position])) {
+                    out.append(chars[position]);
+                    position++;
                 }
             }
         }
@@ -108,11 +108,11 @@ public final class ChineseConversion {
         return converted.equals(text) ? text : converted;
     }
 
-    private Entry entryAt(char[] chars, int at, int length) {
-        Entry[] candidates = entries[chars[at]];
+    private Entry entryAt(char[] chars, int position, int length) {
+        Entry[] candidates = entries[chars[position]];
         if (candidates != null) {
             for (Entry entry : candidates) {
-                if (startsWith(chars, at, length, entry.from())) {
+                if (startsWith(chars, position, length, entry.from())) {
                     return entry;
                 }
             }
@@ -120,12 +120,12 @@ public final class ChineseConversion {
         return null;
     }
 
-    private static boolean startsWith(char[] chars, int at, int length, char[] phrase) {
-        if (length - at < phrase.length) {
+    private static boolean startsWith(char[] chars, int position, int length, char[] phrase) {
+        if (length - position < phrase.length) {
             return false;
         }
         for (int i = 1; i < phrase.length; i++) {
-            if (chars[at + i] != phrase[i]) {
+            if (chars[position + i] != phrase[i]) {
                 return false;
             }
         }

@@ -13,19 +13,19 @@ public record EmailScanner(String replacement) {
     public String replace(String text) {
         StringBuilder out = null;
         int copied = 0;
-        for (int sign = text.indexOf('@'); sign >= 0; sign = text.indexOf('@', sign + 1)) {
-            int start = sign;
+        for (int atSign = text.indexOf('@'); atSign >= 0; atSign = text.indexOf('@', atSign + 1)) {
+            int start = atSign;
             while (start > copied && isLocal(text.charAt(start - 1))) {
                 start--;
             }
-            int end = start == sign ? -1 : domainEnd(text, sign + 1);
+            int end = start == atSign ? -1 : domainEnd(text, atSign + 1);
             if (end >= 0) {
                 if (out == null) {
                     out = new StringBuilder(text.length());
                 }
                 out.append(text, copied, start).append(replacement);
                 copied = end;
-                sign = end - 1;
+                atSign = end - 1;
             }
         }
         return out == null ? text : out.append(text, copied, text.length()).toString();
@@ -33,14 +33,14 @@ public record EmailScanner(String replacement) {
 
     /** End of the greedy match of {@code D+ \. [a-z]+} at {@code from}, where D is the domain's class; -1 if none. */
     private static int domainEnd(String text, int from) {
-        int run = from;
-        while (run < text.length() && isDomain(text.charAt(run))) {
-            run++;
+        int domainCharsEnd = from;
+        while (domainCharsEnd < text.length() && isDomain(text.charAt(domainCharsEnd))) {
+            domainCharsEnd++;
         }
-        for (int dot = run - 2; dot > from; dot--) {
+        for (int dot = domainCharsEnd - 2; dot > from; dot--) {
             if (text.charAt(dot) == '.' && isLower(text.charAt(dot + 1))) {
                 int end = dot + 2;
-                while (end < run && isLower(text.charAt(end))) {
+                while (end < domainCharsEnd && isLower(text.charAt(end))) {
                     end++;
                 }
                 return end;

@@ -102,10 +102,10 @@ final class HtmlReferences {
             }
             value = Math.min(value * radix + digit, Integer.MAX_VALUE);
         }
-        return first == to ? UNDEFINED : defined((int) value);
+        return first == to ? UNDEFINED : toCodePoint((int) value);
     }
 
-    private static int defined(int number) {
+    private static int toCodePoint(int number) {
         if (number == 0 || (number >= 0xD800 && number <= 0xDFFF) || number > Character.MAX_CODE_POINT) {
             return SingleByteEncoding.LOST;
         }

@@ -6,19 +6,19 @@ import java.util.Locale;
  * A candidate HTML tag in plain text, parsed without regard to its matching tag.
  *
  * @param name the lowercase element name
- * @param closes whether it is {@code </name>}
+ * @param isClosingTag whether it is {@code </name>}
  * @param hasAttributeValue whether an attribute has a value, which rules out a mathematical comparison
  * @param end the index after its {@code >}
  */
-record HtmlTag(String name, boolean closes, boolean hasAttributeValue, int end) {
+record HtmlTag(String name, boolean isClosingTag, boolean hasAttributeValue, int end) {
     private static final int MAX_NAME_LENGTH = 20;
     private static final int MAX_ATTRIBUTES = 100;
     private static final int NONE = -1;
 
     /** Parses the tag whose {@code <} is at index {@code at}. Returns null if it is not a tag of a known element. */
     static HtmlTag at(String text, int at) {
-        boolean closes = charAt(text, at + 1) == '/';
-        int start = at + (closes ? 2 : 1);
+        boolean isClosingTag = charAt(text, at + 1) == '/';
+        int start = at + (isClosingTag ? 2 : 1);
         int i = start;
         while (i - start <= MAX_NAME_LENGTH && PythonCharacters.isAsciiLetterOrDigit(charAt(text, i))) {
             i++;
@@ -32,19 +32,19 @@ record HtmlTag(String name, boolean closes, boolean hasAttributeValue, int end) 
             int next = skipWhitespace(text, i);
             int close = charAt(text, next) == '/' ? next + 1 : next;
             if (charAt(text, close) == '>') {
-                return new HtmlTag(name, closes, hasAttributeValue, close + 1);
+                return new HtmlTag(name, isClosingTag, hasAttributeValue, close + 1);
             }
-            int key = skipKey(text, next);
-            if (closes || next == i || key == next) {
+            int keyEnd = skipKey(text, next);
+            if (isClosingTag || next == i || keyEnd == next) {
                 return null;
             }
-            int equals = skipWhitespace(text, key);
+            int equals = skipWhitespace(text, keyEnd);
             boolean hasValue = charAt(text, equals) == '=';
-            i = hasValue ? skipValue(text, skipWhitespace(text, equals + 1)) : key;
+            i = hasValue ? skipValue(text, skipWhitespace(text, equals + 1)) : keyEnd;
             if (i == NONE
                     || (!hasValue
                             && !HtmlNames.BOOLEAN_ATTRIBUTES.contains(
-                                    text.substring(next, key).toLowerCase(Locale.ROOT)))) {
+                                    text.substring(next, keyEnd).toLowerCase(Locale.ROOT)))) {
                 return null;
             }
             hasAttributeValue |= hasValue;

@@ -31,14 +31,14 @@ final class InlineVerbatim {
 
     private final String text;
     private final char[] chars;
-    private final BitSet found;
+    private final BitSet verbatimChars;
     /** The cached position of each closing delimiter's next occurrence, or the text length if there is none. */
     private final int[] next = new int[CLOSERS];
 
-    InlineVerbatim(String text, char[] chars, BitSet found) {
+    InlineVerbatim(String text, char[] chars, BitSet verbatimChars) {
         this.text = text;
         this.chars = chars;
-        this.found = found;
+        this.verbatimChars = verbatimChars;
     }
 
     /** Marks the spans within {@code [from, to)}. Calls must follow the order of the text. */
@@ -48,23 +48,23 @@ final class InlineVerbatim {
             if (c != '`' && c != '$' && c != '\\') {
                 continue;
             }
-            int run = 1;
-            while (c != '\\' && at(i + run) == c) {
-                run++;
+            int runLength = 1;
+            while (c != '\\' && at(i + runLength) == c) {
+                runLength++;
             }
-            int end = c == '`' ? code(i, run) : c == '$' ? dollars(i, run) : command(i);
+            int end = c == '`' ? codeSpanEnd(i, runLength) : c == '$' ? dollarMathEnd(i, runLength) : backslashMathEnd(i);
             if (end > i && end <= to) {
-                found.set(i, end);
+                verbatimChars.set(i, end);
                 i = end - 1;
             } else {
                 // a backslash escapes the next character
-                i += c == '\\' ? 1 : run - 1;
+                i += c == '\\' ? 1 : runLength - 1;
             }
         }
     }
 
-    private int code(int i, int run) {
-        int end = run > 2 ? -1 : inline(run == 1 ? Closer.BACKTICK : Closer.BACKTICKS, i + run);
+    private int codeSpanEnd(int i, int runLength) {
+        int end = runLength > 2 ? -1 : inlineSpanEnd(runLength == 1 ? Closer.BACKTICK : Closer.BACKTICKS, i + runLength);
         return LineShape.isAlphanumeric(at(i - 1)) ? -1 : end;
     }
 
@@ -72,12 +72,12 @@ final class InlineVerbatim {
      * Pandoc's rule distinguishes a formula from two prices: no space on the inner side of either dollar sign, and no
      * digit after the second.
      */
-    private int dollars(int i, int run) {
-        if (run > 1) {
-            int end = run == 2 ? display(Closer.DOLLARS, i + run) : -1;
+    private int dollarMathEnd(int i, int runLength) {
+        if (runLength > 1) {
+            int end = runLength == 2 ? displaySpanEnd(Closer.DOLLARS, i + runLength) : -1;
             return at(end) == '$' ? -1 : end;
         }
-        int end = inline(Closer.DOLLAR, i + 1);
+        int end = inlineSpanEnd(Closer.DOLLAR, i + 1);
         boolean formula = end > 0
                 && at(i + 1) > ' '
                 && at(end - 2) > ' '
@@ -87,21 +87,21 @@ final class InlineVerbatim {
         return formula ? end : -1;
     }
 
-    private int command(int i) {
+    private int backslashMathEnd(int i) {
         return switch (at(i + 1)) {
-            case '(' -> inline(Closer.PARENTHESIS, i + 2);
-            case '[' -> display(Closer.BRACKET, i + 2);
-            default -> text.startsWith("begin{", i + 1) ? display(Closer.ENVIRONMENT, i + 2) : -1;
+            case '(' -> inlineSpanEnd(Closer.PARENTHESIS, i + 2);
+            case '[' -> displaySpanEnd(Closer.BRACKET, i + 2);
+            default -> text.startsWith("begin{", i + 1) ? displaySpanEnd(Closer.ENVIRONMENT, i + 2) : -1;
         };
     }
 
     /** The position after the closer, if that is in the same line; otherwise -1. */
-    private int inline(Closer closer, int from) {
+    private int inlineSpanEnd(Closer closer, int from) {
         int at = next(closer, from);
         return at < next(Closer.LINE, from) && at - from <= MAX_INLINE_CHARS ? at + closer.text.length() : -1;
     }
 
-    private int display(Closer closer, int from) {
+    private int displaySpanEnd(Closer closer, int from) {
         int at = next(closer, from);
         return at < chars.length && at - from <= MAX_DISPLAY_CHARS ? at + closer.text.length() : -1;
     }

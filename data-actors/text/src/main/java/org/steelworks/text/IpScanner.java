@@ -10,10 +10,10 @@ import java.util.regex.Pattern;
  * dot or colon. By default no word boundary is required, so digits around an address remain. Immutable.
  *
  * @param replacement the literal replacement for each address
- * @param careful whether to ignore matches inside a longer number or word, and IPv4 matches without a three-digit
+ * @param strict whether to ignore matches inside a longer number or word, and IPv4 matches without a three-digit
  *     octet. {@code 4.1.2.3} and {@code 17.4.1.2} are more often section or version numbers
  */
-public record IpScanner(String replacement, boolean careful) {
+public record IpScanner(String replacement, boolean strict) {
     private static final String OCTET = "(?:1[0-9][0-9]|2[0-4][0-9]|25[0-5]|[1-9][0-9]|[0-9])";
     private static final String DOTTED = "(?:1[0-9][0-9]\\.|2[0-4][0-9]\\.|25[0-5]\\.|[1-9][0-9]\\.|[0-9]\\.)";
     /** Decimal digits of any script count in the hexadecimal groups. */
@@ -23,7 +23,7 @@ public record IpScanner(String replacement, boolean careful) {
 
     private static final int GROUP_DIGITS = 4;
 
-    private static final int LONG_NUMBER = 3;
+    private static final int MAX_OCTET_DIGITS = 3;
 
     /** Replaces all addresses. Returns the same instance if there are none. */
     public String replace(String text) {
@@ -37,7 +37,7 @@ public record IpScanner(String replacement, boolean careful) {
                     start = text.offsetByCodePoints(start, 1)) {
                 matcher = matcher == null ? ADDRESS.matcher(text) : matcher;
                 if (matcher.region(start, text.length()).lookingAt()
-                        && (!careful || isAddress(text, start, matcher.end()))) {
+                        && (!strict || isAddress(text, start, matcher.end()))) {
                     out = out == null ? new CharBuilder(chars.length) : out;
                     out.append(chars, copied, start);
                     out.append(replacement);
@@ -60,7 +60,7 @@ public record IpScanner(String replacement, boolean careful) {
                 && (end == text.length() || !isAsciiLetterOrDigit(text.charAt(end)));
         boolean continues =
                 extendsAddress(text, separator, start - 1, start - 2) || extendsAddress(text, separator, end, end + 1);
-        return atWordBoundary && !continues && (separator == ':' || hasLongNumber(text, start, end));
+        return atWordBoundary && !continues && (separator == ':' || hasThreeDigitOctet(text, start, end));
     }
 
     /** Whether the separator is at index {@code at}, and the character at {@code next} would extend the address. */
@@ -72,12 +72,12 @@ public record IpScanner(String replacement, boolean careful) {
                 && (separator == ':' || Character.isDigit(text.charAt(next)));
     }
 
-    private static boolean hasLongNumber(String text, int start, int end) {
+    private static boolean hasThreeDigitOctet(String text, int start, int end) {
         int digits = 0;
-        for (int i = start; i < end && digits < LONG_NUMBER; i++) {
+        for (int i = start; i < end && digits < MAX_OCTET_DIGITS; i++) {
             digits = text.charAt(i) == '.' ? 0 : digits + 1;
         }
-        return digits == LONG_NUMBER;
+        return digits == MAX_OCTET_DIGITS;
     }
 
     /** The index of the next dot or colon between two decimal or hexadecimal digits, or -1. */

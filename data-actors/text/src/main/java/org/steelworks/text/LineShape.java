@@ -32,7 +32,7 @@ final class LineShape {
             "sudo ");
 
     /**
-     * The row types that {@link #columns} encodes. For comma-separated and numeric rows, the comma or word count is
+     * The row types that {@link #columnSignature} encodes. For comma-separated and numeric rows, the comma or word count is
      * added to the constant.
      */
     private static final int SEPARATED = 1;
@@ -52,12 +52,12 @@ final class LineShape {
     private int ideographs;
     private int words = 1;
     private int numbers;
-    private int gaps;
+    private int wideGaps;
     private int commas;
-    private boolean separated;
-    private boolean call;
-    private boolean equation;
-    private boolean jsonKey;
+    private boolean hasColumnSeparator;
+    private boolean hasFunctionCall;
+    private boolean hasEquation;
+    private boolean hasJsonKey;
 
     /** @param to the end of the line, without its line feed */
     LineShape(char[] text, int from, int to) {
@@ -86,7 +86,7 @@ final class LineShape {
                     ideographs += c >= FIRST_IDEOGRAPH ? 1 : 0;
                 } else if (c == '\u2502' || c == '\u2503' || c == '\u2551') {
                     // the vertical lines of box drawing
-                    separated = true;
+                    hasColumnSeparator = true;
                 }
             } else if (isAlphanumeric(c)) {
                 letters++;
@@ -104,15 +104,15 @@ final class LineShape {
                 if (after != ' ') {
                     words++;
                     numbers += isNumber(i + 1) ? 1 : 0;
-                    gaps += before == ' ' && SENTENCE_MARKS.indexOf(at(i - 2)) < 0 ? 1 : 0;
+                    wideGaps += before == ' ' && SENTENCE_MARKS.indexOf(at(i - 2)) < 0 ? 1 : 0;
                 }
             }
-            case '\t' -> separated = true;
-            case '|' -> separated |= i == start || (before == ' ' && after == ' ');
+            case '\t' -> hasColumnSeparator = true;
+            case '|' -> hasColumnSeparator |= i == start || (before == ' ' && after == ' ');
             case ',', ';' -> commas += after > ' ' && after < 0x80 ? 1 : 0;
-            case '(' -> call |= isAlphanumeric(before);
-            case ':' -> jsonKey |= before == '"' && (text[start] == '"' || text[start] == '{');
-            case '=' -> equation |= isEquation(i, before, after);
+            case '(' -> hasFunctionCall |= isAlphanumeric(before);
+            case ':' -> hasJsonKey |= before == '"' && (text[start] == '"' || text[start] == '{');
+            case '=' -> hasEquation |= isEquation(i, before, after);
             default -> {}
         }
     }
@@ -163,7 +163,7 @@ final class LineShape {
     }
 
     /** Whether the line underlines a heading or draws the border of a table. */
-    boolean isRule() {
+    boolean isHorizontalRule() {
         if (letters > 0 || end - start < 3 || end - start > MAX_CODE_LINE_CHARS) {
             return false;
         }
@@ -184,16 +184,16 @@ final class LineShape {
         if (letters == 0) {
             return end - start <= 4 && "{}[]()/#".indexOf(text[start]) >= 0;
         }
-        return equation || jsonKey || endsLikeCode() || startsLikeCode();
+        return hasEquation || hasJsonKey || endsLikeCode() || startsLikeCode();
     }
 
     private boolean endsLikeCode() {
         char last = text[end - 1];
         return switch (last) {
             case '{', '}', '(', '[', '\\' -> true;
-            case ';' -> call || (!isSentence() && !endsWithCharacterReference());
-            case ')' -> call && ideographs < SENTENCE_IDEOGRAPHS;
-            case ',', ':' -> call && at(end - 2) == ')';
+            case ';' -> hasFunctionCall || (!isSentence() && !endsWithCharacterReference());
+            case ')' -> hasFunctionCall && ideographs < SENTENCE_IDEOGRAPHS;
+            case ',', ':' -> hasFunctionCall && at(end - 2) == ')';
             default -> false;
         };
     }
@@ -211,11 +211,11 @@ final class LineShape {
         if (first >= 0x80) {
             return false;
         }
-        int name = start;
-        while (isAlphanumeric(at(name)) || at(name) == '_' || at(name) == '.') {
-            name++;
+        int identifierEnd = start;
+        while (isAlphanumeric(at(identifierEnd)) || at(identifierEnd) == '_' || at(identifierEnd) == '.') {
+            identifierEnd++;
         }
-        if ((name > start && at(name) == '=') || (first == '\\' && PythonCharacters.isAsciiLetter(at(start + 1)))) {
+        if ((identifierEnd > start && at(identifierEnd) == '=') || (first == '\\' && PythonCharacters.isAsciiLetter(at(start + 1)))) {
             return true;
         }
         for (String prefix : CODE_STARTS) {
@@ -234,8 +234,8 @@ final class LineShape {
      * Returns a signature of the line's column layout, or 0 if it does not look like a table row. Adjacent lines with
      * the same signature form a table.
      */
-    int columns() {
-        if (separated || gaps >= 2) {
+    int columnSignature() {
+        if (hasColumnSeparator || wideGaps >= 2) {
             return letters > 0 ? SEPARATED : 0;
         }
         if (commas >= words) {
@@ -245,7 +245,7 @@ final class LineShape {
     }
 
     /** The number of backticks or tildes at the start of the line, if they can be a Markdown fence; otherwise 0. */
-    int fence() {
+    int fenceLength() {
         char mark = at(start);
         if (mark != '`' && mark != '~') {
             return 0;

@@ -9,7 +9,7 @@ package org.steelworks.text;
  * character runs are cached, because adjacent start positions share them.
  */
 final class LinkSearch {
-    private static final String NOT_CLOSING = "`!()[]{};:'\".,<>?\u00AB\u00BB\u201C\u201D\u2018\u2019";
+    private static final String TRAILING_PUNCTUATION = "`!()[]{};:'\".,<>?\u00AB\u00BB\u201C\u201D\u2018\u2019";
 
     private final char[] text;
     private final int length;
@@ -36,7 +36,7 @@ final class LinkSearch {
         while (findAnchor(at)) {
             at = firstStart(at);
             while (at < anchor) {
-                if (!isHost(text[at])) {
+                if (!isHostChar(text[at])) {
                     at++;
                 } else if (atWordBoundary(at) && matchAt(at)) {
                     return true;
@@ -57,7 +57,7 @@ final class LinkSearch {
         for (int i = from; i < length; i++) {
             char c = text[i];
             boolean found =
-                    (c == ':' && i + 1 < length && (text[i + 1] == '/' || text[i + 1] == '%' || isHost(text[i + 1])))
+                    (c == ':' && i + 1 < length && (text[i + 1] == '/' || text[i + 1] == '%' || isHostChar(text[i + 1])))
                             || (c == '/' && i > from && isLetter(text[i - 1]))
                             || ((c | 0x20) == 'w'
                                     && i - 2 >= from
@@ -148,14 +148,14 @@ final class LinkSearch {
         }
         char c = text[colon + 1];
         if (c != '/') {
-            return isLetter(c) || (c >= '0' && c <= '9') || c == '%' ? closing(colon + 2, colon + 2) : -1;
+            return isLetter(c) || (c >= '0' && c <= '9') || c == '%' ? matchBody(colon + 2, colon + 2) : -1;
         }
         int afterSlashes = colon + 2;
         while (afterSlashes < length && afterSlashes < colon + 4 && text[afterSlashes] == '/') {
             afterSlashes++;
         }
         for (int body = afterSlashes; body > colon + 1; body--) {
-            int found = closing(colon + 2, body);
+            int found = matchBody(colon + 2, body);
             if (found >= 0) {
                 return found;
             }
@@ -181,7 +181,7 @@ final class LinkSearch {
             }
             dot += Character.charCount(codePoint);
         }
-        return dot < length && text[dot] == '.' ? closing(dot + 1, dot + 1) : -1;
+        return dot < length && text[dot] == '.' ? matchBody(dot + 1, dot + 1) : -1;
     }
 
     /**
@@ -191,7 +191,7 @@ final class LinkSearch {
     private int matchHost(int at) {
         if (hostRunEnd <= at) {
             hostRunEnd = at;
-            while (hostRunEnd < length && isHost(text[hostRunEnd])) {
+            while (hostRunEnd < length && isHostChar(text[hostRunEnd])) {
                 hostRunEnd++;
             }
         }
@@ -205,20 +205,20 @@ final class LinkSearch {
         }
         int letters = slash - dot - 1;
         boolean host = dot > at && text[dot] == '.' && letters >= 2 && letters <= 4;
-        return host ? closing(slash + 1, slash + 1) : -1;
+        return host ? matchBody(slash + 1, slash + 1) : -1;
     }
 
     /**
      * Returns the end of the link whose body starts at {@code body}, or -1 if no closing unit follows the body's first
      * unit. {@code body} must be a unit boundary in the chain that starts at {@code from}.
      */
-    private int closing(int from, int body) {
+    private int matchBody(int from, int body) {
         if (chainFrom != from) {
             chainFrom = from;
             closingStart = -1;
             int at = from;
             for (int next = unitEnd(at); next >= 0; next = unitEnd(at)) {
-                if (mayClose(at)) {
+                if (canEndUrl(at)) {
                     closingStart = at;
                     closingEnd = next;
                 }
@@ -228,9 +228,9 @@ final class LinkSearch {
         return closingStart > body ? closingEnd : -1;
     }
 
-    private boolean mayClose(int unit) {
+    private boolean canEndUrl(int unit) {
         char c = text[unit];
-        return c == '(' || NOT_CLOSING.indexOf(c) < 0;
+        return c == '(' || TRAILING_PUNCTUATION.indexOf(c) < 0;
     }
 
     private int unitEnd(int at) {
@@ -279,7 +279,7 @@ final class LinkSearch {
         return PythonCharacters.isAsciiLetter(c) || c == 0x130 || c == 0x17F || c == 0x212A;
     }
 
-    private static boolean isHost(char c) {
+    private static boolean isHostChar(char c) {
         return PythonCharacters.isAsciiLetterOrDigit(c) || c == '.' || c == '-' || isLetter(c);
     }
 }

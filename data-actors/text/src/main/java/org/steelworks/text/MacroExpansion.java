@@ -36,12 +36,12 @@ public final class MacroExpansion {
         collect(text, COMMAND, macros);
         collect(text, DEFINITION, macros);
         String expanded = text;
-        long work = Math.max(MIN_WORK_LIMIT, (long) MAX_PASSES * text.length());
+        long workBudget = Math.max(MIN_WORK_LIMIT, (long) MAX_PASSES * text.length());
         int maxLength =
                 (int) Math.min(Integer.MAX_VALUE >> 1, Math.max(MIN_LENGTH_LIMIT, (long) MAX_GROWTH * text.length()));
         for (Map.Entry<String, String> macro : macros.entrySet()) {
-            work -= expanded.length();
-            if (work < 0) {
+            workBudget -= expanded.length();
+            if (workBudget < 0) {
                 throw new IllegalArgumentException(
                         macros.size() + " macros in " + text.length() + " characters take too long to expand");
             }

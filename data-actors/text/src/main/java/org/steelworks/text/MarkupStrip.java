@@ -16,7 +16,7 @@ public final class MarkupStrip {
     private static final String DOCTYPE = "<!doctype";
 
     private final String text;
-    private final Map<String, Integer> lastEnds = new HashMap<>();
+    private final Map<String, Integer> lastEndTagByName = new HashMap<>();
     private final int lastCommentEnd;
     private final StringBuilder out;
     /** The separator to write before the next text: 0 for none, a space or a line feed. */
@@ -31,7 +31,7 @@ public final class MarkupStrip {
         for (int at = text.indexOf("</"); at >= 0; at = text.indexOf("</", at + 1)) {
             HtmlTag end = HtmlTag.at(text, at);
             if (end != null) {
-                lastEnds.put(end.name(), at);
+                lastEndTagByName.put(end.name(), at);
             }
         }
     }
@@ -55,7 +55,7 @@ public final class MarkupStrip {
         if (!found) {
             return text;
         }
-        add(copied, text.length());
+        appendText(copied, text.length());
         String stripped = HtmlReferences.decode(out.toString());
         return stripped.equals(text) ? text : stripped;
     }
@@ -66,7 +66,7 @@ public final class MarkupStrip {
      */
     private int skipMarkup(int at, int copied) {
         if (text.startsWith(COMMENT, at) && lastCommentEnd >= at + COMMENT.length()) {
-            add(copied, at);
+            appendText(copied, at);
             return text.indexOf(COMMENT_END, at + COMMENT.length()) + COMMENT_END.length();
         }
         if (text.regionMatches(true, at, DOCTYPE, 0, DOCTYPE.length())) {
@@ -77,49 +77,49 @@ public final class MarkupStrip {
             if (end == text.length() || text.charAt(end) == '<') {
                 return at;
             }
-            add(copied, at);
+            appendText(copied, at);
             return end + 1;
         }
         HtmlTag tag = HtmlTag.at(text, at);
         if (tag == null || !isMarkup(tag, at)) {
             return at;
         }
-        add(copied, at);
-        mark(tag);
-        boolean hidden = !tag.closes() && HtmlNames.HIDDEN.contains(tag.name()) && hasEnd(tag);
+        appendText(copied, at);
+        queueSeparator(tag);
+        boolean hidden = !tag.isClosingTag() && HtmlNames.HIDDEN.contains(tag.name()) && hasEndTag(tag);
         return hidden ? skipPastEndTag(tag) : tag.end();
     }
 
-    private boolean hasEnd(HtmlTag begin) {
-        return lastEnds.getOrDefault(begin.name(), -1) >= begin.end();
+    private boolean hasEndTag(HtmlTag startTag) {
+        return lastEndTagByName.getOrDefault(startTag.name(), -1) >= startTag.end();
     }
 
     private boolean isMarkup(HtmlTag tag, int at) {
         boolean atWordBoundary = at == 0
                 || !(Unicode13.LETTERS.contains(text.charAt(at - 1)) || Unicode13.DIGITS.contains(text.charAt(at - 1)));
-        return tag.closes()
+        return tag.isClosingTag()
                 || tag.hasAttributeValue()
-                || hasEnd(tag)
+                || hasEndTag(tag)
                 || HtmlNames.STANDALONE.contains(tag.name())
                 || (HtmlNames.OPTIONAL_END.contains(tag.name()) && atWordBoundary);
     }
 
-    private int skipPastEndTag(HtmlTag begin) {
-        int at = begin.end();
+    private int skipPastEndTag(HtmlTag startTag) {
+        int at = startTag.end();
         while (true) {
             at = text.indexOf("</", at);
             HtmlTag end = HtmlTag.at(text, at);
-            if (end != null && end.name().equals(begin.name())) {
+            if (end != null && end.name().equals(startTag.name())) {
                 return end.end();
             }
             at++;
         }
     }
 
-    private void mark(HtmlTag tag) {
+    private void queueSeparator(HtmlTag tag) {
         if (HtmlNames.BLOCKS.contains(tag.name())) {
             pendingSeparator = '\n';
-            pendingBullet = tag.name().equals("li") ? !tag.closes() : pendingBullet;
+            pendingBullet = tag.name().equals("li") ? !tag.isClosingTag() : pendingBullet;
         } else if (pendingSeparator == 0
                 && (tag.name().equals("td") || tag.name().equals("th"))) {
             pendingSeparator = ' ';
@@ -127,7 +127,7 @@ public final class MarkupStrip {
     }
 
     /** Appends a range of the text. Whitespace after a pending separator is only source formatting, and is dropped. */
-    private void add(int from, int to) {
+    private void appendText(int from, int to) {
         int start = from;
         while (start < to && text.charAt(start) <= ' ') {
             start++;

@@ -9,8 +9,8 @@ final class MojibakeClasses {
     static final int LAW = 1 << 2;
     static final int CURRENCY = 1 << 3;
     static final int BAD = 1 << 4;
-    static final int START = 1 << 5;
-    static final int END = 1 << 6;
+    static final int START_PUNCTUATION = 1 << 5;
+    static final int END_PUNCTUATION = 1 << 6;
     static final int NUMERIC = 1 << 7;
     static final int KAOMOJI = 1 << 8;
     static final int BOX = 1 << 9;
@@ -28,8 +28,8 @@ final class MojibakeClasses {
         add(LAW, "A7 B6");
         add(CURRENCY, "A2-A3 A5 20A7 20AC");
         add(BAD, "A4 A6 A8 AA AC AF B8 BA 192 2C6-2C7 2D8 2DB-2DC 2020-2021 2030 2310 25CA");
-        add(START, "A1 A9 AB BF 384-385 2018 201A 201C 201E 2022 2039");
-        add(END, "AE BB 2DD 201D 203A 2122");
+        add(START_PUNCTUATION, "A1 A9 AB BF 384-385 2018 201A 201C 201E 2022 2039");
+        add(END_PUNCTUATION, "AE BB 2DD 201D 203A 2122");
         add(
                 NUMERIC,
                 "B1-B3 B5 B9 BC-BE D7 F7 2044 2116 2202 2206 220F 2211 221A 221E 2229 222B 2248 2260-2261"
@@ -60,7 +60,7 @@ final class MojibakeClasses {
             return TABLE[c];
         }
         return switch (c) {
-            case 0xF8FF -> START;
+            case 0xF8FF -> START_PUNCTUATION;
             case 0xFB01, 0xFB02 -> LOWER_ACCENTED;
             case 0xFFFD -> BAD;
             default -> 0;

@@ -5,13 +5,13 @@ import static org.steelworks.text.MojibakeClasses.BOX;
 import static org.steelworks.text.MojibakeClasses.C1;
 import static org.steelworks.text.MojibakeClasses.COMMON;
 import static org.steelworks.text.MojibakeClasses.CURRENCY;
-import static org.steelworks.text.MojibakeClasses.END;
+import static org.steelworks.text.MojibakeClasses.END_PUNCTUATION;
 import static org.steelworks.text.MojibakeClasses.KAOMOJI;
 import static org.steelworks.text.MojibakeClasses.LAW;
 import static org.steelworks.text.MojibakeClasses.LOWER_ACCENTED;
 import static org.steelworks.text.MojibakeClasses.LOWER_COMMON;
 import static org.steelworks.text.MojibakeClasses.NUMERIC;
-import static org.steelworks.text.MojibakeClasses.START;
+import static org.steelworks.text.MojibakeClasses.START_PUNCTUATION;
 import static org.steelworks.text.MojibakeClasses.UPPER_ACCENTED;
 import static org.steelworks.text.MojibakeClasses.UPPER_COMMON;
 
@@ -22,12 +22,12 @@ import static org.steelworks.text.MojibakeClasses.UPPER_COMMON;
 final class MojibakeRule {
     /** Mojibake always contains a character of these classes, or one that matches {@link #isRareSuspect}. */
     private static final int SUSPECT =
-            C1 | BAD | LAW | CURRENCY | START | END | NUMERIC | BOX | UPPER_ACCENTED | LOWER_ACCENTED;
+            C1 | BAD | LAW | CURRENCY | START_PUNCTUATION | END_PUNCTUATION | NUMERIC | BOX | UPPER_ACCENTED | LOWER_ACCENTED;
 
     private static final int ACCENTED = UPPER_ACCENTED | LOWER_ACCENTED;
-    private static final int BEFORE_BAD = ACCENTED | BOX | START | END | CURRENCY | NUMERIC | LAW;
-    private static final int ARABIC_SECOND = COMMON | CURRENCY | BAD | NUMERIC | START;
-    private static final int SCRIPT_SECOND = C1 | BAD | START | END | CURRENCY;
+    private static final int BEFORE_BAD = ACCENTED | BOX | START_PUNCTUATION | END_PUNCTUATION | CURRENCY | NUMERIC | LAW;
+    private static final int ARABIC_SECOND = COMMON | CURRENCY | BAD | NUMERIC | START_PUNCTUATION;
+    private static final int SCRIPT_SECOND = C1 | BAD | START_PUNCTUATION | END_PUNCTUATION | CURRENCY;
     private static final int NOTHING = -1;
 
     private MojibakeRule() {}
@@ -70,7 +70,7 @@ final class MojibakeRule {
             return true;
         }
         return isBadInContext(text, from, to, i, classes)
-                || isBadSpelling(text, to, i)
+                || isKnownBadSequence(text, to, i)
                 || ((classes & UPPER_ACCENTED) != 0 && next == '\u00B0');
     }
 
@@ -79,25 +79,25 @@ final class MojibakeRule {
         if ((classes & BAD) != 0) {
             bad |= BEFORE_BAD;
         }
-        if ((classes & (LOWER_ACCENTED | LOWER_COMMON | BOX | END | CURRENCY | NUMERIC)) != 0) {
+        if ((classes & (LOWER_ACCENTED | LOWER_COMMON | BOX | END_PUNCTUATION | CURRENCY | NUMERIC)) != 0) {
             bad |= UPPER_ACCENTED;
         }
-        if ((classes & (BOX | END | CURRENCY | NUMERIC)) != 0) {
+        if ((classes & (BOX | END_PUNCTUATION | CURRENCY | NUMERIC)) != 0) {
             bad |= LOWER_ACCENTED;
         }
-        if ((classes & (LOWER_ACCENTED | BOX | END)) != 0) {
+        if ((classes & (LOWER_ACCENTED | BOX | END_PUNCTUATION)) != 0) {
             bad |= CURRENCY;
         }
         if ((classes & (UPPER_ACCENTED | BOX)) != 0) {
             bad |= NUMERIC | LAW;
         }
         if ((classes & (CURRENCY | NUMERIC | BOX)) != 0) {
-            bad |= START;
+            bad |= START_PUNCTUATION;
         }
-        if ((classes & (ACCENTED | CURRENCY | NUMERIC | START | END | LAW)) != 0) {
+        if ((classes & (ACCENTED | CURRENCY | NUMERIC | START_PUNCTUATION | END_PUNCTUATION | LAW)) != 0) {
             bad |= BOX;
         }
-        return (classes & BOX) != 0 ? bad | KAOMOJI | END : bad;
+        return (classes & BOX) != 0 ? bad | KAOMOJI | END_PUNCTUATION : bad;
     }
 
     /** Applies the rules that also depend on the previous character or on the character after the pair. */
@@ -112,21 +112,21 @@ final class MojibakeRule {
         if ((classes & UPPER_ACCENTED) != 0) {
             boolean spaceBefore = before != NOTHING && PythonCharacters.isSpace((char) before);
             if ((spaceBefore && (nextClasses & CURRENCY) != 0)
-                    || (isLower(before) && (nextClasses & (START | CURRENCY)) != 0)
+                    || (isLower(before) && (nextClasses & (START_PUNCTUATION | CURRENCY)) != 0)
                     || isIsolatedA(text, from, i, before)) {
                 return true;
             }
         }
-        if (i + 2 >= to || (nextClasses & (START | END)) == 0) {
+        if (i + 2 >= to || (nextClasses & (START_PUNCTUATION | END_PUNCTUATION)) == 0) {
             return false;
         }
         int third = MojibakeClasses.of(text.charAt(i + 2));
-        return ((classes & (ACCENTED | BOX | CURRENCY | END)) != 0
-                        && (nextClasses & START) != 0
+        return ((classes & (ACCENTED | BOX | CURRENCY | END_PUNCTUATION)) != 0
+                        && (nextClasses & START_PUNCTUATION) != 0
                         && (third & NUMERIC) != 0)
                 || ((classes & (ACCENTED | CURRENCY | NUMERIC | BOX | LAW)) != 0
-                        && (nextClasses & END) != 0
-                        && (third & START) != 0)
+                        && (nextClasses & END_PUNCTUATION) != 0
+                        && (third & START_PUNCTUATION) != 0)
                 || ((classes & ACCENTED) != 0 && isPythonWord(text, i + 2, to));
     }
 
@@ -146,12 +146,12 @@ final class MojibakeRule {
         }
         return c == '\u00C2'
                 && before != NOTHING
-                && (isLower(before) || ".,?!".indexOf(before) >= 0 || (MojibakeClasses.of((char) before) & END) != 0)
-                && (next == ' ' || (MojibakeClasses.of(next) & (START | END)) != 0);
+                && (isLower(before) || ".,?!".indexOf(before) >= 0 || (MojibakeClasses.of((char) before) & END_PUNCTUATION) != 0)
+                && (next == ' ' || (MojibakeClasses.of(next) & (START_PUNCTUATION | END_PUNCTUATION)) != 0);
     }
 
     /** The rules for specific characters rather than classes. */
-    private static boolean isBadSpelling(String text, int to, int i) {
+    private static boolean isKnownBadSequence(String text, int to, int i) {
         char next = text.charAt(i + 1);
         return switch (text.charAt(i)) {
             case '\u0152', '\u0153' -> !PythonCharacters.isAsciiLetter(next);
@@ -160,13 +160,13 @@ final class MojibakeRule {
                                 next,
                                 "\u20AC\u0153\u0160\u0161\u00A2\u00A3\u0178\u017E\u00A0\u00AD\u00AE\u00A9\u00B0\u00B7\u00BB"
                                         + "\u2013\u2014\u00B4")
-                        || (MojibakeClasses.of(next) & (START | END)) != 0;
+                        || (MojibakeClasses.of(next) & (START_PUNCTUATION | END_PUNCTUATION)) != 0;
             case '\u00D7' -> in(next, "\u00B2\u00B3");
             case '\u00D8', '\u00D9' -> isArabicPair(text, to, i) && isArabicPair(text, to, i + 2);
             case '\u00E0' -> in(next, "\u00B2\u00B5\u00B9\u00BC\u00BD\u00BE");
             case '\u221A' -> in(next, "\u00B1\u2202\u2020\u2260\u00AE\u2122\u00B4\u2264\u2265\u00A5\u00B5\u00F8");
             case '\u2248' -> in(next, "\u00B0\u00A2");
-            case '\u201A' -> isLowQuoteSpelling(text, to, i);
+            case '\u201A' -> isLowQuoteSequence(text, to, i);
             case '\u0432' -> next == '\u0402';
             case '\u0412', '\u0413', '\u0420', '\u0421' ->
                 isScriptTriple(text, to, i, "\u0412\u0413\u0420\u0421", "\u00B0\u00B5")
@@ -188,7 +188,7 @@ final class MojibakeRule {
         return (MojibakeClasses.of(second) & ARABIC_SECOND) != 0 || in(second, "\u0178\u0160\u00AE\u00B0\u00B5\u00BB");
     }
 
-    private static boolean isLowQuoteSpelling(String text, int to, int i) {
+    private static boolean isLowQuoteSequence(String text, int to, int i) {
         if (i + 2 >= to) {
             return false;
         }

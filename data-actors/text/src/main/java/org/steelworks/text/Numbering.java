@@ -31,7 +31,7 @@ public final class Numbering {
     }
 
     /** Returns the ID of {@code characters[from, to)}. A new string gets the next unused ID. */
-    public int of(char[] characters, int from, int to) {
+    public int intern(char[] characters, int from, int to) {
         long hash = (long) to - from;
         for (int i = from; i < to; i++) {
             hash = (hash ^ characters[i]) * MULTIPLIER;

@@ -18,17 +18,17 @@ public final class SentenceEnds {
     private SentenceEnds() {}
 
     /** Passes each sentence of {@code line[from, to)} to the sink. The range must not contain a line feed. */
-    public static void each(char[] line, int from, int to, SentenceSplitter.Sink sink) {
+    public static void forEachSentence(char[] line, int from, int to, SentenceSplitter.Sink sink) {
         int start = from;
         int i = from;
         while (i < to) {
-            if (!isMark(line[i])) {
+            if (!isTerminator(line[i])) {
                 i++;
                 continue;
             }
             int mark = i;
             boolean chinese = false;
-            while (i < to && isMark(line[i])) {
+            while (i < to && isTerminator(line[i])) {
                 chinese |= CHINESE.indexOf(line[i]) >= 0;
                 i++;
             }
@@ -52,10 +52,10 @@ public final class SentenceEnds {
         while (last >= from && CLOSING.indexOf(line[last]) >= 0) {
             last--;
         }
-        return last >= from && isMark(line[last]);
+        return last >= from && isTerminator(line[last]);
     }
 
-    private static boolean isMark(char c) {
+    private static boolean isTerminator(char c) {
         return ASCII.indexOf(c) >= 0 || CHINESE.indexOf(c) >= 0;
     }
 

@@ -13,13 +13,13 @@ public final class SentenceSplitter {
     private static final byte END = 1;
     private static final byte QUOTE = 2;
     private static final byte ELLIPSIS = 4;
-    private static final byte[] MARKS = new byte[0x10000];
+    private static final byte[] CHAR_FLAGS = new byte[0x10000];
 
     static {
-        ENDS.chars().forEach(c -> MARKS[c] |= END);
-        MARKS['\u2019'] |= QUOTE;
-        MARKS['\u201D'] |= QUOTE;
-        MARKS['\u2026'] |= ELLIPSIS;
+        ENDS.chars().forEach(c -> CHAR_FLAGS[c] |= END);
+        CHAR_FLAGS['\u2019'] |= QUOTE;
+        CHAR_FLAGS['\u201D'] |= QUOTE;
+        CHAR_FLAGS['\u2026'] |= ELLIPSIS;
     }
 
     private SentenceSplitter() {}
@@ -36,17 +36,17 @@ public final class SentenceSplitter {
     }
 
     /** Passes each sentence of {@code line[from, to)} to the sink. The range must not contain a line feed. */
-    public static void each(char[] line, int from, int to, Sink sink) {
-        int marks = 0;
+    public static void forEachSentence(char[] line, int from, int to, Sink sink) {
+        int flags = 0;
         int dots = 0;
         for (int i = from; i < to; i++) {
-            marks |= MARKS[line[i]];
+            flags |= CHAR_FLAGS[line[i]];
             dots = line[i] == '.' ? dots + 1 : 0;
-            marks |= dots >= 6 ? ELLIPSIS : 0;
+            flags |= dots >= 6 ? ELLIPSIS : 0;
         }
-        if ((marks & (QUOTE | ELLIPSIS)) != 0) {
+        if ((flags & (QUOTE | ELLIPSIS)) != 0) {
             inFourPasses(new String(line, from, to - from), sink);
-        } else if ((marks & END) == 0) {
+        } else if ((flags & END) == 0) {
             sink.accept(line, from, to);
         } else {
             inOnePass(line, from, to, sink);
@@ -57,7 +57,7 @@ public final class SentenceSplitter {
     private static void inOnePass(char[] line, int from, int to, Sink sink) {
         int start = from;
         for (int i = from; i + 1 < to; i++) {
-            if (MARKS[line[i]] == END) {
+            if (CHAR_FLAGS[line[i]] == END) {
                 sink.accept(line, start, i + 1);
                 start = i + 1;
                 i++;
@@ -67,10 +67,10 @@ public final class SentenceSplitter {
     }
 
     private static void inFourPasses(String line, Sink sink) {
-        String separated = split(line, (text, at) -> MARKS[text.charAt(at)] == END ? 1 : 0);
-        separated = split(separated, (text, at) -> run(text, at, '.', 6));
-        separated = split(separated, (text, at) -> run(text, at, '\u2026', 2));
-        separated = split(separated, SentenceSplitter::quoted);
+        String separated = split(line, (text, at) -> CHAR_FLAGS[text.charAt(at)] == END ? 1 : 0);
+        separated = split(separated, (text, at) -> matchRepeated(text, at, '.', 6));
+        separated = split(separated, (text, at) -> matchRepeated(text, at, '\u2026', 2));
+        separated = split(separated, SentenceSplitter::matchQuotedTerminator);
         char[] characters = separated.toCharArray();
         int start = 0;
         for (int i = 0; i <= characters.length; i++) {
@@ -81,7 +81,7 @@ public final class SentenceSplitter {
         }
     }
 
-    private static int run(CharSequence text, int at, char c, int length) {
+    private static int matchRepeated(CharSequence text, int at, char c, int length) {
         for (int i = at; i < at + length; i++) {
             if (i >= text.length() || text.charAt(i) != c) {
                 return 0;
@@ -90,9 +90,9 @@ public final class SentenceSplitter {
         return length;
     }
 
-    private static int quoted(CharSequence text, int at) {
+    private static int matchQuotedTerminator(CharSequence text, int at) {
         boolean ends = at + 1 < text.length()
-                && MARKS[text.charAt(at + 1)] == QUOTE
+                && CHAR_FLAGS[text.charAt(at + 1)] == QUOTE
                 && ENDS_BEFORE_QUOTE.indexOf(text.charAt(at)) >= 0;
         return ends ? 2 : 0;
     }
@@ -102,7 +102,7 @@ public final class SentenceSplitter {
         int copied = 0;
         for (int i = 0; i < text.length(); ) {
             int after = i + end.length(text, i);
-            if (after > i && after < text.length() && MARKS[text.charAt(after)] != QUOTE) {
+            if (after > i && after < text.length() && CHAR_FLAGS[text.charAt(after)] != QUOTE) {
                 out = out == null ? new StringBuilder(text.length() + 16) : out;
                 out.append(text, copied, after).append('\n');
                 copied = after;

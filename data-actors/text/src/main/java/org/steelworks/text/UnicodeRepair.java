@@ -34,7 +34,7 @@ public final class UnicodeRepair {
 
     private final Normalizer2 normalizer;
     private final CharacterRepair characters;
-    private final byte[] marks = new byte[0x10000];
+    private final byte[] charFlags = new byte[0x10000];
 
     /**
      * @param keepPunctuation whether to keep full-width punctuation and curly quotes, which Chinese text uses. This
@@ -44,12 +44,12 @@ public final class UnicodeRepair {
         characters = keepPunctuation ? CharacterRepair.KEEP_PUNCTUATION : CharacterRepair.ALL;
         // The reference outputs use Unicode 14, so newer characters are not normalized.
         normalizer = new FilteredNormalizer2(base(form), new UnicodeSet("[:age=14.0:]").freeze());
-        for (int c = 0; c < marks.length; c++) {
-            marks[c] = (byte) marksOf((char) c);
+        for (int c = 0; c < charFlags.length; c++) {
+            charFlags[c] = (byte) computeFlags((char) c);
         }
         unstableRanges(form).forEach(range -> {
-            for (int c = range.codepoint; c <= Math.min(range.codepointEnd, marks.length - 1); c++) {
-                marks[c] |= UNNORMALIZED;
+            for (int c = range.codepoint; c <= Math.min(range.codepointEnd, charFlags.length - 1); c++) {
+                charFlags[c] |= UNNORMALIZED;
             }
         });
     }
@@ -68,7 +68,7 @@ public final class UnicodeRepair {
         };
     }
 
-    private int marksOf(char c) {
+    private int computeFlags(char c) {
         int bits = characters.changes(c) ? CHANGES : 0;
         if (c == '&') {
             bits |= REFERENCE;
@@ -85,7 +85,7 @@ public final class UnicodeRepair {
     /** Returns the repaired text, or the same instance if nothing changes. */
     public String repair(String text) {
         char[] chars = text.toCharArray();
-        if ((marks(chars, 0, chars.length) & ~MARKUP) == 0) {
+        if ((charFlags(chars, 0, chars.length) & ~MARKUP) == 0) {
             return text;
         }
         CharBuilder out = null;
@@ -93,7 +93,7 @@ public final class UnicodeRepair {
         boolean decodeReferences = true;
         for (int start = 0; start < text.length(); ) {
             int end = segmentEnd(text, start);
-            int flags = marks(chars, start, end);
+            int flags = charFlags(chars, start, end);
             decodeReferences &= (flags & MARKUP) == 0;
             if ((flags & SUSPECT) != 0 && !MojibakeRule.isBad(text, start, end)) {
                 flags &= ~SUSPECT;
@@ -121,14 +121,14 @@ public final class UnicodeRepair {
         return (flags & ~(MARKUP | REFERENCE)) != 0 || (decodeReferences && (flags & REFERENCE) != 0);
     }
 
-    private int marks(String text) {
-        return marks(text.toCharArray(), 0, text.length());
+    private int charFlags(String text) {
+        return charFlags(text.toCharArray(), 0, text.length());
     }
 
-    private int marks(char[] chars, int from, int to) {
+    private int charFlags(char[] chars, int from, int to) {
         int flags = 0;
         for (int i = from; i < to; i++) {
-            flags |= marks[chars[i]];
+            flags |= charFlags[chars[i]];
         }
         return flags;
     }
@@ -147,7 +147,7 @@ public final class UnicodeRepair {
         int flags = initialFlags;
         for (int pass = 0; pass < MAX_PASSES && needsRepair(flags, decodeReferences); pass++) {
             String next = decodeReferences && (flags & REFERENCE) != 0 ? HtmlReferences.decode(current) : current;
-            if (((next.equals(current) ? flags : marks(next)) & SUSPECT) != 0) {
+            if (((next.equals(current) ? flags : charFlags(next)) & SUSPECT) != 0) {
                 next = EncodingRepair.repair(next);
             }
             next = normalized(characters.repair(next));
@@ -155,13 +155,13 @@ public final class UnicodeRepair {
                 break;
             }
             current = next;
-            flags = marks(current);
+            flags = charFlags(current);
         }
         return current;
     }
 
     private String normalized(String text) {
-        boolean alreadyNormalized = (marks(text) & UNNORMALIZED) == 0 || normalizer.isNormalized(text);
+        boolean alreadyNormalized = (charFlags(text) & UNNORMALIZED) == 0 || normalizer.isNormalized(text);
         return alreadyNormalized ? text : normalizer.normalize(text);
     }
 }

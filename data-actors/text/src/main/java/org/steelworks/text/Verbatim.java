@@ -18,9 +18,9 @@ public final class Verbatim {
 
     private final String text;
     private final char[] chars;
-    private final BitSet found = new BitSet();
+    private final BitSet verbatimChars = new BitSet();
     private final InlineVerbatim inline;
-    private final boolean page;
+    private final boolean isHtmlPage;
 
     /** The start offset of the current block of indented lines, or -1 outside a block. */
     private int blockFrom = -1;
@@ -38,8 +38,8 @@ public final class Verbatim {
     private Verbatim(String text) {
         this.text = text;
         chars = text.toCharArray();
-        inline = new InlineVerbatim(text, chars, found);
-        page = isPage(text);
+        inline = new InlineVerbatim(text, chars, verbatimChars);
+        isHtmlPage = looksLikeHtmlPage(text);
     }
 
     /** The positions of the characters that belong to code, formulas and tables. */
@@ -47,7 +47,7 @@ public final class Verbatim {
         return new Verbatim(text).find();
     }
 
-    private static boolean isPage(String text) {
+    private static boolean looksLikeHtmlPage(String text) {
         int first = PythonText.skipSpace(text, 0);
         if (!text.startsWith("<", first)) {
             return false;
@@ -58,33 +58,33 @@ public final class Verbatim {
     }
 
     private BitSet find() {
-        int unfenced = 0;
-        LineShape before = null;
+        int unfencedStart = 0;
+        LineShape previousLine = null;
         for (int from = 0; from < chars.length; ) {
             int to = lineEnd(from);
             LineShape line = new LineShape(chars, from, to);
-            if (opensFence(line, before)) {
+            if (opensFence(line, previousLine)) {
                 endBlock();
-                inline.mark(unfenced, from);
+                inline.mark(unfencedStart, from);
                 to = markFence(line, to);
-                unfenced = to;
-                before = null;
+                unfencedStart = to;
+                previousLine = null;
             } else {
-                if (!page && !line.isBlank()) {
-                    markLine(line, before);
+                if (!isHtmlPage && !line.isBlank()) {
+                    markLine(line, previousLine);
                 }
-                before = line.isBlank() ? null : line;
+                previousLine = line.isBlank() ? null : line;
             }
             from = to + 1;
         }
         endBlock();
-        inline.mark(unfenced, chars.length);
+        inline.mark(unfencedStart, chars.length);
         if (statements >= MIN_STATEMENTS
                 && statements * LINES_PER_STATEMENT >= lines
                 && 2 * (statements + indented) >= lines) {
-            found.set(0, text.stripTrailing().length());
+            verbatimChars.set(0, text.stripTrailing().length());
         }
-        return found;
+        return verbatimChars;
     }
 
     private int lineEnd(int from) {
@@ -96,13 +96,13 @@ public final class Verbatim {
      * Returns whether the line opens a code fence. A row of tildes directly below text is a heading underline instead,
      * unless a language name follows it.
      */
-    private boolean opensFence(LineShape line, LineShape before) {
-        return line.fence() > 0 && (chars[line.start] == '`' || before == null || !line.isRule());
+    private boolean opensFence(LineShape line, LineShape previousLine) {
+        return line.fenceLength() > 0 && (chars[line.start] == '`' || previousLine == null || !line.isHorizontalRule());
     }
 
     /** Returns the end of the closing line. A fence that is never closed ends with the text, as in CommonMark. */
     private int markFence(LineShape opening, int openingEnd) {
-        int length = opening.fence();
+        int length = opening.fenceLength();
         int to = openingEnd;
         int end = opening.end;
         while (to < chars.length) {
@@ -110,33 +110,33 @@ public final class Verbatim {
             to = lineEnd(from);
             LineShape line = new LineShape(chars, from, to);
             end = line.isBlank() ? end : line.end;
-            if (line.fence() >= length
-                    && line.fence() == line.end - line.start
+            if (line.fenceLength() >= length
+                    && line.fenceLength() == line.end - line.start
                     && chars[line.start] == chars[opening.start]) {
                 break;
             }
         }
-        found.set(opening.from, end);
+        verbatimChars.set(opening.from, end);
         return to;
     }
 
-    /** @param before the line directly above, or null if that is blank */
-    private void markLine(LineShape line, LineShape before) {
+    /** @param previousLine the line directly above, or null if that is blank */
+    private void markLine(LineShape line, LineShape previousLine) {
         lines++;
-        boolean code = line.isCode() || continuesComment(line, before);
+        boolean code = line.isCode() || continuesComment(line, previousLine);
         afterCode = code;
-        boolean rule = line.isRule();
-        if (code || rule) {
-            boolean commented = code && before != null && chars[before.start] == '#';
-            found.set(commented ? before.from : line.from, line.end);
+        boolean isHorizontalRule = line.isHorizontalRule();
+        if (code || isHorizontalRule) {
+            boolean commented = code && previousLine != null && chars[previousLine.start] == '#';
+            verbatimChars.set(commented ? previousLine.from : line.from, line.end);
         }
-        int columns = line.columns();
-        if (before != null && (columns != 0 || rule)) {
-            int above = before.columns();
-            if (rule ? above != 0 : above == columns) {
-                found.set(before.from, line.end);
-            } else if (before.isRule()) {
-                found.set(line.from, line.end);
+        int columns = line.columnSignature();
+        if (previousLine != null && (columns != 0 || isHorizontalRule)) {
+            int above = previousLine.columnSignature();
+            if (isHorizontalRule ? above != 0 : above == columns) {
+                verbatimChars.set(previousLine.from, line.end);
+            } else if (previousLine.isHorizontalRule()) {
+                verbatimChars.set(line.from, line.end);
             }
         }
         statements += code ? 1 : 0;
@@ -148,7 +148,7 @@ public final class Verbatim {
         if (blockFrom < 0) {
             blockFrom = line.from;
             blockBalance = 0;
-            blockFollowsText = before != null && !before.isCode();
+            blockFollowsText = previousLine != null && !previousLine.isCode();
         }
         blockEnd = line.end;
         boolean markup = blockFollowsText && chars[line.start] == '<';
@@ -159,12 +159,12 @@ public final class Verbatim {
      * Returns whether the line is a comment in code. A leading star or hash counts only after a code line, because
      * elsewhere it starts a list item or heading.
      */
-    private boolean continuesComment(LineShape line, LineShape before) {
-        if (before == null) {
+    private boolean continuesComment(LineShape line, LineShape previousLine) {
+        if (previousLine == null) {
             return false;
         }
         char mark = chars[line.start];
-        char above = chars[before.start];
+        char above = chars[previousLine.start];
         if (mark == '*') {
             return afterCode && line.start > line.from && (above == '*' || above == '/');
         }
@@ -174,7 +174,7 @@ public final class Verbatim {
     /** Indented lines are code unless half of them are sentences. */
     private void endBlock() {
         if (blockFrom >= 0 && blockBalance > 0) {
-            found.set(blockFrom, blockEnd);
+            verbatimChars.set(blockFrom, blockEnd);
         }
         blockFrom = -1;
     }

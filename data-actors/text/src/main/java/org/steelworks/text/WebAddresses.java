@@ -20,9 +20,9 @@ public record WebAddresses(String replacement) {
         StringBuilder out = null;
         int copied = 0;
         for (int i = 0; i < text.length(); i++) {
-            int head = head(text, i);
-            int end = head == 0 ? i : end(text, i, i + head);
-            if (end > i + head) {
+            int prefixLength = prefixLength(text, i);
+            int end = prefixLength == 0 ? i : end(text, i, i + prefixLength);
+            if (end > i + prefixLength) {
                 out = out == null ? new StringBuilder(text.length()) : out;
                 out.append(text, copied, i).append(replacement);
                 copied = end;
@@ -33,15 +33,15 @@ public record WebAddresses(String replacement) {
     }
 
     /** The length of the URL prefix at this index, or 0. */
-    private static int head(String text, int at) {
+    private static int prefixLength(String text, int at) {
         char c = text.charAt(at);
         boolean isCandidate = c < 0x80 && "hfwHFW".indexOf(c) >= 0;
         if (!isCandidate || (at > 0 && PythonCharacters.isAsciiLetterOrDigit(text.charAt(at - 1)))) {
             return 0;
         }
-        for (String head : PREFIXES) {
-            if (text.regionMatches(true, at, head, 0, head.length())) {
-                return head.length();
+        for (String prefix : PREFIXES) {
+            if (text.regionMatches(true, at, prefix, 0, prefix.length())) {
+                return prefix.length();
             }
         }
         return 0;
@@ -50,11 +50,11 @@ public record WebAddresses(String replacement) {
     /** The end index of the URL that begins at {@code start} and has its host at {@code host}. */
     private static int end(String text, int start, int host) {
         int end = host;
-        int open = 0;
+        int parenDepth = 0;
         while (end < text.length() && isUrlChar(text.charAt(end))) {
             char c = text.charAt(end);
-            open += c == '(' ? 1 : 0;
-            if (c == ')' && --open < 0) {
+            parenDepth += c == '(' ? 1 : 0;
+            if (c == ')' && --parenDepth < 0) {
                 break;
             }
             end++;

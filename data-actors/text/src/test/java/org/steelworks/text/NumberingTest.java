@@ -24,7 +24,7 @@ final class NumberingTest {
             int to = from + random.nextInt(text.length - from + 1);
             String part = new String(text, from, to - from);
             expected.putIfAbsent(part, expected.size());
-            assertThat(numbering.of(text, from, to)).as(part).isEqualTo(expected.get(part));
+            assertThat(numbering.intern(text, from, to)).as(part).isEqualTo(expected.get(part));
             assertThat(numbering.size()).isEqualTo(expected.size());
         }
     }

@@ -11,7 +11,7 @@ import org.steelworks.core.reason.Reason;
  * @param first the first model's score in its own evaluation, or null if it has none
  * @param second the second model's score, or null if it has none
  * @param tally the outcomes of the shared questions
- * @param otherPrompts the number of shared questions whose prompts differ
+ * @param differentPrompts the number of shared questions whose prompts differ
  * @param differences the task settings that differ
  * @param remarks further notes for the user, one sentence each
  */
@@ -22,7 +22,7 @@ public record ComparedTask(
         Double first,
         Double second,
         Tally tally,
-        long otherPrompts,
+        long differentPrompts,
         List<Difference> differences,
         List<Reason> remarks) {
     public ComparedTask {
@@ -32,6 +32,6 @@ public record ComparedTask(
 
     /** Whether both evaluations used the same settings and prompts, so that their scores are comparable. */
     public boolean askedAlike() {
-        return differences.isEmpty() && otherPrompts == 0;
+        return differences.isEmpty() && differentPrompts == 0;
     }
 }

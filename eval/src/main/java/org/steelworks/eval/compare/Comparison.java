@@ -77,19 +77,19 @@ public record Comparison(
             questions.add(Question.of(
                     pair.task(),
                     pair.outcome(),
-                    line(first.samples(pair.task()), pair.first()),
-                    line(second.samples(pair.task()), pair.second())));
+                    readLine(first.samples(pair.task()), pair.first()),
+                    readLine(second.samples(pair.task()), pair.second())));
         }
         return questions;
     }
 
-    private static JsonNode line(Path file, Pair.LineRange range) throws IOException {
+    private static JsonNode readLine(Path file, Pair.LineRange range) throws IOException {
         if (!Files.isRegularFile(file)) {
             throw new NoSuchFileException(file + ": was removed, so its answers are gone; evaluate again");
         }
         ByteBuffer bytes = ByteBuffer.allocate(range.length());
         try (FileChannel channel = FileChannel.open(file)) {
-            if (!Disk.read(channel, bytes, range.at())) {
+            if (!Disk.read(channel, bytes, range.offset())) {
                 throw new InvalidTaskData(file + ": became shorter while it was read; compare again");
             }
         }

@@ -5,8 +5,8 @@ public record Pair(String task, Outcome outcome, LineRange first, LineRange seco
     /**
      * The byte range of a line in a samples file.
      *
-     * @param at the offset of the first byte
+     * @param offset the offset of the first byte
      * @param length the length in bytes
      */
-    public record LineRange(long at, int length) {}
+    public record LineRange(long offset, int length) {}
 }

@@ -132,11 +132,11 @@ final class Pairing {
                     samples(secondSamples, remarks).entrySet()) {
                 SampleIndex.Sample firstSample = firstByQuestion.get(line.getKey());
                 SampleIndex.Sample secondSample = line.getValue();
-                if (firstSample != null && firstSample.judged() && secondSample.judged()) {
+                if (firstSample != null && firstSample.scored() && secondSample.scored()) {
                     Outcome outcome = Outcome.of(firstSample.correct(), secondSample.correct());
                     tally = tally.plus(outcome);
-                    differentPrompts += firstSample.prompt().equals(secondSample.prompt()) ? 0 : 1;
-                    pairs.add(new Pair(task, outcome, firstSample.place(), secondSample.place()));
+                    differentPrompts += firstSample.promptHash().equals(secondSample.promptHash()) ? 0 : 1;
+                    pairs.add(new Pair(task, outcome, firstSample.range(), secondSample.range()));
                 }
             }
         }
@@ -173,7 +173,7 @@ final class Pairing {
         }
         for (ComparedTask member : members) {
             tally = tally.plus(member.tally());
-            differentPrompts += member.otherPrompts();
+            differentPrompts += member.differentPrompts();
             differences.addAll(member.differences());
         }
         return row(name, tally, differentPrompts, List.copyOf(differences), new ArrayList<>());

@@ -11,10 +11,10 @@ import org.steelworks.eval.task.answer.ChoiceItem;
  *
  * @param text the question text
  * @param options the choices, starting with A, or empty for a free-form question
- * @param right the reference answer from the data set
+ * @param reference the reference answer from the data set
  */
 public record Question(
-        String task, Outcome outcome, String text, List<String> options, String right, Answer first, Answer second) {
+        String task, Outcome outcome, String text, List<String> options, String reference, Answer first, Answer second) {
     /** The maximum number of characters shown of a text, since a model's output can be very long. */
     static final int MAX_CHARS = 20_000;
 

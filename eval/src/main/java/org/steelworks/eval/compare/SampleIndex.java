@@ -27,10 +27,10 @@ final class SampleIndex {
     /**
      * One line of the file.
      *
-     * @param judged whether the line has an {@code acc} value
-     * @param prompt the hash of the prompt, or empty if the line has none
+     * @param scored whether the line has an {@code acc} value
+     * @param promptHash the hash of the prompt, or empty if the line has none
      */
-    record Sample(Pair.LineRange place, boolean judged, boolean correct, String prompt) {}
+    record Sample(Pair.LineRange range, boolean scored, boolean correct, String promptHash) {}
 
     private final Map<String, Sample> samples = new LinkedHashMap<>();
     private final Map<String, Integer> occurrences = new HashMap<>();
@@ -83,33 +83,33 @@ final class SampleIndex {
 
     private void add(JsonParser parser, Path file) throws IOException {
         long offset = parser.currentTokenLocation().getByteOffset();
-        String question = null;
-        String prompt = "";
-        boolean judged = false;
+        String docHash = null;
+        String promptHash = "";
+        boolean scored = false;
         boolean correct = false;
         while (parser.nextToken() == JsonToken.FIELD_NAME) {
             String field = parser.currentName();
             JsonToken value = parser.nextToken();
             if (field.equals("doc_hash")) {
-                question = parser.getText();
+                docHash = parser.getText();
             } else if (field.equals("prompt_hash")) {
-                prompt = parser.getText();
+                promptHash = parser.getText();
             } else if (field.equals("acc") && value.isNumeric()) {
-                judged = true;
+                scored = true;
                 correct = parser.getDoubleValue() > 0;
             } else {
                 parser.skipChildren();
             }
         }
-        if (question == null) {
+        if (docHash == null) {
             throw new InvalidTaskData(file + ", line " + (samples.size() + 1)
                     + ": has no doc_hash, which identifies the question; this file was not written by steel eval");
         }
         int length = (int) (parser.currentLocation().getByteOffset() - offset);
         // some benchmarks contain a question twice
-        int occurrence = occurrences.merge(question, 1, Integer::sum);
+        int occurrence = occurrences.merge(docHash, 1, Integer::sum);
         samples.put(
-                question + "#" + occurrence, new Sample(new Pair.LineRange(offset, length), judged, correct, prompt));
+                docHash + "#" + occurrence, new Sample(new Pair.LineRange(offset, length), scored, correct, promptHash));
     }
 
     /** The samples by question, in file order. */

@@ -10,18 +10,18 @@ final class SignTest {
      *
      * @return the p-value, or 1 if there are no such questions
      */
-    static double pValue(long first, long second) {
-        long total = first + second;
-        long smaller = Math.min(first, second);
+    static double pValue(long firstWins, long secondWins) {
+        long total = firstWins + secondWins;
+        long smaller = Math.min(firstWins, secondWins);
         if (2 * smaller == total) {
             return 1;
         }
         // compute C(n, k) / 2^n in log space, because both terms overflow a double for thousands of questions
-        double log = -total * StrictMath.log(2);
+        double logProbability = -total * StrictMath.log(2);
         for (long i = 1; i <= smaller; i++) {
-            log += StrictMath.log((total - smaller + i) / (double) i);
+            logProbability += StrictMath.log((total - smaller + i) / (double) i);
         }
-        double term = StrictMath.exp(log);
+        double term = StrictMath.exp(logProbability);
         double tail = 0;
         for (long i = smaller; i >= 0; i--) {
             tail += term;

@@ -12,18 +12,18 @@ public final class AnswerBudget implements Generator.TokenListener {
 
     private final StringBuilder text = new StringBuilder();
     private final TextStream stream;
-    private final int reasoningTokens;
-    private final int answerTokens;
-    private boolean opened;
-    private boolean closed;
+    private final int maxReasoningTokens;
+    private final int maxAnswerTokens;
+    private boolean reasoningStarted;
+    private boolean reasoningEnded;
     private int usedTokens;
 
     /** @param startsInReasoning whether the prompt has opened the reasoning block */
-    public AnswerBudget(Tokenizer tokenizer, boolean startsInReasoning, int reasoningTokens, int answerTokens) {
+    public AnswerBudget(Tokenizer tokenizer, boolean startsInReasoning, int maxReasoningTokens, int maxAnswerTokens) {
         this.stream = new TextStream(tokenizer, text::append);
-        this.opened = startsInReasoning;
-        this.reasoningTokens = reasoningTokens;
-        this.answerTokens = answerTokens;
+        this.reasoningStarted = startsInReasoning;
+        this.maxReasoningTokens = maxReasoningTokens;
+        this.maxAnswerTokens = maxAnswerTokens;
     }
 
     @Override
@@ -31,21 +31,21 @@ public final class AnswerBudget implements Generator.TokenListener {
         int searchStart = text.length() - Reasoning.CLOSE.length();
         stream.onToken(token);
         usedTokens++;
-        opened = opened || text.toString().stripLeading().startsWith(Reasoning.OPEN);
-        if (opened && !closed && text.indexOf(Reasoning.CLOSE, searchStart) >= 0) {
-            closed = true;
+        reasoningStarted = reasoningStarted || text.toString().stripLeading().startsWith(Reasoning.OPEN);
+        if (reasoningStarted && !reasoningEnded && text.indexOf(Reasoning.CLOSE, searchStart) >= 0) {
+            reasoningEnded = true;
             usedTokens = 0;
         }
-        return usedTokens < (opened && !closed ? reasoningTokens : answerTokens);
+        return usedTokens < (reasoningStarted && !reasoningEnded ? maxReasoningTokens : maxAnswerTokens);
     }
 
     /** The maximum number of output tokens. */
-    public int total() {
-        return reasoningTokens + answerTokens;
+    public int maxTotalTokens() {
+        return maxReasoningTokens + maxAnswerTokens;
     }
 
     /** Whether the output so far has a reasoning block. */
     public boolean hasReasoning() {
-        return opened;
+        return reasoningStarted;
     }
 }

@@ -23,7 +23,7 @@ interface Backend extends AutoCloseable {
     List<Likelihood> likelihoods(List<Continuation> continuations, BooleanSupplier cancelled);
 
     /** Returns the device properties that affect numerical results. */
-    Map<String, String> facts();
+    Map<String, String> deviceProperties();
 
     /** The digest of all weights. */
     Digest128 digest();

@@ -32,24 +32,24 @@ import org.steelworks.text.tokens.Tokenizer;
 public final class ChatPrompt {
     private final Tokenizer tokenizer;
     private final ChatRenderer renderer;
-    private final String source;
+    private final String templateSource;
     private final Clock clock;
     private final OptionalInt endToken;
 
     private ChatPrompt(Tokenizer tokenizer, ChatTemplateText text, Clock clock) throws InvalidTokenizer {
         this.tokenizer = tokenizer;
-        this.renderer = tokenizer.renderer(read(text));
-        this.source = text.text();
+        this.renderer = tokenizer.renderer(parseTemplate(text));
+        this.templateSource = text.text();
         this.clock = clock;
         this.endToken = endToken(tokenizer, renderer.endToken());
     }
 
     private static OptionalInt endToken(Tokenizer tokenizer, String token) {
         if (token.isEmpty()) {
-            return tokenizer.special().eos();
+            return tokenizer.specialTokens().eos();
         }
-        Integer special = tokenizer.special().byText().get(token);
-        int[] ids = special == null ? tokenizer.encode(token) : new int[] {special};
+        Integer specialId = tokenizer.specialTokens().byText().get(token);
+        int[] ids = specialId == null ? tokenizer.encode(token) : new int[] {specialId};
         return ids.length == 1 ? OptionalInt.of(ids[0]) : OptionalInt.empty();
     }
 
@@ -65,7 +65,7 @@ public final class ChatPrompt {
 
     private static ChatPrompt of(Tokenizer tokenizer, Optional<ChatTemplateText> text, Clock clock) throws IOException {
         if (text.isEmpty()
-                && !tokenizer.special().byText().keySet().containsAll(List.of(ChatTemplate.START, ChatTemplate.END))) {
+                && !tokenizer.specialTokens().byText().keySet().containsAll(List.of(ChatTemplate.START, ChatTemplate.END))) {
             throw new InvalidTokenizer(tokenizer
                     + " has no chat template: the model completes text and cannot chat; pass a plain prompt without"
                     + " --chat, or put the model's chat template into chat_template.jinja");
@@ -73,7 +73,7 @@ public final class ChatPrompt {
         return new ChatPrompt(tokenizer, text.orElse(TemplateRule.QWEN), clock);
     }
 
-    private static ModelTemplate read(ChatTemplateText text) throws InvalidTokenizer {
+    private static ModelTemplate parseTemplate(ChatTemplateText text) throws InvalidTokenizer {
         try {
             return ModelTemplate.of(text.text(), text.tokens());
         } catch (UnknownConstruct e) {
@@ -104,7 +104,7 @@ public final class ChatPrompt {
     /** Whether the template ends the prompt of this request inside a reasoning block. */
     public boolean opensReasoning(ChatRequest request) {
         MarkedText prompt = render(request);
-        return Reasoning.isOpenAfter(prompt.toString().substring(prompt.endOfMessages()));
+        return Reasoning.endsWithOpenTag(prompt.toString().substring(prompt.endOfMessages()));
     }
 
     private MarkedText render(ChatRequest request) {
@@ -122,19 +122,19 @@ public final class ChatPrompt {
     }
 
     /** The model's tool call formats, or empty if the template's format cannot be parsed. */
-    public List<CallFormat> callFormats() {
-        return renderer.support().formats();
+    public List<CallFormat> toolCallFormats() {
+        return renderer.toolSupport().formats();
     }
 
     /** Whether the template's source contains a reasoning tag. */
     public boolean hasReasoningTags() {
-        return source.contains(Reasoning.OPEN) || source.contains(Reasoning.CLOSE);
+        return templateSource.contains(Reasoning.OPEN) || templateSource.contains(Reasoning.CLOSE);
     }
 
     /** Whether the template's source mentions the given variable. */
-    public boolean mentions(String option) {
+    public boolean referencesVariable(String option) {
         return Pattern.compile("\\b" + Pattern.quote(option) + "\\b")
-                .matcher(source)
+                .matcher(templateSource)
                 .find();
     }
 }

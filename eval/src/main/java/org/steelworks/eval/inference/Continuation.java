@@ -6,13 +6,13 @@ import java.util.Arrays;
  * A token sequence to score, together with its context.
  *
  * @param ids the context followed by the tokens to score. All but the last token must fit the model's context length.
- * @param first the index of the first token to score, at least 1
+ * @param firstScoredIndex the index of the first token to score, at least 1
  */
-public record Continuation(int[] ids, int first) {
+public record Continuation(int[] ids, int firstScoredIndex) {
     public Continuation {
-        if (first < 1 || first >= ids.length) {
+        if (firstScoredIndex < 1 || firstScoredIndex >= ids.length) {
             throw new IllegalArgumentException(
-                    "cannot score from token " + first + " of " + ids.length + ": give a context and a continuation");
+                    "cannot score from token " + firstScoredIndex + " of " + ids.length + ": give a context and a continuation");
         }
     }
 

@@ -20,11 +20,11 @@ public record ContinuationScores(LanguageModel model) {
      *     length.
      * @param continuations sequences of at least one token
      */
-    public List<Likelihood> of(int[] prompt, List<int[]> continuations, BooleanSupplier cancelled) {
+    public List<Likelihood> score(int[] prompt, List<int[]> continuations, BooleanSupplier cancelled) {
         Map<IntBuffer, float[]> logitsByPrefix = new HashMap<>();
         List<Likelihood> scores = new ArrayList<>();
         for (int[] continuation : continuations) {
-            Likelihood score = Likelihood.CERTAIN;
+            Likelihood score = Likelihood.EMPTY;
             for (int position = 0; position < continuation.length; position++) {
                 int[] ids = Arrays.copyOf(prompt, prompt.length + position);
                 System.arraycopy(continuation, 0, ids, prompt.length, position);

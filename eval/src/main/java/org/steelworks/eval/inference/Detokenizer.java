@@ -12,17 +12,17 @@ import org.steelworks.text.tokens.Tokenizer;
  * the previous piece are therefore decoded again with the new ones. Tokens that end inside a character are buffered.
  */
 public final class Detokenizer {
-    private static final char INCOMPLETE = '\uFFFD';
+    private static final char REPLACEMENT_CHAR = '\uFFFD';
 
     /** The end of a prompt in the plain format. The model generates the space after it. */
-    private static final String PLAIN_OPENING = "Assistant:";
+    private static final String PLAIN_ASSISTANT_PREFIX = "Assistant:";
 
     private final Tokenizer tokenizer;
     private final boolean skipSpecial;
     /** The tokens of the last emitted piece, followed by the buffered tokens. */
     private final List<Integer> tokens = new ArrayList<>();
 
-    private boolean dropsSpace;
+    private boolean stripLeadingSpace;
     private int emittedTokens;
     /** The tokens of the last emitted piece, decoded without their context. */
     private String emittedText = "";
@@ -37,23 +37,23 @@ public final class Detokenizer {
      * Creates a detokenizer for a continuation. The first token keeps its leading space, which SentencePiece drops at
      * the start of a text.
      */
-    public static Detokenizer continuing(Tokenizer tokenizer) {
-        Detokenizer text = new Detokenizer(tokenizer, true);
+    public static Detokenizer forContinuation(Tokenizer tokenizer) {
+        Detokenizer detokenizer = new Detokenizer(tokenizer, true);
         for (int id : tokenizer.encode("a")) {
-            text.add(id);
+            detokenizer.add(id);
         }
-        text.flush();
-        return text;
+        detokenizer.flush();
+        return detokenizer;
     }
 
     /** Creates a detokenizer for a chat answer. It drops the space that precedes an answer in the plain format. */
-    public static Detokenizer answering(Tokenizer tokenizer, int[] prompt) {
+    public static Detokenizer forChatAnswer(Tokenizer tokenizer, int[] prompt) {
         if (!spacePrecedesAnswer(tokenizer, prompt)) {
             return new Detokenizer(tokenizer, true);
         }
-        Detokenizer text = continuing(tokenizer);
-        text.dropsSpace = true;
-        return text;
+        Detokenizer detokenizer = forContinuation(tokenizer);
+        detokenizer.stripLeadingSpace = true;
+        return detokenizer;
     }
 
     /**
@@ -61,15 +61,15 @@ public final class Detokenizer {
      * one.
      */
     public static boolean spacePrecedesAnswer(Tokenizer tokenizer, int[] prompt) {
-        int[] last = Arrays.copyOfRange(prompt, Math.max(0, prompt.length - PLAIN_OPENING.length()), prompt.length);
-        return tokenizer.decode(last, false).endsWith(PLAIN_OPENING);
+        int[] promptTail = Arrays.copyOfRange(prompt, Math.max(0, prompt.length - PLAIN_ASSISTANT_PREFIX.length()), prompt.length);
+        return tokenizer.decode(promptTail, false).endsWith(PLAIN_ASSISTANT_PREFIX);
     }
 
     /** Adds a token and returns the new text, which is empty while a character is incomplete. */
     public String add(int id) {
         tokens.add(id);
         String text = text();
-        return text.length() > emittedText.length() && text.charAt(text.length() - 1) != INCOMPLETE ? emit(text) : "";
+        return text.length() > emittedText.length() && text.charAt(text.length() - 1) != REPLACEMENT_CHAR ? emit(text) : "";
     }
 
     /** Returns any buffered text. */
@@ -87,8 +87,8 @@ public final class Detokenizer {
         tokens.subList(0, emittedTokens).clear();
         emittedTokens = tokens.size();
         emittedText = text();
-        boolean drops = dropsSpace && piece.startsWith(" ");
-        dropsSpace = false;
-        return drops ? piece.substring(1) : piece;
+        boolean stripSpace = stripLeadingSpace && piece.startsWith(" ");
+        stripLeadingSpace = false;
+        return stripSpace ? piece.substring(1) : piece;
     }
 }

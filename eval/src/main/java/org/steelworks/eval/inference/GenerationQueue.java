@@ -38,8 +38,8 @@ public final class GenerationQueue implements AutoCloseable {
         private final Generator.TokenListener listener;
         private final List<Completion.Token> tokens = new ArrayList<>();
         private int reservedTokens;
-        private boolean outgrown;
-        private Completion.FinishReason end;
+        private boolean preempted;
+        private Completion.FinishReason finishReason;
 
         private Attempt(Job job, int reservedTokens) {
             this.job = job;
@@ -48,18 +48,18 @@ public final class GenerationQueue implements AutoCloseable {
         }
 
         private long bytes() {
-            return limits.bytes(job.prompt.length, reservedTokens);
+            return limits.kvCacheBytes(job.prompt.length, reservedTokens);
         }
 
         private void begin(BatchGenerator<?> generator) {
             // libtorch allocates the whole cache now, and the CPU decoder adds pages as it needs them
-            int maxTokens = limits.size().paged() ? job.settings.maxNewTokens() : reservedTokens;
+            int maxTokens = limits.size().usesCpuDecoder() ? job.settings.maxNewTokens() : reservedTokens;
             active.add(this);
             try {
                 ensureCapacity.accept(BatchGenerator.capacity(limits.size().spec(), job.prompt.length, maxTokens));
                 Generator.Request request =
                         new Generator.Request(maxTokens, job.settings.sampling(), job.settings.stopIds());
-                generator.begin(job.prompt, request, this, cancelled);
+                generator.add(job.prompt, request, this, cancelled);
             } catch (RuntimeException e) {
                 onFailure(e);
             }
@@ -73,16 +73,16 @@ public final class GenerationQueue implements AutoCloseable {
             }
             if (tokens.size() == reservedTokens && reservedTokens < job.settings.maxNewTokens()) {
                 reservedTokens++;
-                outgrown = !limits.size().paged() || (active.size() > 1 && reservedBytes() > limits.memory());
+                preempted = !limits.size().usesCpuDecoder() || (active.size() > 1 && reservedBytes() > limits.kvCacheBudgetBytes());
             }
-            return !outgrown;
+            return !preempted;
         }
 
         @Override
         public void onEnd(Completion.FinishReason reason) {
             active.remove(this);
-            end = reason;
-            if (outgrown && reason != Completion.FinishReason.STOP_TOKEN) {
+            finishReason = reason;
+            if (preempted && reason != Completion.FinishReason.STOP_TOKEN) {
                 waiting.addFirst(new Attempt(job, job.settings.maxNewTokens()));
             } else {
                 finished.add(this);
@@ -120,27 +120,27 @@ public final class GenerationQueue implements AutoCloseable {
     }
 
     /** The maximum number of sequences generated at once. */
-    public int rows() {
-        return limits.rows();
+    public int batchSize() {
+        return limits.batchSize();
     }
 
     /**
-     * Queues a prompt. Call {@link #awaitFreeRow} between prompts to keep the queue short.
+     * Queues a prompt. Call {@link #awaitFreeSlot} between prompts to keep the queue short.
      *
-     * @param listeners gives a new listener for each attempt
+     * @param listenerFactory gives a new listener for each attempt
      */
     public void add(
             int[] prompt,
             TextGenerator.Settings settings,
-            Supplier<Generator.TokenListener> listeners,
-            Receiver receiver) {
-        Job job = new Job(prompt, settings, listeners, receiver);
+            Supplier<Generator.TokenListener> listenerFactory,
+            Receiver handler) {
+        Job job = new Job(prompt, settings, listenerFactory, handler);
         waiting.add(new Attempt(job, limits.initialTokens(prompt.length, settings.maxNewTokens())));
     }
 
     /** Generates until a batch slot is free. */
-    public void awaitFreeRow() throws IOException {
-        generateWhile(() -> waiting.size() + active.size() >= limits.rows());
+    public void awaitFreeSlot() throws IOException {
+        generateWhile(() -> waiting.size() + active.size() >= limits.batchSize());
     }
 
     /** Generates until every completion is delivered. */
@@ -178,13 +178,13 @@ public final class GenerationQueue implements AutoCloseable {
             } while (activeBefore > 0 && active.size() == activeBefore);
         });
         while (!finished.isEmpty()) {
-            Attempt done = finished.remove();
-            done.job.receiver.accept(new Completion(done.tokens, done.end));
+            Attempt attempt = finished.remove();
+            attempt.job.receiver.accept(new Completion(attempt.tokens, attempt.finishReason));
         }
     }
 
     private boolean fits(Attempt next) {
-        return active.isEmpty() || (active.size() < limits.rows() && reservedBytes() + next.bytes() <= limits.memory());
+        return active.isEmpty() || (active.size() < limits.batchSize() && reservedBytes() + next.bytes() <= limits.kvCacheBudgetBytes());
     }
 
     private long reservedBytes() {

@@ -20,13 +20,13 @@ public final class GpuMemoryPlan {
     private final String name;
     private final ModelSize size;
     private final GpuBudget gpu;
-    private final InferenceFit oneRow;
+    private final InferenceFit singleSequenceFit;
 
     private GpuMemoryPlan(String name, ModelSize size, GpuBudget gpu) {
         this.name = name;
         this.size = size;
         this.gpu = gpu;
-        this.oneRow = size.onGpu(1);
+        this.singleSequenceFit = size.onGpu(1);
     }
 
     /**
@@ -35,7 +35,7 @@ public final class GpuMemoryPlan {
      * @throws DeviceMissingException if the GPU does not support the model or has too little memory
      */
     static GpuMemoryPlan require(String name, ModelSize size, GpuBudget gpu) {
-        refusal(name, size, gpu, 1, MIN_POSITIONS).ifPresent(reason -> {
+        rejectionReason(name, size, gpu, 1, MIN_POSITIONS).ifPresent(reason -> {
             throw new DeviceMissingException(reason);
         });
         return new GpuMemoryPlan(name, size, gpu);
@@ -45,22 +45,22 @@ public final class GpuMemoryPlan {
      * Returns the reason and remedy if the GPU cannot run the model with a sequence of the given length, or empty if it
      * can.
      */
-    public static Optional<String> refusal(String name, ModelSize size, GpuBudget gpu, int rows, int positions) {
-        return CudaSupportRule.refusal(
+    public static Optional<String> rejectionReason(String name, ModelSize size, GpuBudget gpu, int batchSize, int positions) {
+        return CudaSupportRule.unsupportedReason(
                         size.spec().attention().headSize(), size.device().precision(), gpu.capability())
-                .or(() -> size.onGpu(rows)
-                        .refusal(gpu, positions)
+                .or(() -> size.onGpu(batchSize)
+                        .rejectionReason(gpu, positions)
                         .map(requirement -> "the model " + name + " " + requirement));
     }
 
-    long prefixBytes() {
-        return oneRow.cacheBudget(gpu.usableBytes()) / PREFIX_DIVISOR;
+    long prefixCacheBytes() {
+        return singleSequenceFit.cacheBudget(gpu.usableBytes()) / PREFIX_DIVISOR;
     }
 
     /** The bytes left for the KV caches of active sequences when the prefix cache is full. */
-    long activeBytes(int rows) {
-        InferenceFit fit = rows == 1 ? oneRow : size.onGpu(rows);
-        return Math.max(0, fit.cacheBudget(gpu.usableBytes()) - prefixBytes());
+    long activeCacheBytes(int batchSize) {
+        InferenceFit fit = batchSize == 1 ? singleSequenceFit : size.onGpu(batchSize);
+        return Math.max(0, fit.cacheBudget(gpu.usableBytes()) - prefixCacheBytes());
     }
 
     /**
@@ -68,8 +68,8 @@ public final class GpuMemoryPlan {
      *
      * @throws DeviceMissingException if it does not fit even at batch size 1
      */
-    void requireSequence(int positions) {
-        oneRow.sequenceRefusal(gpu, positions).ifPresent(requirement -> {
+    void requireSequenceFits(int positions) {
+        singleSequenceFit.sequenceRejectionReason(gpu, positions).ifPresent(requirement -> {
             throw new DeviceMissingException(
                     "with a sequence of " + positions + " tokens, the model " + name + " " + requirement);
         });

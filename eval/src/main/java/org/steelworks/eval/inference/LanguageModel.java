@@ -57,8 +57,8 @@ public final class LanguageModel implements AutoCloseable {
     private final DeviceThread device;
     private Backend backend;
     /** Null on a CPU. */
-    private GpuMemoryPlan gpu;
-    /** The decoder for all calls except {@link #share}, which creates its own. */
+    private GpuMemoryPlan gpuMemoryPlan;
+    /** The decoder for all calls except {@link #newSharedGenerator}, which creates its own. */
     private Decoder<?> decoder;
     /** Empty unless the model was fine-tuned with Steelworks. */
     private Optional<TrainedPrompt> trainedPrompt = Optional.empty();
@@ -66,7 +66,7 @@ public final class LanguageModel implements AutoCloseable {
     /** Overrides the model's chat template, for example to turn thinking on or off. */
     private Optional<ChatTemplateText> templateOverride = Optional.empty();
 
-    private List<Integer> endTokens = List.of();
+    private List<Integer> eosTokenIds = List.of();
 
     private LanguageModel(
             String name, ModelSize size, List<String> notes, Optional<Tokenizer> tokenizer, DeviceThread device) {
@@ -108,7 +108,7 @@ public final class LanguageModel implements AutoCloseable {
             Optional<Tokenizer> loadedTokenizer = openTokenizer(folder, choice.tokenizer());
             try {
                 Optional<TrainedPrompt> trainedPrompt = TrainedPrompt.of(folder, choice.tokenizer());
-                List<Integer> endTokens = endTokens(folder, trainedPrompt);
+                List<Integer> eosTokenIds = eosTokenIds(folder, trainedPrompt);
                 Optional<ChatTemplateText> templateOverride =
                         loadedTokenizer.isEmpty() || choice.thinking() == Thinking.AUTO
                                 ? Optional.empty()
@@ -117,7 +117,7 @@ public final class LanguageModel implements AutoCloseable {
                         start(folder.name(), size, folder.notes(), folder.source(), loadedTokenizer, modelDevice);
                 model.trainedPrompt = trainedPrompt;
                 model.templateOverride = templateOverride;
-                model.endTokens = endTokens;
+                model.eosTokenIds = eosTokenIds;
                 return model;
             } catch (IOException | RuntimeException e) {
                 loadedTokenizer.ifPresent(Tokenizer::close);
@@ -126,17 +126,17 @@ public final class LanguageModel implements AutoCloseable {
         }
     }
 
-    private static List<Integer> endTokens(ModelFolder folder, Optional<TrainedPrompt> trainedPrompt)
+    private static List<Integer> eosTokenIds(ModelFolder folder, Optional<TrainedPrompt> trainedPrompt)
             throws IOException {
-        return ModelUsage.endIds(
-                folder.huggingFace().isPresent()
-                        ? ModelUsage.generationOf(folder.huggingFace().get())
+        return ModelUsage.eosTokenIds(
+                folder.huggingFaceDir().isPresent()
+                        ? ModelUsage.readGenerationConfig(folder.huggingFaceDir().get())
                         : trainedPrompt.map(TrainedPrompt::generation).orElse(null));
     }
 
     /** Returns the EOS token IDs from the model's generation config. Llama 3 has several. */
-    List<Integer> endTokens() {
-        return endTokens;
+    List<Integer> eosTokenIds() {
+        return eosTokenIds;
     }
 
     /**
@@ -172,12 +172,12 @@ public final class LanguageModel implements AutoCloseable {
             Optional<Tokenizer> tokenizer,
             ModelDevice modelDevice)
             throws IOException {
-        if (modelDevice.int8() && !size.paged()) {
+        if (modelDevice.int8() && !size.usesCpuDecoder()) {
             throw new IOException("--quantize int8 needs a dense model, --device cpu, --precision fp32 and a CPU with"
                     + " FMA, and the model " + name + " does not run that way: omit --quantize");
         }
         long heap = Runtime.getRuntime().maxMemory();
-        if (size.paged() && size.weightBytes() > heap / 10 * 9) {
+        if (size.usesCpuDecoder() && size.weightBytes() > heap / 10 * 9) {
             throw new IOException("the model " + name + " needs " + (size.weightBytes() >> 20)
                     + " MiB for its weights, and"
                     + " this process may use " + (heap >> 20) + " MiB: try --quantize int8, or raise the limit with"
@@ -189,7 +189,7 @@ public final class LanguageModel implements AutoCloseable {
                     "This CPU has no FMA, so libtorch computes the model. Answers may then depend on --threads, --slots"
                             + " and the CPU.");
         }
-        DeviceThread device = size.paged()
+        DeviceThread device = size.usesCpuDecoder()
                 ? DeviceThread.startWithoutLibtorch(MAX_QUEUED_CALLS)
                 : DeviceThread.start(
                         modelDevice.placement(), new DeviceSettings(modelDevice.threads(), MAX_QUEUED_CALLS));
@@ -215,19 +215,19 @@ public final class LanguageModel implements AutoCloseable {
 
     private void open(WeightSource weights, ModelDevice modelDevice) throws IOException {
         ParameterTable table = ParameterTable.of(spec);
-        long prefixCacheBytes = PREFIX_CACHE_SEQUENCES * size.cacheBytes(spec.maxPositions());
-        long heap = Runtime.getRuntime().maxMemory() / PREFIX_CACHE_HEAP_DIVISOR;
+        long prefixCacheBytes = PREFIX_CACHE_SEQUENCES * size.kvCacheBytes(spec.maxPositions());
+        long maxPrefixCacheBytes = Runtime.getRuntime().maxMemory() / PREFIX_CACHE_HEAP_DIVISOR;
         try {
             if (modelDevice.isGpu()) {
-                gpu = GpuMemoryPlan.require(name, size, device.call("measure the GPU", GpuProbe::require));
-                prefixCacheBytes = Math.min(prefixCacheBytes, gpu.prefixBytes());
+                gpuMemoryPlan = GpuMemoryPlan.require(name, size, device.call("measure the GPU", GpuProbe::require));
+                prefixCacheBytes = Math.min(prefixCacheBytes, gpuMemoryPlan.prefixCacheBytes());
             }
             backend = device.call(
                     "load the model",
-                    () -> size.paged()
+                    () -> size.usesCpuDecoder()
                             ? VectorBackend.open(table, weights, modelDevice)
                             : TorchBackend.open(table, weights, modelDevice));
-            decoder = backend.decoder(size.paged() ? Math.min(prefixCacheBytes, heap) : prefixCacheBytes);
+            decoder = backend.decoder(size.usesCpuDecoder() ? Math.min(prefixCacheBytes, maxPrefixCacheBytes) : prefixCacheBytes);
         } catch (RuntimeException e) {
             device.close();
             if (e instanceof IllegalStateException && e.getCause() instanceof IOException unreadable) {
@@ -287,7 +287,7 @@ public final class LanguageModel implements AutoCloseable {
     private static Optional<ChatTemplateText> template(Tokenizer loadedTokenizer, Optional<TrainedPrompt> trainedPrompt)
             throws IOException {
         return trainedPrompt.isEmpty()
-                ? TemplateRule.untrained(loadedTokenizer)
+                ? TemplateRule.forPretrainedModel(loadedTokenizer)
                 : trainedPrompt.map(TrainedPrompt::template);
     }
 
@@ -321,8 +321,8 @@ public final class LanguageModel implements AutoCloseable {
     }
 
     /** Returns the device properties that affect numerical results. See {@link DeviceFacts}. */
-    public Map<String, String> deviceFacts() {
-        return onDevice("facts", backend::facts);
+    public Map<String, String> deviceProperties() {
+        return onDevice("facts", backend::deviceProperties);
     }
 
     /** Logits of the token that follows {@code ids}, one per vocabulary id. */
@@ -338,7 +338,7 @@ public final class LanguageModel implements AutoCloseable {
     public MicroBatchLoss loss(int[] block, int ignoreIndex, BooleanSupplier cancelled) {
         checkLength(block.length - 1);
         return onDevice("loss", () -> {
-            if (gpu != null) {
+            if (gpuMemoryPlan != null) {
                 // The whole block runs in one forward pass, which may need the prefix cache's memory.
                 decoder.clear();
             }
@@ -380,34 +380,34 @@ public final class LanguageModel implements AutoCloseable {
      *
      * @return a generator that must be closed before the model
      */
-    public SharedGenerator share(SharedGenerator.Limits limits) {
-        return new SharedGenerator(size, limits, driver(backend.decoder(limits.prefixCacheBytes()), limits.rows()));
+    public SharedGenerator newSharedGenerator(SharedGenerator.Limits limits) {
+        return new SharedGenerator(size, limits, deviceRunner(backend.decoder(limits.prefixCacheBytes()), limits.batchSize()));
     }
 
     /**
      * Creates a queue for batched generation by a single caller.
      *
-     * @param torchCpuRows the batch size if libtorch runs on a CPU. It affects the last bits of the results.
+     * @param torchCpuBatchSize the batch size if libtorch runs on a CPU. It affects the last bits of the results.
      * @return a queue that must be closed before the model
      */
-    public GenerationQueue queue(int torchCpuRows, BooleanSupplier cancelled) {
-        BatchLimits limits = gpu == null
-                ? BatchLimits.onCpu(size, torchCpuRows, Runtime.getRuntime().maxMemory())
-                : new BatchLimits(size, BatchLimits.GPU_ROWS, gpu.activeBytes(BatchLimits.GPU_ROWS));
-        return queue(limits, cancelled);
+    public GenerationQueue newQueue(int torchCpuBatchSize, BooleanSupplier cancelled) {
+        BatchLimits limits = gpuMemoryPlan == null
+                ? BatchLimits.onCpu(size, torchCpuBatchSize, Runtime.getRuntime().maxMemory())
+                : new BatchLimits(size, BatchLimits.GPU_BATCH_SIZE, gpuMemoryPlan.activeCacheBytes(BatchLimits.GPU_BATCH_SIZE));
+        return newQueue(limits, cancelled);
     }
 
-    /** The GPU bytes available for the KV caches of {@link #share} when no prefix is cached. Unlimited on a CPU. */
-    public long cacheBudget(int rows) {
-        return gpu == null ? Long.MAX_VALUE : gpu.activeBytes(rows) + gpu.prefixBytes();
+    /** The GPU bytes available for the KV caches of {@link #newSharedGenerator} when no prefix is cached. Unlimited on a CPU. */
+    public long cacheBudget(int batchSize) {
+        return gpuMemoryPlan == null ? Long.MAX_VALUE : gpuMemoryPlan.activeCacheBytes(batchSize) + gpuMemoryPlan.prefixCacheBytes();
     }
 
-    GenerationQueue queue(BatchLimits limits, BooleanSupplier cancelled) {
-        return new GenerationQueue(limits, driver(decoder, limits.rows()), this::ensureCapacity, cancelled);
+    GenerationQueue newQueue(BatchLimits limits, BooleanSupplier cancelled) {
+        return new GenerationQueue(limits, deviceRunner(decoder, limits.batchSize()), this::ensureCapacity, cancelled);
     }
 
-    private SharedGenerator.OnDevice driver(Decoder<?> batchDecoder, int rows) {
-        BatchGenerator<?> generator = new BatchGenerator<>(batchDecoder, rows);
+    private SharedGenerator.OnDevice deviceRunner(Decoder<?> batchDecoder, int batchSize) {
+        BatchGenerator<?> generator = new BatchGenerator<>(batchDecoder, batchSize);
         return (description, body) -> onDevice(description, () -> {
             body.accept(generator);
             return null;
@@ -419,8 +419,8 @@ public final class LanguageModel implements AutoCloseable {
      * thread only.
      */
     private void ensureCapacity(int positions) {
-        if (gpu != null && size.cacheBytes(positions) > gpu.activeBytes(1)) {
-            gpu.requireSequence(positions);
+        if (gpuMemoryPlan != null && size.kvCacheBytes(positions) > gpuMemoryPlan.activeCacheBytes(1)) {
+            gpuMemoryPlan.requireSequenceFits(positions);
             decoder.clear();
         }
     }

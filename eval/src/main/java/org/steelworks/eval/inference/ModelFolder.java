@@ -38,31 +38,31 @@ public final class ModelFolder implements Closeable {
     private static final List<String> TOKENIZER_FILES = List.of("tokenizer.json", "vocab.json");
 
     private final String name;
-    private final String origin;
+    private final String provenance;
     private final String tokenizerDigest;
     private final ModelSpec spec;
     private final WeightSource source;
-    private final Closeable owner;
+    private final Closeable resource;
     private final List<Path> tokenizerPaths;
     private final List<String> notes;
 
     /** Null for a checkpoint. */
-    private Path huggingFace;
+    private Path huggingFaceDir;
 
     private <S extends WeightSource & Closeable> ModelFolder(
             String name,
-            String origin,
+            String provenance,
             String tokenizerDigest,
             ModelSpec spec,
             S source,
             List<Path> tokenizerPaths,
             List<String> notes) {
         this.name = name;
-        this.origin = origin;
+        this.provenance = provenance;
         this.tokenizerDigest = tokenizerDigest;
         this.spec = spec;
         this.source = source;
-        this.owner = source;
+        this.resource = source;
         this.tokenizerPaths = tokenizerPaths;
         this.notes = new ArrayList<>(notes);
     }
@@ -92,7 +92,7 @@ public final class ModelFolder implements Closeable {
                         path + " is not a LoRA adapter, so it has no base model to replace: omit --base");
             }
             adapted.acceptBase();
-            if (adapted.hasOtherBase()) {
+            if (adapted.hasDifferentBase()) {
                 model.notes.add("The adapter " + model.name + " was trained on other weights than those of " + base
                         + ", so its answers may differ.");
             }
@@ -108,7 +108,7 @@ public final class ModelFolder implements Closeable {
      * Opens a model for its configuration, tokenizer and prompt. For a checkpoint, only the manifest is read, so the
      * weights must not be used.
      */
-    public static ModelFolder describe(Path path) throws IOException {
+    public static ModelFolder openMetadata(Path path) throws IOException {
         Path folder = path.toAbsolutePath().normalize();
         if (!Files.isDirectory(folder)
                 || PeftConfig.isIn(folder)
@@ -142,10 +142,10 @@ public final class ModelFolder implements Closeable {
         }
         if (Files.isRegularFile(folder.resolve("config.json"))) {
             ModelImport model = ModelImport.open(folder);
-            String origin = "weights of " + nameOf(folder, String.valueOf(folder.getFileName()));
+            String provenance = "weights of " + nameOf(folder, String.valueOf(folder.getFileName()));
             ModelFolder opened = new ModelFolder(
-                    nameOf(folder, path.toString()), origin, null, model.spec(), model, List.of(folder), List.of());
-            opened.huggingFace = folder;
+                    nameOf(folder, path.toString()), provenance, null, model.spec(), model, List.of(folder), List.of());
+            opened.huggingFaceDir = folder;
             return opened;
         }
         CheckpointLocation.Found found = CheckpointLocation.find(folder);
@@ -162,11 +162,11 @@ public final class ModelFolder implements Closeable {
     private static ModelFolder ofPeft(Path folder, String name, Path baseOverride) throws IOException {
         AdaptedModel model = AdaptedModel.ofPeft(folder, baseOverride);
         Path base = model.base().folder();
-        String origin = "adapter " + nameOf(folder, String.valueOf(folder.getFileName())) + " on "
+        String provenance = "adapter " + nameOf(folder, String.valueOf(folder.getFileName())) + " on "
                 + nameOf(base, String.valueOf(base.getFileName()));
         ModelFolder opened =
-                new ModelFolder(name, origin, null, model.base().spec(), model, List.of(folder, base), List.of());
-        opened.huggingFace = ModelUsage.hasGeneration(folder) ? folder : base;
+                new ModelFolder(name, provenance, null, model.base().spec(), model, List.of(folder, base), List.of());
+        opened.huggingFaceDir = ModelUsage.hasGenerationConfig(folder) ? folder : base;
         return opened;
     }
 
@@ -177,7 +177,7 @@ public final class ModelFolder implements Closeable {
     public static ModelFolder openVerifying(CheckpointLocation.Found found) throws IOException {
         return hasLora(found)
                 ? of(found, AdaptedModel.of(found.checkpoint()), List.of())
-                : of(found, CheckpointWeights.checking(found.checkpoint()), List.of());
+                : of(found, CheckpointWeights.verifying(found.checkpoint()), List.of());
     }
 
     private static <S extends WeightSource & Closeable> ModelFolder of(
@@ -218,10 +218,10 @@ public final class ModelFolder implements Closeable {
     }
 
     /** Describes the provenance of the weights, for an export's model card. */
-    public String origin() {
-        return source instanceof AdaptedModel adapted && adapted.hasOtherBase()
-                ? origin + ", with another base than in training"
-                : origin;
+    public String provenance() {
+        return source instanceof AdaptedModel adapted && adapted.hasDifferentBase()
+                ? provenance + ", with another base than in training"
+                : provenance;
     }
 
     /**
@@ -265,8 +265,8 @@ public final class ModelFolder implements Closeable {
      * The folder of a Hugging Face model, or the folder with a PEFT adapter's generation settings. Empty for a
      * checkpoint.
      */
-    public Optional<Path> huggingFace() {
-        return Optional.ofNullable(huggingFace);
+    public Optional<Path> huggingFaceDir() {
+        return Optional.ofNullable(huggingFaceDir);
     }
 
     /** The folder of the tokenizer stored with the model, if any. */
@@ -295,6 +295,6 @@ public final class ModelFolder implements Closeable {
 
     @Override
     public void close() throws IOException {
-        owner.close();
+        resource.close();
     }
 }

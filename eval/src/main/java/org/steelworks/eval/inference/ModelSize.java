@@ -15,10 +15,10 @@ import org.steelworks.gpu.vector.WeightFormat;
 /**
  * The memory needed by a loaded model.
  *
- * @param paged whether the model runs on the CPU decoder, which keeps the weights and KV cache on the heap
+ * @param usesCpuDecoder whether the model runs on the CPU decoder, which keeps the weights and KV cache on the heap
  * @param shared the part of the weights that may be shared with other loaded models
  */
-public record ModelSize(ModelSpec spec, long weightBytes, boolean paged, Shared shared, ModelDevice device) {
+public record ModelSize(ModelSpec spec, long weightBytes, boolean usesCpuDecoder, Shared shared, ModelDevice device) {
 
     /** Identifies shared weights. Loaded models with equal values share one copy. */
     public record Shared(String key, long bytes) {
@@ -28,7 +28,7 @@ public record ModelSize(ModelSpec spec, long weightBytes, boolean paged, Shared 
     static ModelSize of(ModelFolder folder, ModelDevice modelDevice) throws IOException {
         ModelSize base = of(folder.spec(), folder.isBf16(), modelDevice);
         String key = PackedBase.key(folder.source(), modelDevice.int8());
-        if (!base.paged || key.isEmpty()) {
+        if (!base.usesCpuDecoder || key.isEmpty()) {
             return base;
         }
         long adapterBytes =
@@ -48,25 +48,25 @@ public record ModelSize(ModelSpec spec, long weightBytes, boolean paged, Shared 
     }
 
     /** The size of one sequence's KV cache. */
-    public long cacheBytes(int positions) {
+    public long kvCacheBytes(int positions) {
         TrainSpec.Device kind = device.isGpu() ? TrainSpec.Device.CUDA : TrainSpec.Device.CPU;
-        return paged
+        return usesCpuDecoder
                 ? PagedCache.bytes(spec, positions)
                 : new DecodingPlan(spec, kind, device.precision()).cacheBytes(positions);
     }
 
     /** The model's GPU memory needs at the given decoding batch size. */
-    public InferenceFit onGpu(int rows) {
-        return new InferenceFit(spec, device.precision(), rows);
+    public InferenceFit onGpu(int batchSize) {
+        return new InferenceFit(spec, device.precision(), batchSize);
     }
 
-    /** The model's total device memory, including {@code cacheBytes} bytes of KV caches. */
-    public long bytes(int rows, long cacheBytes) {
-        return device.isGpu() ? onGpu(rows).bytes(cacheBytes) : weightBytes + cacheBytes;
+    /** The model's total device memory, including {@code kvCacheBytes} bytes of KV caches. */
+    public long bytes(int batchSize, long kvCacheBytes) {
+        return device.isGpu() ? onGpu(batchSize).peakBytes(kvCacheBytes) : weightBytes + kvCacheBytes;
     }
 
     /** The bytes of {@code memory} that remain for KV caches. */
-    public long cacheBudget(int rows, long memory) {
-        return device.isGpu() ? onGpu(rows).cacheBudget(memory) : memory - weightBytes;
+    public long cacheBudget(int batchSize, long memory) {
+        return device.isGpu() ? onGpu(batchSize).cacheBudget(memory) : memory - weightBytes;
     }
 }

@@ -27,12 +27,12 @@ public final class SharedGenerator implements AutoCloseable {
     /**
      * The generator's resource limits.
      *
-     * @param rows the batch size. With libtorch, it affects the last bits of the results.
+     * @param batchSize the batch size. With libtorch, it affects the last bits of the results.
      * @param waiting the maximum number of queued requests
-     * @param memory the bytes available for the KV caches of active sequences
+     * @param kvCacheBudgetBytes the bytes available for the KV caches of active sequences
      * @param prefixCacheBytes the size of the prefix cache in bytes
      */
-    public record Limits(int rows, int waiting, long memory, long prefixCacheBytes) {}
+    public record Limits(int batchSize, int waiting, long kvCacheBudgetBytes, long prefixCacheBytes) {}
 
     /** Runs an action with the generator on the device thread and waits for it to finish. */
     interface OnDevice {
@@ -67,9 +67,9 @@ public final class SharedGenerator implements AutoCloseable {
         }
 
         @Override
-        public void onEnd(Completion.FinishReason end) {
+        public void onEnd(Completion.FinishReason finishReason) {
             release(job);
-            job.listener.onEnd(end);
+            job.listener.onEnd(finishReason);
         }
 
         @Override
@@ -103,7 +103,7 @@ public final class SharedGenerator implements AutoCloseable {
      * @throws RejectedExecutionException if the queue is full or the generator is closed
      */
     public void begin(int[] prompt, Generator.Request request, GenerationListener listener, BooleanSupplier cancelled) {
-        long bytes = size.cacheBytes(BatchGenerator.capacity(size.spec(), prompt.length, request.maxNewTokens()));
+        long kvCacheBytes = size.kvCacheBytes(BatchGenerator.capacity(size.spec(), prompt.length, request.maxNewTokens()));
         synchronized (this) {
             if (closed) {
                 throw new RejectedExecutionException("the model is being closed");
@@ -111,7 +111,7 @@ public final class SharedGenerator implements AutoCloseable {
             if (waiting.size() >= limits.waiting) {
                 throw new RejectedExecutionException(waiting.size() + " sequences are already queued");
             }
-            waiting.add(new Job(prompt, request, listener, cancelled, bytes));
+            waiting.add(new Job(prompt, request, listener, cancelled, kvCacheBytes));
             notifyAll();
         }
     }
@@ -131,8 +131,8 @@ public final class SharedGenerator implements AutoCloseable {
     }
 
     private void loop() {
-        for (List<Job> next = next(); next != null; next = next()) {
-            Deque<Job> toStart = new ArrayDeque<>(next);
+        for (List<Job> admitted = admitJobs(); admitted != null; admitted = admitJobs()) {
+            Deque<Job> toStart = new ArrayDeque<>(admitted);
             try {
                 device.run("write", generator -> {
                     while (!toStart.isEmpty()) {
@@ -166,16 +166,16 @@ public final class SharedGenerator implements AutoCloseable {
     private void begin(BatchGenerator<?> generator, Job job) {
         TrackingListener trackingListener = new TrackingListener(job);
         try {
-            generator.begin(job.prompt, job.request, trackingListener, job.cancelled);
+            generator.add(job.prompt, job.request, trackingListener, job.cancelled);
         } catch (RuntimeException e) {
             trackingListener.onFailure(e);
         }
     }
 
     /** Returns the requests to start in the next step, or null if closed. Blocks while there is no work. */
-    private List<Job> next() {
+    private List<Job> admitJobs() {
         List<Job> cancelledJobs = new ArrayList<>();
-        List<Job> next = new ArrayList<>();
+        List<Job> admitted = new ArrayList<>();
         synchronized (this) {
             while (!closed && activeCount == 0 && waiting.isEmpty()) {
                 try {
@@ -194,15 +194,15 @@ public final class SharedGenerator implements AutoCloseable {
                     cancelledJobs.add(job);
                 }
             }
-            while (!waiting.isEmpty() && (activeCount == 0 || reservedBytes + waiting.peek().bytes <= limits.memory)) {
+            while (!waiting.isEmpty() && (activeCount == 0 || reservedBytes + waiting.peek().bytes <= limits.kvCacheBudgetBytes)) {
                 Job job = waiting.remove();
                 activeCount++;
                 reservedBytes += job.bytes;
-                next.add(job);
+                admitted.add(job);
             }
         }
         cancelledJobs.forEach(job -> fail(job, new ComputeCancelled("its first token")));
-        return next;
+        return admitted;
     }
 
     /** Cancels all sequences and notifies their listeners. */

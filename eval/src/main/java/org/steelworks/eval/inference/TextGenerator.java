@@ -33,9 +33,9 @@ public record TextGenerator(LanguageModel model) {
      * @param promptIds the tokenized prompt
      * @param ids the generated tokens, including the stop token
      * @param text the generated text without special tokens, or empty if the model has no tokenizer
-     * @param end the finish reason
+     * @param finishReason the finish reason
      */
-    public record Result(List<Integer> promptIds, List<Integer> ids, String text, Completion.FinishReason end) {
+    public record Result(List<Integer> promptIds, List<Integer> ids, String text, Completion.FinishReason finishReason) {
         public Result {
             promptIds = List.copyOf(promptIds);
             ids = List.copyOf(ids);
@@ -43,17 +43,17 @@ public record TextGenerator(LanguageModel model) {
     }
 
     /** The tokens that end an answer: the tokenizer's eos and pad, and the end tokens of the model's configuration. */
-    public Set<Integer> defaultStops() throws IOException {
+    public Set<Integer> defaultStopIds() throws IOException {
         Set<Integer> stops = new LinkedHashSet<>();
         if (model.hasTokenizer()) {
             Tokenizer tokenizer = model.tokenizer();
-            tokenizer.special().eos().ifPresent(stops::add);
-            tokenizer.special().pad().ifPresent(stops::add);
+            tokenizer.specialTokens().eos().ifPresent(stops::add);
+            tokenizer.specialTokens().pad().ifPresent(stops::add);
         }
         if (model.spec().eosId() >= 0) {
             stops.add(model.spec().eosId());
         }
-        stops.addAll(model.endTokens());
+        stops.addAll(model.eosTokenIds());
         if (model.isFineTuned() && model.hasTokenizer()) {
             // the exported model lists this token as an end token, so it also applies to prompts formatted by the
             // client
@@ -73,12 +73,12 @@ public record TextGenerator(LanguageModel model) {
         if (ids.length == 0) {
             throw new IllegalArgumentException("the prompt is empty: give a text to continue");
         }
-        return generateWith(Detokenizer.continuing(model.tokenizer()), ids, settings, onText, cancelled);
+        return generateWith(Detokenizer.forContinuation(model.tokenizer()), ids, settings, onText, cancelled);
     }
 
-    /** Returns the stop tokens for chat: the {@link #defaultStops} and the template's end-of-turn token. */
-    public Set<Integer> chatStops() throws IOException {
-        Set<Integer> stops = new LinkedHashSet<>(defaultStops());
+    /** Returns the stop tokens for chat: the {@link #defaultStopIds} and the template's end-of-turn token. */
+    public Set<Integer> chatStopIds() throws IOException {
+        Set<Integer> stops = new LinkedHashSet<>(defaultStopIds());
         model.chat().endToken().ifPresent(stops::add);
         return stops;
     }
@@ -93,31 +93,31 @@ public record TextGenerator(LanguageModel model) {
      *
      * @throws IOException if the chat format is unknown
      */
-    public Result answer(
+    public Result chat(
             List<ChatMessage> conversation, Settings settings, Consumer<String> onText, BooleanSupplier cancelled)
             throws IOException {
         int[] prompt = prompt(conversation);
         Tokenizer tokenizer = model.tokenizer();
         if (!Detokenizer.spacePrecedesAnswer(tokenizer, prompt)) {
-            return write(prompt, settings, onText, cancelled);
+            return generateFromIds(prompt, settings, onText, cancelled);
         }
-        return generateWith(Detokenizer.answering(tokenizer, prompt), prompt, settings, onText, cancelled);
+        return generateWith(Detokenizer.forChatAnswer(tokenizer, prompt), prompt, settings, onText, cancelled);
     }
 
     private Result generateWith(
-            Detokenizer decoder, int[] prompt, Settings settings, Consumer<String> onText, BooleanSupplier cancelled)
+            Detokenizer detokenizer, int[] prompt, Settings settings, Consumer<String> onText, BooleanSupplier cancelled)
             throws IOException {
         StringBuilder text = new StringBuilder();
-        TextStream stream = new TextStream(model.tokenizer(), decoder, onText.andThen(text::append));
+        TextStream stream = new TextStream(model.tokenizer(), detokenizer, onText.andThen(text::append));
         Result result = generate(prompt, settings, stream, cancelled);
-        return new Result(result.promptIds(), result.ids(), text.toString(), result.end());
+        return new Result(result.promptIds(), result.ids(), text.toString(), result.finishReason());
     }
 
     /** Generates a completion for an already tokenized prompt. */
-    public Result write(int[] prompt, Settings settings, Consumer<String> onText, BooleanSupplier cancelled)
+    public Result generateFromIds(int[] prompt, Settings settings, Consumer<String> onText, BooleanSupplier cancelled)
             throws IOException {
         Generator.TokenListener listener =
-                model.hasTokenizer() ? new TextStream(model.tokenizer(), onText) : Generator.TokenListener.ALL;
+                model.hasTokenizer() ? new TextStream(model.tokenizer(), onText) : Generator.TokenListener.NEVER_STOP;
         return generate(prompt, settings, listener, cancelled);
     }
 

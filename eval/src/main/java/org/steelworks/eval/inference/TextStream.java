@@ -10,19 +10,19 @@ import org.steelworks.text.tokens.Tokenizer;
 
 /** Streams the text of an answer during generation. Omits special tokens except the reasoning tags. */
 final class TextStream implements Generator.TokenListener {
-    private static final List<String> TAGS = List.of(Reasoning.OPEN, Reasoning.CLOSE);
+    private static final List<String> REASONING_TAGS = List.of(Reasoning.OPEN, Reasoning.CLOSE);
 
     private final Tokenizer tokenizer;
-    private final Detokenizer text;
+    private final Detokenizer detokenizer;
     private final Consumer<String> onText;
 
     TextStream(Tokenizer tokenizer, Consumer<String> onText) {
         this(tokenizer, new Detokenizer(tokenizer, true), onText);
     }
 
-    TextStream(Tokenizer tokenizer, Detokenizer text, Consumer<String> onText) {
+    TextStream(Tokenizer tokenizer, Detokenizer detokenizer, Consumer<String> onText) {
         this.tokenizer = tokenizer;
-        this.text = text;
+        this.detokenizer = detokenizer;
         this.onText = onText;
     }
 
@@ -34,7 +34,7 @@ final class TextStream implements Generator.TokenListener {
 
     /** The text of a finished answer. */
     static String decode(Tokenizer tokenizer, int[] ids) {
-        if (TAGS.stream().noneMatch(tokenizer.special().byText()::containsKey)) {
+        if (REASONING_TAGS.stream().noneMatch(tokenizer.specialTokens().byText()::containsKey)) {
             return tokenizer.decode(ids, true);
         }
         StringBuilder decoded = new StringBuilder();
@@ -45,18 +45,18 @@ final class TextStream implements Generator.TokenListener {
     }
 
     private void add(int id) {
-        for (String tag : TAGS) {
-            if (tokenizer.special().byText().getOrDefault(tag, -1) == id) {
-                emit(text.flush() + tag);
+        for (String tag : REASONING_TAGS) {
+            if (tokenizer.specialTokens().byText().getOrDefault(tag, -1) == id) {
+                emit(detokenizer.flush() + tag);
                 return;
             }
         }
-        emit(text.add(id));
+        emit(detokenizer.add(id));
     }
 
     /** Emits any buffered text. */
     void flush() {
-        emit(text.flush());
+        emit(detokenizer.flush());
     }
 
     private void emit(String piece) {

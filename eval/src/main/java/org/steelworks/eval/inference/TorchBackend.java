@@ -28,7 +28,7 @@ import org.steelworks.gpu.objective.CausalLmLoss;
 import org.steelworks.gpu.tensor.FlatVectors;
 
 /** The libtorch backend, used for GPUs, bf16-mixed, Steel-LLM's variants and CPUs without FMA. */
-record TorchBackend(Digest128 digest, KernelLibrary library, SteelDecoder network, DeviceVectors views)
+record TorchBackend(Digest128 digest, KernelLibrary library, SteelDecoder network, DeviceVectors deviceWeights)
         implements Backend {
     static TorchBackend open(ParameterTable table, WeightSource source, ModelDevice device) throws IOException {
         KernelLibrary library = KernelLibrary.open(device.placement());
@@ -40,17 +40,17 @@ record TorchBackend(Digest128 digest, KernelLibrary library, SteelDecoder networ
                 read(table, source, vector, FlatVectors.type(vector, matrixType), out);
                 digest.put(out);
             };
-            DeviceVectors views;
-            if (device.placement().shared()) {
+            DeviceVectors deviceWeights;
+            if (device.placement().sharesHostMemory()) {
                 FlatVectors weights = FlatVectors.zeros(table, matrixType);
                 for (FlatVector vector : table.vectors()) {
                     reader.read(vector, weights.bytes(vector.ordinal()));
                 }
-                views = network.bind(weights);
+                deviceWeights = network.bind(weights);
             } else {
-                views = DeviceVectors.upload(library, table, matrixType, reader);
+                deviceWeights = DeviceVectors.upload(library, table, matrixType, reader);
             }
-            return new TorchBackend(digest.digest(), library, network, views);
+            return new TorchBackend(digest.digest(), library, network, deviceWeights);
         } catch (IOException | RuntimeException e) {
             library.close();
             throw e;
@@ -77,13 +77,13 @@ record TorchBackend(Digest128 digest, KernelLibrary library, SteelDecoder networ
 
     @Override
     public Decoder<?> decoder(long prefixCacheBytes) {
-        return new TorchDecoder(network, views, prefixCacheBytes);
+        return new TorchDecoder(network, deviceWeights, prefixCacheBytes);
     }
 
     @Override
     public MicroBatchLoss loss(int[] block, int ignoreIndex, BooleanSupplier cancelled) {
         return network.loss(
-                MicroBatch.ofBlocks(block, 1, block.length - 1), views, CausalLmLoss.plain(ignoreIndex), cancelled);
+                MicroBatch.ofBlocks(block, 1, block.length - 1), deviceWeights, CausalLmLoss.plain(ignoreIndex), cancelled);
     }
 
     @Override
@@ -95,8 +95,8 @@ record TorchBackend(Digest128 digest, KernelLibrary library, SteelDecoder networ
             Decoder.Prefilled prefilled = decoder.read(continuation.input(), 1, cancelled);
             double sum = 0;
             boolean greedy = true;
-            for (int i = continuation.first(); i < ids.length - 1; i++) {
-                TopLogProbs score = prefilled.scores().get(i - 1);
+            for (int i = continuation.firstScoredIndex(); i < ids.length - 1; i++) {
+                TopLogProbs score = prefilled.promptLogProbs().get(i - 1);
                 sum += score.logProb();
                 greedy &= score.ids()[0] == ids[i];
             }
@@ -106,13 +106,13 @@ record TorchBackend(Digest128 digest, KernelLibrary library, SteelDecoder networ
     }
 
     @Override
-    public Map<String, String> facts() {
+    public Map<String, String> deviceProperties() {
         return EvaluationKernels.fingerprint(library, network.table().spec());
     }
 
     @Override
     public void close() {
-        views.close();
+        deviceWeights.close();
         network.close();
         library.close();
     }

@@ -37,12 +37,12 @@ public record TrainedPrompt(ChatTemplateText template, ObjectNode generation) {
      *     stored elsewhere. It overrides the chat template of a Hugging Face folder, but not that of a run.
      */
     public static Optional<TrainedPrompt> of(ModelFolder model, Path tokenizerOverride) throws IOException {
-        if (model.huggingFace().isPresent()) {
-            Path tokenizer = tokenizerOverride == null ? model.huggingFace().get() : tokenizerOverride;
+        if (model.huggingFaceDir().isPresent()) {
+            Path tokenizer = tokenizerOverride == null ? model.huggingFaceDir().get() : tokenizerOverride;
             if (ModelUsage.endToken(tokenizer).isEmpty()) {
                 return Optional.empty();
             }
-            ObjectNode generation = ModelUsage.generationOf(model.huggingFace().get());
+            ObjectNode generation = ModelUsage.readGenerationConfig(model.huggingFaceDir().get());
             return ChatTemplateText.in(tokenizer).map(template -> new TrainedPrompt(template, generation));
         }
         Optional<Path> tokenizer = model.tokenizer().or(() -> Optional.ofNullable(tokenizerOverride));
@@ -63,7 +63,7 @@ public record TrainedPrompt(ChatTemplateText template, ObjectNode generation) {
     private static Optional<TrainedPrompt> ofRun(Path tokenizer, boolean readStartingModel) throws IOException {
         Path file = tokenizer.resolveSibling(EXAMPLES).resolve(FILE);
         if (!Files.isRegularFile(file)) {
-            return ofEarlierRun(tokenizer, readStartingModel);
+            return ofLegacyRun(tokenizer, readStartingModel);
         }
         try {
             return Optional.of(JSON.readValue(Files.readAllBytes(file), TrainedPrompt.class));
@@ -79,7 +79,7 @@ public record TrainedPrompt(ChatTemplateText template, ObjectNode generation) {
      * Handles runs from earlier versions, which have no {@code prompt.json}. Their recipe names the template, and
      * {@code rows.json} names the starting model.
      */
-    private static Optional<TrainedPrompt> ofEarlierRun(Path tokenizer, boolean readStartingModel) throws IOException {
+    private static Optional<TrainedPrompt> ofLegacyRun(Path tokenizer, boolean readStartingModel) throws IOException {
         Path recipe = tokenizer.resolveSibling(RECIPE);
         Path rows = tokenizer.resolveSibling(EXAMPLES).resolve("rows.json");
         if (!Files.isRegularFile(recipe) || !Files.isRegularFile(rows)) {
@@ -94,8 +94,8 @@ public record TrainedPrompt(ChatTemplateText template, ObjectNode generation) {
         }
         Path startingModel = Path.of(JSON.readTree(rows.toFile()).path("start").asText());
         ObjectNode generation =
-                readStartingModel && Files.isDirectory(startingModel) ? ModelUsage.generationOf(startingModel) : null;
-        return TemplateRule.trained(name, null, ChatTemplateText.in(tokenizer))
+                readStartingModel && Files.isDirectory(startingModel) ? ModelUsage.readGenerationConfig(startingModel) : null;
+        return TemplateRule.forTraining(name, null, ChatTemplateText.in(tokenizer))
                 .map(template -> new TrainedPrompt(template, generation));
     }
 

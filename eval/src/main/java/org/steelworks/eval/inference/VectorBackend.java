@@ -23,9 +23,9 @@ import org.steelworks.gpu.vector.VectorModel;
  *
  * @param base a strong reference that keeps the base weights available for other models to share
  */
-record VectorBackend(PackedBase base, VectorModel model, Digest128 digest, Map<String, String> facts)
+record VectorBackend(PackedBase base, VectorModel model, Digest128 digest, Map<String, String> deviceProperties)
         implements Backend {
-    private static final int CHUNK = 128;
+    private static final int PREFILL_CHUNK_TOKENS = 128;
 
     static VectorBackend open(ParameterTable table, WeightSource source, ModelDevice device) throws IOException {
         PackedBase base = PackedBase.of(table, source, device.int8());
@@ -54,8 +54,8 @@ record VectorBackend(PackedBase base, VectorModel model, Digest128 digest, Map<S
         DoubleSummaryStatistics losses = new DoubleSummaryStatistics();
         while (cache.length() < block.length - 1) {
             int from = cache.length();
-            int[] ids = Arrays.copyOfRange(block, from, Math.min(from + CHUNK, block.length - 1));
-            model.read(List.of(new VectorModel.Part(cache, ids)), cancelled);
+            int[] ids = Arrays.copyOfRange(block, from, Math.min(from + PREFILL_CHUNK_TOKENS, block.length - 1));
+            model.forward(List.of(new VectorModel.Part(cache, ids)), cancelled);
             model.logits(0, ids.length, (logits, row) -> {
                 int target = block[from + row + 1];
                 if (target == ignoreIndex) {

@@ -15,7 +15,7 @@ import org.steelworks.gpu.vector.VectorModel;
  * their common prefix, and their remaining tokens are batched. Logits are computed only at scored positions.
  */
 final class VectorLikelihoods {
-    private static final int CHUNK = 128;
+    private static final int PREFILL_CHUNK_TOKENS = 128;
 
     private final VectorModel model;
     private final BooleanSupplier cancelled;
@@ -29,7 +29,7 @@ final class VectorLikelihoods {
         /** The length of the prefix shared with the first sequence, whose logits are reused. */
         final int sharedLength;
 
-        Likelihood score = Likelihood.CERTAIN;
+        Likelihood score = Likelihood.EMPTY;
 
         Sequence(Continuation continuation, int[] firstInput, ModelSpec spec) {
             this.continuation = continuation;
@@ -51,32 +51,32 @@ final class VectorLikelihoods {
 
     List<Likelihood> compute() {
         Sequence first = sequences.get(0);
-        read(List.of(first));
+        prefill(List.of(first));
         List<Sequence> others = sequences.stream()
                 .skip(1)
                 .filter(sequence -> sequence.sharedLength < sequence.input.length)
                 .toList();
         others.forEach(sequence -> sequence.cache.copyPrefix(first.cache, sequence.sharedLength));
-        read(others);
+        prefill(others);
         return sequences.stream().map(sequence -> sequence.score).toList();
     }
 
-    private void read(List<Sequence> batch) {
+    private void prefill(List<Sequence> batch) {
         List<Sequence> remaining = new ArrayList<>(batch);
         while (!remaining.isEmpty()) {
-            List<VectorModel.Part> parts =
+            List<VectorModel.Part> chunks =
                     remaining.stream().map(VectorLikelihoods::nextChunk).toList();
-            model.read(parts, cancelled);
-            List<List<Sequence>> scored = new ArrayList<>();
+            model.forward(chunks, cancelled);
+            List<List<Sequence>> sequencesByRow = new ArrayList<>();
             List<Integer> positions = new ArrayList<>();
-            for (int i = 0; i < parts.size(); i++) {
+            for (int i = 0; i < chunks.size(); i++) {
                 int end = remaining.get(i).cache.length();
-                for (int position = end - parts.get(i).ids().length; position < end; position++) {
-                    scored.add(scoredAt(remaining.get(i), position));
+                for (int position = end - chunks.get(i).ids().length; position < end; position++) {
+                    sequencesByRow.add(scoredAt(remaining.get(i), position));
                     positions.add(position);
                 }
             }
-            score(scored, positions);
+            score(sequencesByRow, positions);
             remaining.removeIf(sequence -> sequence.cache.length() == sequence.input.length);
         }
     }
@@ -85,7 +85,7 @@ final class VectorLikelihoods {
         int from = sequence.cache.length();
         return new VectorModel.Part(
                 sequence.cache,
-                Arrays.copyOfRange(sequence.input, from, Math.min(from + CHUNK, sequence.input.length)));
+                Arrays.copyOfRange(sequence.input, from, Math.min(from + PREFILL_CHUNK_TOKENS, sequence.input.length)));
     }
 
     /** Returns the sequences that need the logits at the given position of {@code prefilled}. */
@@ -93,20 +93,20 @@ final class VectorLikelihoods {
         return (position < prefilled.sharedLength
                         ? sequences.stream().filter(sequence -> position < sequence.sharedLength)
                         : Stream.of(prefilled))
-                .filter(sequence -> position + 1 >= sequence.continuation.first())
+                .filter(sequence -> position + 1 >= sequence.continuation.firstScoredIndex())
                 .toList();
     }
 
     /**
      * Updates the scores. Both lists have one element per row of the last pass. Adjacent rows share one LM head matmul.
      */
-    private void score(List<List<Sequence>> scored, List<Integer> positions) {
+    private void score(List<List<Sequence>> sequencesByRow, List<Integer> positions) {
         int from = 0;
-        for (int to = 0; to <= scored.size(); to++) {
-            if (to == scored.size() || scored.get(to).isEmpty()) {
+        for (int to = 0; to <= sequencesByRow.size(); to++) {
+            if (to == sequencesByRow.size() || sequencesByRow.get(to).isEmpty()) {
                 model.logits(from, to, (logits, row) -> {
                     double normalizer = VectorModel.logSumExp(logits);
-                    for (Sequence sequence : scored.get(row)) {
+                    for (Sequence sequence : sequencesByRow.get(row)) {
                         sequence.score = sequence.score.append(
                                 logits, sequence.continuation.ids()[positions.get(row) + 1], normalizer);
                     }

@@ -31,32 +31,32 @@ public final class SampleJournal implements Closeable {
 
     private final Path file;
     private final JsonLinesFile lines;
-    private final Map<Key, ObjectNode> done;
+    private final Map<Key, ObjectNode> completedSamples;
 
-    private SampleJournal(Path file, JsonLinesFile lines, Map<Key, ObjectNode> done) {
+    private SampleJournal(Path file, JsonLinesFile lines, Map<Key, ObjectNode> completedSamples) {
         this.file = file;
         this.lines = lines;
-        this.done = done;
+        this.completedSamples = completedSamples;
     }
 
     /**
      * Opens the journal of one evaluation and removes an incomplete last line.
      *
-     * @param identity the hexadecimal digest of everything that affects the results
+     * @param configDigest the hexadecimal digest of everything that affects the results
      */
-    public static SampleJournal open(Path results, String identity) throws IOException {
-        return open(results, identity, true);
+    public static SampleJournal open(Path resultsDir, String configDigest) throws IOException {
+        return open(resultsDir, configDigest, true);
     }
 
     /** Opens a journal for appending. To save memory, it loads only the keys of the existing samples. */
-    public static SampleJournal openForAppend(Path results, String identity) throws IOException {
-        return open(results, identity, false);
+    public static SampleJournal openForAppend(Path resultsDir, String configDigest) throws IOException {
+        return open(resultsDir, configDigest, false);
     }
 
-    private static SampleJournal open(Path results, String identity, boolean loadContent) throws IOException {
-        String name = identity + ".jsonl";
-        JsonLinesFile lines = JsonLinesFile.open(new DirectoryStore(results), FOLDER, name);
-        Path file = results.resolve(FOLDER).resolve(name);
+    private static SampleJournal open(Path resultsDir, String configDigest, boolean loadContent) throws IOException {
+        String name = configDigest + ".jsonl";
+        JsonLinesFile lines = JsonLinesFile.open(new DirectoryStore(resultsDir), FOLDER, name);
+        Path file = resultsDir.resolve(FOLDER).resolve(name);
         try {
             return new SampleJournal(file, lines, read(file, loadContent));
         } catch (IOException | RuntimeException e) {
@@ -67,12 +67,12 @@ public final class SampleJournal implements Closeable {
     }
 
     private static Map<Key, ObjectNode> read(Path file, boolean loadContent) throws IOException {
-        Map<Key, ObjectNode> done = new HashMap<>();
+        Map<Key, ObjectNode> completedSamples = new HashMap<>();
         try (BufferedReader reader = Files.newBufferedReader(file, StandardCharsets.UTF_8)) {
             for (String line = reader.readLine(); line != null; line = reader.readLine()) {
                 JsonNode entry = CanonicalJson.read(line, file.toString());
                 if (entry.path("sample") instanceof ObjectNode sample) {
-                    done.put(
+                    completedSamples.put(
                             new Key(
                                     entry.path("task").asText(),
                                     sample.path("doc_id").asLong()),
@@ -80,12 +80,12 @@ public final class SampleJournal implements Closeable {
                 }
             }
         }
-        return done;
+        return completedSamples;
     }
 
     /** Returns the recorded sample if it exists and has the same prompt hash. */
     public Optional<ObjectNode> find(String task, long sample, String promptHash) {
-        ObjectNode recorded = done.get(new Key(task, sample));
+        ObjectNode recorded = completedSamples.get(new Key(task, sample));
         return recorded != null && recorded.path("prompt_hash").asText().equals(promptHash)
                 ? Optional.of(recorded)
                 : Optional.empty();
@@ -93,7 +93,7 @@ public final class SampleJournal implements Closeable {
 
     /** Whether the journal contained the sample when it was opened, regardless of the prompt. */
     public boolean containedAtOpen(String task, long sample) {
-        return done.containsKey(new Key(task, sample));
+        return completedSamples.containsKey(new Key(task, sample));
     }
 
     /** Appends a sample to the journal file, so that it survives a process exit. */
@@ -105,7 +105,7 @@ public final class SampleJournal implements Closeable {
 
     /** The number of samples in the journal when it was opened. */
     public long initialSize() {
-        return done.size();
+        return completedSamples.size();
     }
 
     /** Deletes the journal. Call this after its samples are published. */

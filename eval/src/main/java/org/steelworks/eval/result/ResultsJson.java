@@ -21,7 +21,7 @@ public record ResultsJson(String model, Map<String, String> arguments, long bega
     /** The version of the prompts and metrics. Increase it whenever a code change affects scores. */
     private static final double VERSION = 1.0;
 
-    private static final String FILTER = ",none";
+    private static final String FILTER_SUFFIX = ",none";
 
     public ResultsJson {
         arguments = Map.copyOf(arguments);
@@ -32,21 +32,21 @@ public record ResultsJson(String model, Map<String, String> arguments, long bega
      *
      * @param settings the settings of each task
      */
-    public ObjectNode of(List<TaskScore> tasks, List<TaskScore.Group> groups, Map<String, ObjectNode> settings) {
+    public ObjectNode toJson(List<TaskScore> tasks, List<TaskScore.Group> groups, Map<String, ObjectNode> settings) {
         ObjectNode root = JsonNodeFactory.instance.objectNode();
         ObjectNode results = root.putObject("results");
         for (TaskScore.Group group : groups) {
-            put(results.putObject(group.name()).put("alias", group.alias()).put("name", group.name()), group.metrics());
+            putMetrics(results.putObject(group.name()).put("alias", group.alias()).put("name", group.name()), group.metrics());
         }
         for (TaskScore task : tasks) {
             ObjectNode node = results.putObject(task.name());
             node.put("alias", task.alias()).put("name", task.name()).put("sample_len", task.samples());
-            put(node, task.metrics());
+            putMetrics(node, task.metrics());
         }
         ObjectNode grouped = root.putObject("groups");
         ObjectNode members = root.putObject("group_subtasks");
         for (TaskScore.Group group : groups) {
-            put(grouped.putObject(group.name()).put("alias", group.alias()), group.metrics());
+            putMetrics(grouped.putObject(group.name()).put("alias", group.alias()), group.metrics());
             ArrayNode names = members.putArray(group.name());
             group.members().forEach(names::add);
         }
@@ -55,12 +55,12 @@ public record ResultsJson(String model, Map<String, String> arguments, long bega
         return root;
     }
 
-    private static void put(ObjectNode node, Map<String, Double> metrics) {
+    private static void putMetrics(ObjectNode node, Map<String, Double> metrics) {
         metrics.forEach((name, value) -> {
             if (Double.isFinite(value)) {
-                node.put(name + FILTER, value);
+                node.put(name + FILTER_SUFFIX, value);
             } else {
-                node.put(name + FILTER, "N/A");
+                node.put(name + FILTER_SUFFIX, "N/A");
             }
         });
     }

@@ -29,27 +29,27 @@ final class BenchmarkGroups {
     static List<TaskScore.Group> of(Map<TaskScore, BenchmarkSubject> scores) {
         Map<String, Map<String, TaskScore>> subjects = new LinkedHashMap<>();
         Map<String, BenchmarkSubject> benchmarks = new LinkedHashMap<>();
-        scores.forEach((score, part) -> {
+        scores.forEach((score, benchmarkSubject) -> {
             if (score.metrics().containsKey(ACCURACY)) {
-                benchmarks.putIfAbsent(part.group(), part);
-                subjects.computeIfAbsent(part.group(), group -> new LinkedHashMap<>())
-                        .put(part.subject(), score);
+                benchmarks.putIfAbsent(benchmarkSubject.group(), benchmarkSubject);
+                subjects.computeIfAbsent(benchmarkSubject.group(), group -> new LinkedHashMap<>())
+                        .put(benchmarkSubject.subject(), score);
             }
         });
         List<TaskScore.Group> groups = new ArrayList<>();
-        benchmarks.forEach((name, part) -> groups.addAll(
-                part.style() == Style.LM_EVAL
-                        ? aggregateAsLmEval(part, subjects.get(name))
-                        : aggregateAsSteelLlm(part, subjects.get(name))));
+        benchmarks.forEach((name, benchmarkSubject) -> groups.addAll(
+                benchmarkSubject.style() == Style.LM_EVAL
+                        ? aggregateAsLmEval(benchmarkSubject, subjects.get(name))
+                        : aggregateAsSteelLlm(benchmarkSubject, subjects.get(name))));
         return groups;
     }
 
-    private static List<TaskScore.Group> aggregateAsSteelLlm(BenchmarkSubject part, Map<String, TaskScore> subjects) {
-        ChoiceBenchmark benchmark = part.benchmark();
+    private static List<TaskScore.Group> aggregateAsSteelLlm(BenchmarkSubject benchmarkSubject, Map<String, TaskScore> subjects) {
+        ChoiceBenchmark benchmark = benchmarkSubject.benchmark();
         List<TaskScore.Group> groups = new ArrayList<>();
         groups.add(new TaskScore.Group(
-                part.group(),
-                part.group(),
+                benchmarkSubject.group(),
+                benchmarkSubject.group(),
                 aggregateAsSteelLlm(benchmark, subjects.values()),
                 names(subjects.values()),
                 VERSION,
@@ -57,7 +57,7 @@ final class BenchmarkGroups {
         for (String category : benchmark.categories()) {
             Map<String, TaskScore> members = members(benchmark, category, subjects);
             if (!members.isEmpty()) {
-                String name = part.group() + "_" + category;
+                String name = benchmarkSubject.group() + "_" + category;
                 groups.add(new TaskScore.Group(
                         name,
                         "- " + name,
@@ -71,16 +71,16 @@ final class BenchmarkGroups {
     }
 
     /** Builds lm-eval's groups. Only MMLU has categories there, and they are the members of its overall group. */
-    private static List<TaskScore.Group> aggregateAsLmEval(BenchmarkSubject part, Map<String, TaskScore> subjects) {
-        ChoiceBenchmark benchmark = part.benchmark();
-        String version = LetterTask.of(benchmark, part.style()).orElseThrow().groupVersion();
+    private static List<TaskScore.Group> aggregateAsLmEval(BenchmarkSubject benchmarkSubject, Map<String, TaskScore> subjects) {
+        ChoiceBenchmark benchmark = benchmarkSubject.benchmark();
+        String version = LetterTask.of(benchmark, benchmarkSubject.style()).orElseThrow().groupVersion();
         List<TaskScore.Group> categories = new ArrayList<>();
         for (String category : benchmark == ChoiceBenchmark.MMLU ? benchmark.categories() : List.<String>of()) {
             Map<String, TaskScore> members = members(benchmark, category, subjects);
             if (!members.isEmpty()) {
                 String plural = category.equals("social_science") ? "social_sciences" : category;
                 categories.add(new TaskScore.Group(
-                        part.group() + "_" + plural,
+                        benchmarkSubject.group() + "_" + plural,
                         plural.replace('_', ' '),
                         aggregateAsLmEval(members.values()),
                         names(members.values()),
@@ -97,8 +97,8 @@ final class BenchmarkGroups {
         });
         List<TaskScore.Group> groups = new ArrayList<>();
         groups.add(new TaskScore.Group(
-                part.group(),
-                part.group(),
+                benchmarkSubject.group(),
+                benchmarkSubject.group(),
                 aggregateAsLmEval(subjects.values()),
                 members,
                 version,
@@ -126,57 +126,57 @@ final class BenchmarkGroups {
 
     /** Returns "N of M subjects", or empty if all or none of the benchmark's standard subjects are present. */
     private static String coverage(List<String> all, Map<String, TaskScore> present) {
-        long known = all.stream().filter(present::containsKey).count();
-        return known == 0 || known == all.size() ? "" : known + " of " + all.size() + " subjects";
+        long presentCount = all.stream().filter(present::containsKey).count();
+        return presentCount == 0 || presentCount == all.size() ? "" : presentCount + " of " + all.size() + " subjects";
     }
 
     private static Map<String, Double> aggregateAsSteelLlm(ChoiceBenchmark benchmark, Collection<TaskScore> scores) {
         double sum = 0;
         double variance = 0;
         for (TaskScore score : scores) {
-            double error = score.metrics().get(ACCURACY + STDERR_SUFFIX);
+            double standardError = score.metrics().get(ACCURACY + STDERR_SUFFIX);
             sum += score.metrics().get(ACCURACY);
-            variance += error * error;
+            variance += standardError * standardError;
         }
-        double byQuestion = byQuestion(scores, ACCURACY);
+        double microAverage = microAverage(scores, ACCURACY);
         Map<String, Double> metrics = new LinkedHashMap<>();
-        metrics.put(ACCURACY, benchmark.weightsByQuestion() ? byQuestion : sum / scores.size());
+        metrics.put(ACCURACY, benchmark.weightsByQuestion() ? microAverage : sum / scores.size());
         metrics.put(
                 ACCURACY + STDERR_SUFFIX,
                 benchmark.weightsByQuestion()
-                        ? StrictMath.sqrt(byQuestion * (1 - byQuestion) / samples(scores))
+                        ? StrictMath.sqrt(microAverage * (1 - microAverage) / totalSamples(scores))
                         : StrictMath.sqrt(variance) / scores.size());
-        metrics.put("acc_by_question", byQuestion);
+        metrics.put("acc_by_question", microAverage);
         return metrics;
     }
 
     /** Computes lm-eval's group metrics. The standard error uses the pooled within-subject variance. */
     private static Map<String, Double> aggregateAsLmEval(Collection<TaskScore> scores) {
         Map<String, Double> metrics = new LinkedHashMap<>();
-        long samples = samples(scores);
+        long totalSamples = totalSamples(scores);
         for (String metric : List.of(ACCURACY, ACCURACY + "_norm")) {
             if (scores.stream().allMatch(score -> score.metrics().containsKey(metric))) {
-                double squares = 0;
+                double sumOfSquares = 0;
                 for (TaskScore score : scores) {
-                    double error = score.metrics().get(metric + STDERR_SUFFIX);
-                    squares += (score.samples() - 1) * error * error * score.samples();
+                    double standardError = score.metrics().get(metric + STDERR_SUFFIX);
+                    sumOfSquares += (score.samples() - 1) * standardError * standardError * score.samples();
                 }
-                metrics.put(metric, byQuestion(scores, metric));
-                metrics.put(metric + STDERR_SUFFIX, StrictMath.sqrt(squares / (samples - scores.size()) / samples));
+                metrics.put(metric, microAverage(scores, metric));
+                metrics.put(metric + STDERR_SUFFIX, StrictMath.sqrt(sumOfSquares / (totalSamples - scores.size()) / totalSamples));
             }
         }
         return metrics;
     }
 
-    private static double byQuestion(Collection<TaskScore> scores, String metric) {
+    private static double microAverage(Collection<TaskScore> scores, String metric) {
         double correct = 0;
         for (TaskScore score : scores) {
             correct += score.metrics().get(metric) * score.samples();
         }
-        return correct / samples(scores);
+        return correct / totalSamples(scores);
     }
 
-    private static long samples(Collection<TaskScore> scores) {
+    private static long totalSamples(Collection<TaskScore> scores) {
         return scores.stream().mapToLong(TaskScore::samples).sum();
     }
 }

@@ -29,9 +29,9 @@ final class BitsPerByteRun implements LikelihoodRun {
     private static final String BYTES = "bytes";
 
     private final LanguageModel model;
-    private final int documents;
-    private final long available;
-    private final int prefix;
+    private final int documentCount;
+    private final long totalDocuments;
+    private final int prefixTokenId;
     private final List<Window> windows = new ArrayList<>();
 
     /**
@@ -44,20 +44,20 @@ final class BitsPerByteRun implements LikelihoodRun {
 
     BitsPerByteRun(TextDocuments data, LanguageModel model) throws IOException {
         this.model = model;
-        this.documents = data.texts().size();
-        this.available = data.available();
+        this.documentCount = data.texts().size();
+        this.totalDocuments = data.available();
         Tokenizer tokenizer = model.tokenizer();
-        this.prefix = tokenizer
+        this.prefixTokenId = tokenizer
                 .bos()
-                .orElse(tokenizer.special().eos().orElse(model.spec().eosId()));
-        if (prefix < 0) {
+                .orElse(tokenizer.specialTokens().eos().orElse(model.spec().eosId()));
+        if (prefixTokenId < 0) {
             throw new IOException("bpb needs a token to put before each document, but " + tokenizer
                     + " has neither bos_token nor eos_token; name one in tokenizer_config.json");
         }
         int maxPositions = model.spec().maxPositions();
-        for (int document = 0; document < documents; document++) {
+        for (int document = 0; document < documentCount; document++) {
             String text = data.texts().get(document);
-            int[] ids = IntStream.concat(IntStream.of(prefix), IntStream.of(tokenizer.encodePrompt(text)))
+            int[] ids = IntStream.concat(IntStream.of(prefixTokenId), IntStream.of(tokenizer.encodePrompt(text)))
                     .toArray();
             for (int from = 1; from < ids.length; from += maxPositions) {
                 int to = Math.min(from + maxPositions, ids.length);
@@ -117,13 +117,13 @@ final class BitsPerByteRun implements LikelihoodRun {
                 "byte_perplexity",
                 StrictMath.exp(nats / bytes));
         Map<String, Boolean> higherIsBetter = Map.of(ScoreReport.BITS_PER_BYTE, false, "byte_perplexity", false);
-        return new TaskScore(name(), name(), metrics, higherIsBetter, documents, available, 0);
+        return new TaskScore(name(), name(), metrics, higherIsBetter, documentCount, totalDocuments, 0);
     }
 
     @Override
     public ObjectNode settings() {
         ObjectNode settings = JsonNodeFactory.instance.objectNode();
         settings.put("task", name()).put("output_type", "loglikelihood_rolling").put("num_fewshot", 0);
-        return settings.put("max_length", model.spec().maxPositions()).put("prefix_token_id", prefix);
+        return settings.put("max_length", model.spec().maxPositions()).put("prefix_token_id", prefixTokenId);
     }
 }

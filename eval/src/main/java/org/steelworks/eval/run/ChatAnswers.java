@@ -44,14 +44,14 @@ final class ChatAnswers {
      * A tokenized chat prompt.
      *
      * @param text the user message
-     * @param cut the number of characters removed from the start of the question to fit the context length
-     * @param opensReasoning whether the prompt ends inside a reasoning block
+     * @param truncated the number of characters removed from the start of the question to fit the context length
+     * @param endsInReasoningBlock whether the prompt ends inside a reasoning block
      */
-    record Question(String text, int cut, int[] ids, boolean opensReasoning) {
-        static Question of(ChatPrompt chat, List<ChatMessage> messages, int cut) {
+    record Question(String text, int truncated, int[] ids, boolean endsInReasoningBlock) {
+        static Question of(ChatPrompt chat, List<ChatMessage> messages, int truncated) {
             ChatRequest request = new ChatRequest(messages);
             return new Question(
-                    messages.get(messages.size() - 1).text(), cut, chat.ids(request), chat.opensReasoning(request));
+                    messages.get(messages.size() - 1).text(), truncated, chat.ids(request), chat.opensReasoning(request));
         }
 
         /** The exact prompt tokens, for the task's settings. */
@@ -85,24 +85,24 @@ final class ChatAnswers {
             return untruncated;
         }
         int characters = questionText.codePointCount(0, questionText.length());
-        Question cut = question(
+        Question truncated = question(
                 questionText,
                 MinTruncation.of(
                         characters,
                         removed -> question(questionText, removed, toUserMessage).ids.length <= maxPromptTokens),
                 toUserMessage);
-        if (cut.ids.length > maxPositions - 1) {
+        if (truncated.ids.length > maxPositions - 1) {
             throw new IOException("the model " + model.name() + " accepts " + maxPositions
                     + " tokens because of its " + model.spec().maxPositionsKey()
                     + ", but the prompt without the question already has "
-                    + cut.ids.length + ": use a model with a longer context");
+                    + truncated.ids.length + ": use a model with a longer context");
         }
-        return cut;
+        return truncated;
     }
 
-    private Question question(String questionText, int cut, UnaryOperator<String> toUserMessage) throws IOException {
-        String text = toUserMessage.apply(questionText.substring(questionText.offsetByCodePoints(0, cut)));
-        return Question.of(model.chat(), conversation(model, text), cut);
+    private Question question(String questionText, int truncated, UnaryOperator<String> toUserMessage) throws IOException {
+        String text = toUserMessage.apply(questionText.substring(questionText.offsetByCodePoints(0, truncated)));
+        return Question.of(model.chat(), conversation(model, text), truncated);
     }
 
     /**
@@ -121,7 +121,7 @@ final class ChatAnswers {
     void enqueue(Question question, ObjectNode line, GenerationQueue queue, SampleSink sink) throws IOException {
         // The KV cache may be preallocated, so the token budget includes reasoning only once the model is known to
         // reason.
-        generate(question, question.opensReasoning, line, queue, sink);
+        generate(question, question.endsInReasoningBlock, line, queue, sink);
     }
 
     private void generate(
@@ -129,12 +129,12 @@ final class ChatAnswers {
             throws IOException {
         Tokenizer tokenizer = model.tokenizer();
         int reasoningTokens = allowReasoning ? AnswerBudget.MAX_REASONING_TOKENS : 0;
-        Supplier<AnswerBudget> budgets =
-                () -> new AnswerBudget(tokenizer, question.opensReasoning, reasoningTokens, maxAnswerTokens);
-        AnswerBudget budget = budgets.get();
+        Supplier<AnswerBudget> budgetFactory =
+                () -> new AnswerBudget(tokenizer, question.endsInReasoningBlock, reasoningTokens, maxAnswerTokens);
+        AnswerBudget budget = budgetFactory.get();
         TextGenerator.Settings settings =
-                new TextGenerator.Settings(budget.total(), Sampling.GREEDY, generator.chatStops());
-        queue.add(question.ids, settings, budgets::get, completion -> {
+                new TextGenerator.Settings(budget.maxTotalTokens(), Sampling.GREEDY, generator.chatStopIds());
+        queue.add(question.ids, settings, budgetFactory::get, completion -> {
             completion.tokens().forEach(budget::onToken);
             if (budget.hasReasoning() && !allowReasoning) {
                 generate(question, true, line, queue, sink);
@@ -154,10 +154,10 @@ final class ChatAnswers {
                 .put("max_gen_toks", settings.maxNewTokens())
                 .put("do_sample", false);
         line.putArray("resps").addArray().add(generator.text(ids));
-        if (question.opensReasoning) {
+        if (question.endsInReasoningBlock) {
             line.put(STARTS_IN_REASONING, true);
         }
-        line.put("question_cut", question.cut);
+        line.put("question_cut", question.truncated);
         line.put(CUT_OFF, ids.length > 0 && settings.stopIds().contains(ids[ids.length - 1]) ? 0.0 : 1.0);
     }
 

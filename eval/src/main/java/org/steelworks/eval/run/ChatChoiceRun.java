@@ -23,29 +23,29 @@ import org.steelworks.eval.task.answer.ExtractedAnswer;
 final class ChatChoiceRun implements TaskRun {
     private record Sample(ChoiceItem item, ChatAnswers.Question question) {}
 
-    private final BenchmarkSubject part;
+    private final BenchmarkSubject benchmarkSubject;
     private final boolean chainOfThought;
     private final ChatAnswers answers;
-    private final long available;
+    private final long totalQuestions;
     private final List<Sample> samples;
 
     private ChatChoiceRun(
-            BenchmarkSubject part, boolean chainOfThought, ChatAnswers answers, long available, List<Sample> samples) {
-        this.part = part;
+            BenchmarkSubject benchmarkSubject, boolean chainOfThought, ChatAnswers answers, long totalQuestions, List<Sample> samples) {
+        this.benchmarkSubject = benchmarkSubject;
         this.chainOfThought = chainOfThought;
         this.answers = answers;
-        this.available = available;
+        this.totalQuestions = totalQuestions;
         this.samples = samples;
     }
 
     /** Reads a subject and builds all its prompts. */
     static ChatChoiceRun open(
-            ChoiceDataset folder, String subject, LanguageModel model, EvalSpec spec, PromptMappers mappers)
+            ChoiceDataset dataset, String subject, LanguageModel model, EvalSpec spec, PromptMappers mappers)
             throws IOException {
-        ChoiceBenchmark benchmark = folder.benchmark();
-        boolean chainOfThought = spec.promptOptions().reasoned() && benchmark == ChoiceBenchmark.CEVAL;
+        ChoiceBenchmark benchmark = dataset.benchmark();
+        boolean chainOfThought = spec.promptOptions().chainOfThought() && benchmark == ChoiceBenchmark.CEVAL;
         ChatAnswers answers = new ChatAnswers(model, benchmark.maxAnswerTokens());
-        List<ChoiceItem> items = folder.subjects().get(subject).questions();
+        List<ChoiceItem> items = dataset.subjects().get(subject).questions();
         List<Sample> samples = new ArrayList<>();
         for (ChoiceItem item : items.subList(0, (int) Math.min(spec.limit(), items.size()))) {
             samples.add(new Sample(
@@ -58,19 +58,19 @@ final class ChatChoiceRun implements TaskRun {
         }
         String group = benchmark.key()
                 + (chainOfThought ? "_chat_reasoned" : "_chat")
-                + (folder.split().equals(benchmark.split()) ? "" : "_" + folder.split());
-        BenchmarkSubject part = new BenchmarkSubject(benchmark, Style.ORIGINAL, group, folder.split(), subject);
-        return new ChatChoiceRun(part, chainOfThought, answers, items.size(), samples);
+                + (dataset.split().equals(benchmark.split()) ? "" : "_" + dataset.split());
+        BenchmarkSubject benchmarkSubject = new BenchmarkSubject(benchmark, Style.ORIGINAL, group, dataset.split(), subject);
+        return new ChatChoiceRun(benchmarkSubject, chainOfThought, answers, items.size(), samples);
     }
 
     @Override
-    public Optional<BenchmarkSubject> part() {
-        return Optional.of(part);
+    public Optional<BenchmarkSubject> benchmarkSubject() {
+        return Optional.of(benchmarkSubject);
     }
 
     @Override
     public String name() {
-        return part.group() + "_" + part.subject();
+        return benchmarkSubject.group() + "_" + benchmarkSubject.subject();
     }
 
     @Override
@@ -84,14 +84,14 @@ final class ChatChoiceRun implements TaskRun {
     }
 
     @Override
-    public void start(long number, GenerationQueue queue, BooleanSupplier cancelled, SampleSink sink)
+    public void start(long sampleIndex, GenerationQueue queue, BooleanSupplier cancelled, SampleSink sink)
             throws IOException {
-        Sample sample = samples.get((int) number);
+        Sample sample = samples.get((int) sampleIndex);
         ChoiceItem item = sample.item();
-        ObjectNode line = SampleLine.of(number, SampleLine.doc(item), item.letter(), promptHash(number));
-        answers.enqueue(sample.question(), line, queue, answered -> {
-            grade(answered, item, part.benchmark(), chainOfThought);
-            sink.accept(answered);
+        ObjectNode line = SampleLine.of(sampleIndex, SampleLine.doc(item), item.letter(), promptHash(sampleIndex));
+        answers.enqueue(sample.question(), line, queue, completedLine -> {
+            grade(completedLine, item, benchmarkSubject.benchmark(), chainOfThought);
+            sink.accept(completedLine);
         });
     }
 
@@ -111,11 +111,11 @@ final class ChatChoiceRun implements TaskRun {
 
     @Override
     public TaskScore score(List<ObjectNode> lines) {
-        return ChatAnswers.score(name(), "- " + part.subject(), lines, available, 0);
+        return ChatAnswers.score(name(), "- " + benchmarkSubject.subject(), lines, totalQuestions, 0);
     }
 
     @Override
     public ObjectNode settings() {
-        return ChatAnswers.settings(name(), part.split(), 0, samples.get(0).question());
+        return ChatAnswers.settings(name(), benchmarkSubject.split(), 0, samples.get(0).question());
     }
 }

@@ -11,10 +11,10 @@ import org.steelworks.eval.score.TaskScore;
 /**
  * Evaluates a benchmark without subjects in chat mode.
  *
- * @param available the number of problems in the data set, which may exceed the number evaluated
+ * @param totalProblems the number of problems in the data set, which may exceed the number evaluated
  */
 record ChatProblemRun(
-        String name, ChatAnswers answers, int fewShot, long available, List<Problem> problems, Grader grader)
+        String name, ChatAnswers answers, int fewShot, long totalProblems, List<Problem> problems, Grader grader)
         implements TaskRun {
     /** A prompt, with the {@code doc} and {@code target} of its line in the samples file. */
     record Problem(ObjectNode doc, String target, ChatAnswers.Question question) {}
@@ -39,15 +39,15 @@ record ChatProblemRun(
             throws IOException {
         Problem problem = problems.get((int) sample);
         ObjectNode line = SampleLine.of(sample, problem.doc().deepCopy(), problem.target(), promptHash(sample));
-        answers.enqueue(problem.question(), line, queue, answered -> {
-            grader.grade(answered);
-            sink.accept(answered);
+        answers.enqueue(problem.question(), line, queue, completedLine -> {
+            grader.grade(completedLine);
+            sink.accept(completedLine);
         });
     }
 
     @Override
     public TaskScore score(List<ObjectNode> lines) {
-        return ChatAnswers.score(name, name, lines, available, fewShot);
+        return ChatAnswers.score(name, name, lines, totalProblems, fewShot);
     }
 
     @Override

@@ -35,7 +35,7 @@ final class ClozeRun implements LikelihoodRun {
     private final LanguageModel model;
     private final PromptMappers mappers;
     private final List<ClozeQuestion> questions;
-    private final List<List<ClozeQuestion>> examples;
+    private final List<List<ClozeQuestion>> fewShotExamples;
     private final int[] firstPrompt;
 
     /**
@@ -50,7 +50,7 @@ final class ClozeRun implements LikelihoodRun {
         this.mappers = mappers;
         this.questions = data.questions()
                 .subList(0, (int) Math.min(spec.limit(), data.questions().size()));
-        this.examples = benchmark.examples(questions, data.pool(), spec.fewShot());
+        this.fewShotExamples = benchmark.fewShotExamples(questions, data.fewShotPool(), spec.fewShot());
         this.firstPrompt = tokens(0, requests(0).get(0)).context();
         for (int sample = 0; sample < questions.size(); sample++) {
             for (ClozeQuestion.Request request : requests(sample)) {
@@ -69,7 +69,7 @@ final class ClozeRun implements LikelihoodRun {
     private List<ClozeQuestion.Request> requests(int sample) {
         ClozeQuestion question = questions.get(sample);
         String fewShotPrefix =
-                examples.get(sample).stream().map(ClozeQuestion::asExample).collect(Collectors.joining());
+                fewShotExamples.get(sample).stream().map(ClozeQuestion::asExample).collect(Collectors.joining());
         return IntStream.range(0, question.options().size())
                 .mapToObj(question::request)
                 .map(request -> new ClozeQuestion.Request(
@@ -141,19 +141,19 @@ final class ClozeRun implements LikelihoodRun {
     private void grade(ObjectNode line, ClozeQuestion question, List<Likelihood> scores) {
         ArrayNode responses = line.putArray("resps");
         ArrayNode filtered = line.putArray("filtered_resps");
-        List<Likelihood> perCharacter = new ArrayList<>();
+        List<Likelihood> lengthNormalized = new ArrayList<>();
         for (int i = 0; i < scores.size(); i++) {
             ArrayNode response = filtered.addArray()
                     .add(Double.toString(scores.get(i).logProb()))
                     .add(scores.get(i).greedy() ? "True" : "False");
             responses.addArray().add(response.deepCopy());
             long characters = question.options().get(i).codePoints().count();
-            perCharacter.add(new Likelihood(scores.get(i).logProb() / characters, false, 0));
+            lengthNormalized.add(new Likelihood(scores.get(i).logProb() / characters, false, 0));
         }
         line.put("filter", "none").put("prediction", Character.toString('A' + Likelihood.best(scores)));
         benchmark.metrics().forEach(line.putArray("metrics")::add);
         for (String metric : benchmark.metrics()) {
-            int chosen = Likelihood.best(metric.equals("acc") ? scores : perCharacter);
+            int chosen = Likelihood.best(metric.equals("acc") ? scores : lengthNormalized);
             line.put(metric, chosen == question.gold() ? 1.0 : 0.0);
         }
     }
@@ -179,7 +179,7 @@ final class ClozeRun implements LikelihoodRun {
     }
 
     private int fewShot() {
-        return examples.get(0).size();
+        return fewShotExamples.get(0).size();
     }
 
     @Override

@@ -54,7 +54,7 @@ public final class EvalRun {
      * The generation batch size for libtorch on a CPU. A larger batch would change floating-point rounding, so answers
      * would differ from stored evaluations.
      */
-    private static final int TORCH_CPU_ROWS = 1;
+    private static final int TORCH_CPU_BATCH_SIZE = 1;
 
     private final EvalSpec spec;
     private final EvalListener listener;
@@ -93,8 +93,8 @@ public final class EvalRun {
     public static void open(EvalSpec spec, OpenEvaluation.Work work) throws IOException {
         EvalRun run = of(spec, (task, done, total) -> {}, () -> false, Clock.system(ZoneId.systemDefault()));
         run.withModel(spec.device(), (model, tasks) -> {
-            try (GenerationQueue queue = model.queue(TORCH_CPU_ROWS, () -> false)) {
-                work.with(new OpenEvaluation(run.identity(model), model, tasks, queue));
+            try (GenerationQueue queue = model.newQueue(TORCH_CPU_BATCH_SIZE, () -> false)) {
+                work.run(new OpenEvaluation(run.cacheKey(model), model, tasks, queue));
             }
             return null;
         });
@@ -134,11 +134,11 @@ public final class EvalRun {
 
     private ScoreReport evaluate(ModelDevice device, long startMillis) throws IOException {
         return withModel(device, (model, runs) -> {
-            try (SampleJournal journal = SampleJournal.open(spec.out(), identity(model));
-                    GenerationQueue queue = model.queue(TORCH_CPU_ROWS, cancelled)) {
+            try (SampleJournal journal = SampleJournal.open(spec.out(), cacheKey(model));
+                    GenerationQueue queue = model.newQueue(TORCH_CPU_BATCH_SIZE, cancelled)) {
                 Map<TaskRun, List<ObjectNode>> samples =
                         new SampleCollector(runs, journal, listener, cancelled).collect(queue);
-                ScoreReport report = publish(model, samples, journal.initialSize(), startMillis);
+                ScoreReport report = writeResults(model, samples, journal.initialSize(), startMillis);
                 journal.remove();
                 return report;
             }
@@ -147,14 +147,14 @@ public final class EvalRun {
 
     /** An action that runs while the model and data are loaded. */
     private interface Work<T> {
-        T with(LanguageModel model, List<TaskRun> runs) throws IOException;
+        T run(LanguageModel model, List<TaskRun> runs) throws IOException;
     }
 
     private <T> T withModel(ModelDevice device, Work<T> work) throws IOException {
         PromptMappers mappers = PromptMappers.of(spec.promptMappers());
-        List<Opener> openers = new ArrayList<>();
+        List<Opener> factories = new ArrayList<>();
         for (EvalTask task : spec.tasks()) {
-            openers.add(read(task, mappers));
+            factories.add(read(task, mappers));
         }
         List<TaskRun> runs = new ArrayList<>();
         ModelChoice choice = new ModelChoice(
@@ -163,10 +163,10 @@ public final class EvalRun {
                 spec.base(),
                 spec.promptOptions().thinking());
         try (LanguageModel model = LanguageModel.load(choice, device)) {
-            for (Opener opener : openers) {
-                runs.addAll(opener.open(model));
+            for (Opener factory : factories) {
+                runs.addAll(factory.open(model));
             }
-            return work.with(model, runs);
+            return work.run(model, runs);
         } finally {
             runs.forEach(TaskRun::close);
         }
@@ -183,9 +183,9 @@ public final class EvalRun {
         return switch (task) {
             case CMMLU, CEVAL, MMLU -> {
                 ChoiceBenchmark benchmark = ChoiceBenchmark.of(task).orElseThrow();
-                ChoiceDataset folder = ChoiceDataset.read(
+                ChoiceDataset dataset = ChoiceDataset.read(
                         data, benchmark, spec.promptOptions().requirements(benchmark, spec.fewShot()), skipped);
-                yield model -> subjects(folder, model, mappers);
+                yield model -> openSubjects(dataset, model, mappers);
             }
             case GSM8K -> model -> List.of(Gsm8kRun.open(data, model, spec, mappers, skipped));
             case HUMANEVAL -> model -> List.of(HumanEvalRun.open(data, model, spec, mappers, skipped));
@@ -226,30 +226,30 @@ public final class EvalRun {
         return data;
     }
 
-    private List<TaskRun> subjects(ChoiceDataset folder, LanguageModel model, PromptMappers mappers)
+    private List<TaskRun> openSubjects(ChoiceDataset dataset, LanguageModel model, PromptMappers mappers)
             throws IOException {
-        Optional<LetterTask> letterTask = spec.promptOptions().byLetters(folder.benchmark());
+        Optional<LetterTask> letterTask = spec.promptOptions().letterTask(dataset.benchmark());
         List<TaskRun> runs = new ArrayList<>();
-        for (String subject : folder.subjects().keySet()) {
+        for (String subject : dataset.subjects().keySet()) {
             runs.add(
                     letterTask.isPresent()
-                            ? LetterChoiceRun.open(letterTask.get(), folder, subject, model, spec.limit(), mappers)
-                            : ChatChoiceRun.open(folder, subject, model, spec, mappers));
+                            ? LetterChoiceRun.open(letterTask.get(), dataset, subject, model, spec.limit(), mappers)
+                            : ChatChoiceRun.open(dataset, subject, model, spec, mappers));
         }
         return runs;
     }
 
     /** Hashes everything that a sample's result depends on, except its prompt. */
-    private String identity(LanguageModel model) throws IOException {
+    private String cacheKey(LanguageModel model) throws IOException {
         String key = String.join(
                 "\n",
                 model.digest().hex(),
                 ModelConfigReader.write(model.spec()).toString(),
                 model.hasTokenizer() ? model.tokenizer().digest() : "",
                 spec.device().identity(model.spec()));
-        if (model.hasTokenizer() && model.tokenizer().promptStart().length > 0) {
+        if (model.hasTokenizer() && model.tokenizer().promptPrefix().length > 0) {
             // the tokenizer's digest does not cover these tokens
-            key += Arrays.toString(model.tokenizer().promptStart());
+            key += Arrays.toString(model.tokenizer().promptPrefix());
         }
         if (spec.promptOptions().thinking() != Thinking.AUTO) {
             key += "\nthinking " + spec.promptOptions().thinking().key();
@@ -257,12 +257,12 @@ public final class EvalRun {
         return Sha256.of(key).substring(0, 16);
     }
 
-    private ScoreReport publish(
-            LanguageModel model, Map<TaskRun, List<ObjectNode>> samples, long resumed, long startMillis)
+    private ScoreReport writeResults(
+            LanguageModel model, Map<TaskRun, List<ObjectNode>> samples, long resumedSamples, long startMillis)
             throws IOException {
         List<TaskScore> scores = new ArrayList<>();
         Map<String, ObjectNode> settings = new LinkedHashMap<>();
-        Map<TaskScore, BenchmarkSubject> parts = new LinkedHashMap<>();
+        Map<TaskScore, BenchmarkSubject> benchmarkSubjects = new LinkedHashMap<>();
         TruncationCounts truncation = TruncationCounts.NONE;
         for (Map.Entry<TaskRun, List<ObjectNode>> task : samples.entrySet()) {
             TaskScore score = task.getKey().score(task.getValue());
@@ -272,42 +272,42 @@ public final class EvalRun {
             taskTruncation.addTo(taskSettings);
             truncation = truncation.plus(taskTruncation);
             settings.put(score.name(), taskSettings);
-            task.getKey().part().ifPresent(part -> parts.put(score, part));
+            task.getKey().benchmarkSubject().ifPresent(benchmarkSubject -> benchmarkSubjects.put(score, benchmarkSubject));
         }
-        List<TaskScore.Group> groups = BenchmarkGroups.of(parts);
+        List<TaskScore.Group> groups = BenchmarkGroups.of(benchmarkSubjects);
         String name = ModelFolder.nameOf(spec.model(), spec.model().toString());
         ResultsWriter writer = ResultsWriter.of(spec.out(), name, clock);
         List<Path> files = new ArrayList<>();
         for (Map.Entry<TaskRun, List<ObjectNode>> task : samples.entrySet()) {
-            files.add(writer.samples(task.getKey().name(), task.getValue()));
+            files.add(writer.writeSamples(task.getKey().name(), task.getValue()));
         }
-        List<String> notes = notes(model, parts.values());
+        List<String> notes = notes(model, benchmarkSubjects.values());
         notes.addAll(skipped.summarize());
         truncation.note().ifPresent(notes::add);
         samples.forEach((run, lines) -> run.note(lines).ifPresent(notes::add));
         for (Map.Entry<String, ObjectNode> answers : Submission.of(samples).entrySet()) {
             notes.add("the correct answers of " + answers.getKey() + " are not public, so it has no score here; submit "
-                    + writer.submission(answers.getKey(), answers.getValue()));
+                    + writer.writeSubmission(answers.getKey(), answers.getValue()));
         }
         double seconds = (clock.millis() - startMillis) / 1000.0;
         ResultsJson json = new ResultsJson(name, arguments(model), startMillis, seconds);
-        Path results = writer.results(json.of(scores, groups, settings));
-        return new ScoreReport(model.name(), scores, groups, results, files, resumed, notes, seconds);
+        Path results = writer.writeResults(json.toJson(scores, groups, settings));
+        return new ScoreReport(model.name(), scores, groups, results, files, resumedSamples, notes, seconds);
     }
 
-    private List<String> notes(LanguageModel model, Collection<BenchmarkSubject> parts) {
+    private List<String> notes(LanguageModel model, Collection<BenchmarkSubject> benchmarkSubjects) {
         List<String> notes = new ArrayList<>(model.notes());
         if (!spec.promptMappers().isEmpty()) {
             notes.add("prompts are processed by the cleaning operators " + String.join(", ", spec.promptMappers()));
         }
-        for (BenchmarkSubject part : parts) {
-            if (part.benchmark().categoriesOf(part.subject()).isEmpty()) {
-                notes.add(part.subject() + " is not a subject of "
-                        + part.benchmark().key().toUpperCase(Locale.ROOT)
-                        + (spec.promptOptions().byLetters(part.benchmark()).isPresent()
-                                ? ": prompts call it '" + part.benchmark().nameOf(part.subject()) + "', and its"
+        for (BenchmarkSubject benchmarkSubject : benchmarkSubjects) {
+            if (benchmarkSubject.benchmark().categoriesOf(benchmarkSubject.subject()).isEmpty()) {
+                notes.add(benchmarkSubject.subject() + " is not a subject of "
+                        + benchmarkSubject.benchmark().key().toUpperCase(Locale.ROOT)
+                        + (spec.promptOptions().letterTask(benchmarkSubject.benchmark()).isPresent()
+                                ? ": prompts call it '" + benchmarkSubject.benchmark().nameOf(benchmarkSubject.subject()) + "', and its"
                                 : ": its")
-                        + " score counts for " + part.group() + ", but not for any category");
+                        + " score counts for " + benchmarkSubject.group() + ", but not for any category");
             }
         }
         return notes;

@@ -55,7 +55,7 @@ public record EvalSpec(
                 throw new IllegalArgumentException("the lm-eval style is not available for " + task.key()
                         + ": evaluate it separately, in the style " + Style.ORIGINAL.key());
             }
-            ChoiceBenchmark.of(task).ifPresent(promptOptions::byLetters);
+            ChoiceBenchmark.of(task).ifPresent(promptOptions::letterTask);
         }
         if (!(promptOptions.reward() instanceof ExactMatch) && !tasks.contains(EvalTask.EXAMPLES)) {
             throw new IllegalArgumentException(

@@ -37,7 +37,7 @@ final class ExamplesRun implements TaskRun {
     private static final int MAX_ANSWER_TOKENS = 2048;
 
     /** For exact match, an answer is limited to twice the reference's tokens plus this margin. */
-    private static final int SPARE_TOKENS = 32;
+    private static final int MARGIN_TOKENS = 32;
 
     private final CustomExamples data;
     private final LanguageModel model;
@@ -59,10 +59,10 @@ final class ExamplesRun implements TaskRun {
             try {
                 prompt = ChatAnswers.Question.of(chat, messages, 0);
             } catch (IllegalArgumentException e) {
-                throw new InvalidTaskData(question.where() + ": " + e.getMessage() + "; fix or remove the row", e);
+                throw new InvalidTaskData(question.location() + ": " + e.getMessage() + "; fix or remove the row", e);
             }
             if (prompt.ids().length >= model.spec().maxPositions()) {
-                throw new InvalidTaskData(question.where() + ": its prompt has " + prompt.ids().length
+                throw new InvalidTaskData(question.location() + ": its prompt has " + prompt.ids().length
                         + " tokens, which leaves no room for an answer in the "
                         + model.spec().maxPositions()
                         + " that the model " + model.name() + " accepts; shorten or remove the row");
@@ -101,19 +101,19 @@ final class ExamplesRun implements TaskRun {
         ObjectNode line = SampleLine.of(sample, doc.put("answer", target), target, promptHash(sample));
         String expected = reference.isContainerNode() ? target : FinalAnswer.of(target);
         int maxTokens =
-                isExact() ? 2 * model.tokenizer().encodeLiterally(expected).length + SPARE_TOKENS : MAX_ANSWER_TOKENS;
+                isExactMatch() ? 2 * model.tokenizer().encodeLiterally(expected).length + MARGIN_TOKENS : MAX_ANSWER_TOKENS;
         new ChatAnswers(model, maxTokens)
-                .enqueue(prompts.get((int) sample), line, queue, answered -> sink.accept(grade(question, answered)));
+                .enqueue(prompts.get((int) sample), line, queue, completedLine -> sink.accept(grade(question, completedLine)));
     }
 
     private ObjectNode grade(CustomExamples.Question question, ObjectNode line) throws IOException {
         String answer = ChatAnswers.answer(line);
-        double value = reward.of(question.row(), isExact() ? answer : ChatAnswers.response(line));
+        double value = reward.score(question.row(), isExactMatch() ? answer : ChatAnswers.response(line));
         ChatAnswers.putVerdict(line, answer.strip(), "", !answer.isBlank(), value > 0);
         return line.put(REWARD, value);
     }
 
-    private boolean isExact() {
+    private boolean isExactMatch() {
         return reward instanceof ExactMatch;
     }
 
@@ -121,7 +121,7 @@ final class ExamplesRun implements TaskRun {
     public TaskScore score(List<ObjectNode> lines) {
         Map<String, Double> metrics = new LinkedHashMap<>();
         Map<String, Boolean> higherIsBetter = new LinkedHashMap<>();
-        for (String metric : isExact() ? List.of(ACCURACY) : List.of(ACCURACY, REWARD)) {
+        for (String metric : isExactMatch() ? List.of(ACCURACY) : List.of(ACCURACY, REWARD)) {
             SampleMean mean = SampleLine.mean(lines, metric);
             metrics.put(metric, mean.mean());
             metrics.put(metric + "_stderr", mean.standardError());

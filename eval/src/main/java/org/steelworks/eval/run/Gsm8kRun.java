@@ -24,7 +24,7 @@ final class Gsm8kRun {
         ChatAnswers answers = new ChatAnswers(model, MAX_ANSWER_TOKENS);
         List<Gsm8kFile.Problem> problems = Gsm8kFile.problems(data, skipped);
         StringBuilder examples = new StringBuilder();
-        for (Gsm8kFile.Problem example : Gsm8kFile.examples(data, spec.fewShot(), skipped)) {
+        for (Gsm8kFile.Problem example : Gsm8kFile.fewShotExamples(data, spec.fewShot(), skipped)) {
             examples.append(stepByStepPrompt(example.question()))
                     .append('\n')
                     .append(example.solution())

@@ -33,7 +33,7 @@ final class HumanEvalRun {
         List<CodeProblem> all = HumanEvalFile.problems(data, skipped);
         List<CodeProblem> chosen = all.subList(0, (int) Math.min(spec.limit(), all.size()));
         PythonSandbox sandbox = PythonSandbox.open();
-        requireSolutions(chosen, sandbox);
+        checkReferenceSolutions(chosen, sandbox);
         ChatAnswers answers = new ChatAnswers(model, MAX_ANSWER_TOKENS);
         List<ChatProblemRun.Problem> samples = new ArrayList<>();
         for (CodeProblem problem : chosen) {
@@ -52,7 +52,7 @@ final class HumanEvalRun {
     }
 
     /** Checks that the reference solutions pass. Otherwise, generated programs would fail for the same reason. */
-    private static void requireSolutions(List<CodeProblem> problems, PythonSandbox sandbox) throws IOException {
+    private static void checkReferenceSolutions(List<CodeProblem> problems, PythonSandbox sandbox) throws IOException {
         List<Verdict> verdicts = sandbox.run(problems.stream()
                 .map(problem -> problem.program(problem.solution()))
                 .toList());

@@ -26,29 +26,29 @@ import org.steelworks.eval.task.answer.ChoiceItem;
  */
 final class LetterChoiceRun implements LikelihoodRun {
     private final LetterTask task;
-    private final BenchmarkSubject part;
+    private final BenchmarkSubject benchmarkSubject;
     private final ChoiceDataset.Subject subject;
     private final List<ChoiceItem> questions;
     private final LetterPrompts prompts;
-    private final ContinuationScores scores;
+    private final ContinuationScores scorer;
     private final LetterPrompts.Prompt firstPrompt;
     private long currentSample;
     private LetterPrompts.Prompt currentPrompt;
 
     private LetterChoiceRun(
             LetterTask task,
-            BenchmarkSubject part,
+            BenchmarkSubject benchmarkSubject,
             ChoiceDataset.Subject subject,
             List<ChoiceItem> questions,
             LetterPrompts prompts,
-            ContinuationScores scores)
+            ContinuationScores scorer)
             throws IOException {
         this.task = task;
-        this.part = part;
+        this.benchmarkSubject = benchmarkSubject;
         this.subject = subject;
         this.questions = questions;
         this.prompts = prompts;
-        this.scores = scores;
+        this.scorer = scorer;
         this.firstPrompt = prompts.of(questions.get(0));
         this.currentPrompt = firstPrompt;
     }
@@ -60,33 +60,33 @@ final class LetterChoiceRun implements LikelihoodRun {
      */
     static LetterChoiceRun open(
             LetterTask task,
-            ChoiceDataset folder,
+            ChoiceDataset dataset,
             String subject,
             LanguageModel model,
             long limit,
             PromptMappers mappers)
             throws IOException {
-        ChoiceDataset.Subject data = folder.subjects().get(subject);
+        ChoiceDataset.Subject data = dataset.subjects().get(subject);
         List<ChoiceItem> questions = data.questions()
                 .subList(0, (int) Math.min(limit, data.questions().size()));
         LetterPrompts prompts =
-                new LetterPrompts(model, task, folder.benchmark().nameOf(subject), data.examples(), mappers);
+                new LetterPrompts(model, task, dataset.benchmark().nameOf(subject), data.examples(), mappers);
         for (ChoiceItem question : questions) {
             prompts.check(question);
         }
-        BenchmarkSubject part = new BenchmarkSubject(
-                folder.benchmark(), task.style(), task.key(folder.split()), folder.split(), subject);
-        return new LetterChoiceRun(task, part, data, questions, prompts, new ContinuationScores(model));
+        BenchmarkSubject benchmarkSubject = new BenchmarkSubject(
+                dataset.benchmark(), task.style(), task.key(dataset.split()), dataset.split(), subject);
+        return new LetterChoiceRun(task, benchmarkSubject, data, questions, prompts, new ContinuationScores(model));
     }
 
     @Override
-    public Optional<BenchmarkSubject> part() {
-        return Optional.of(part);
+    public Optional<BenchmarkSubject> benchmarkSubject() {
+        return Optional.of(benchmarkSubject);
     }
 
     @Override
     public String name() {
-        return part.group() + "_" + part.subject();
+        return benchmarkSubject.group() + "_" + benchmarkSubject.subject();
     }
 
     @Override
@@ -111,8 +111,8 @@ final class LetterChoiceRun implements LikelihoodRun {
     @Override
     public ObjectNode compute(long sample, BooleanSupplier cancelled) throws IOException {
         LetterPrompts.Prompt prompt = currentPrompt(sample);
-        List<Likelihood> choices = scores.of(prompt.ids(), prompt.choices(), cancelled);
-        int chosen = Likelihood.best(choices);
+        List<Likelihood> choices = scorer.score(prompt.ids(), prompt.choices(), cancelled);
+        int predicted = Likelihood.best(choices);
         ChoiceItem item = questions.get((int) sample);
         ObjectNode line = SampleLine.of(sample, SampleLine.doc(item), item.letter(), promptHash(sample));
         ObjectNode arguments = line.putObject("arguments");
@@ -135,18 +135,18 @@ final class LetterChoiceRun implements LikelihoodRun {
         line.set("resps", responses);
         line.set("filtered_resps", filtered);
         line.put("filter", "none");
-        line.put("prediction", ChoiceItem.LETTERS.get(chosen));
+        line.put("prediction", ChoiceItem.LETTERS.get(predicted));
         line.set("logits", logits);
-        line.put(TruncationCounts.EXAMPLES, prompt.fitted().examplesLeftOut());
-        line.put(TruncationCounts.DESCRIPTION, prompt.fitted().headerLeftOut() ? 1 : 0);
-        line.put(TruncationCounts.QUESTION, prompt.cut().question());
-        if (prompt.cut().option() > 0) {
-            line.put(TruncationCounts.OPTIONS, prompt.cut().option());
+        line.put(TruncationCounts.DROPPED_EXAMPLES_KEY, prompt.fitted().droppedExamples());
+        line.put(TruncationCounts.DROPPED_HEADER_KEY, prompt.fitted().headerDropped() ? 1 : 0);
+        line.put(TruncationCounts.TRUNCATED_QUESTION_KEY, prompt.truncation().question());
+        if (prompt.truncation().option() > 0) {
+            line.put(TruncationCounts.TRUNCATED_OPTIONS_KEY, prompt.truncation().option());
         }
         ArrayNode metrics = line.putArray("metrics");
         if (item.hasAnswer()) {
             task.metrics().forEach(metrics::add);
-            task.metrics().forEach(metric -> line.put(metric, chosen == item.answer() ? 1.0 : 0.0));
+            task.metrics().forEach(metric -> line.put(metric, predicted == item.answer() ? 1.0 : 0.0));
         }
         return line;
     }
@@ -178,18 +178,18 @@ final class LetterChoiceRun implements LikelihoodRun {
     /** The display name in tables, following the convention of Steel-LLM or lm-eval. */
     private String alias() {
         if (task.style() == Style.ORIGINAL) {
-            return "- " + part.subject();
+            return "- " + benchmarkSubject.subject();
         }
-        return task == LetterTask.MMLU_LM_EVAL ? part.subject() : name();
+        return task == LetterTask.MMLU_LM_EVAL ? benchmarkSubject.subject() : name();
     }
 
     @Override
     public ObjectNode settings() {
         ObjectNode settings = JsonNodeFactory.instance.objectNode();
         settings.put("task", name()).put("output_type", "multiple_choice");
-        settings.put("style", task.style().key()).put("split", part.split());
+        settings.put("style", task.style().key()).put("split", benchmarkSubject.split());
         settings.put("num_fewshot", subject.examples().size());
-        settings.put("description", task.header(part.benchmark().nameOf(part.subject())));
+        settings.put("description", task.header(benchmarkSubject.benchmark().nameOf(benchmarkSubject.subject())));
         settings.put("target_delimiter", task.answer("")).put("fewshot_delimiter", "\n\n");
         ArrayNode metrics = settings.putArray("metric_list");
         task.metrics().forEach(metric -> metrics.addObject()

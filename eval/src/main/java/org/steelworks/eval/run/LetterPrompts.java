@@ -23,9 +23,9 @@ final class LetterPrompts {
      * @param text the prompt text after the prompt mappers
      * @param choices the tokens of each answer letter
      * @param fitted records the examples and header dropped to fit the context length
-     * @param cut the characters truncated to fit the context length
+     * @param truncation the characters truncated to fit the context length
      */
-    record Prompt(String text, int[] ids, List<int[]> choices, ChoicePrompt.Fitted fitted, Truncation cut) {}
+    record Prompt(String text, int[] ids, List<int[]> choices, ChoicePrompt.Fitted fitted, Truncation truncation) {}
 
     /** The number of characters removed from the start of the question and from the end of the longest option. */
     record Truncation(int question, int option) {
@@ -39,8 +39,8 @@ final class LetterPrompts {
     private final PromptMappers mappers;
     private final List<String> answers;
     private final int maxTokens;
-    private final ChoicePrompt prompt;
-    private List<int[]> letters = List.of();
+    private final ChoicePrompt promptBuilder;
+    private List<int[]> letterTokenIds = List.of();
 
     /** @param subject the subject's name in the benchmark's language */
     LetterPrompts(
@@ -54,27 +54,27 @@ final class LetterPrompts {
         this.answers = ChoiceItem.LETTERS.stream().map(task::answer).toList();
         // all tokens of an answer except the last also take up context
         this.maxTokens = model.spec().maxPositions() - tokenizer.encode(answers.get(0)).length + 1;
-        int overheadTokens = task.inChat() ? ids("").length : tokenizer.promptStart().length;
-        this.prompt = new ChoicePrompt(
+        int overheadTokens = task.usesChatTemplate() ? ids("").length : tokenizer.promptPrefix().length;
+        this.promptBuilder = new ChoicePrompt(
                 task, subject, examples, maxTokens - overheadTokens, text -> tokenizer.encode(mappers.map(text))
                         .length);
     }
 
     /** Builds a question's prompt and truncates it if necessary. */
     Prompt of(ChoiceItem item) throws IOException {
-        Prompt untruncated = tokenize(prompt.of(item), Truncation.NONE);
+        Prompt untruncated = tokenize(promptBuilder.of(item), Truncation.NONE);
         if (untruncated.ids.length <= maxTokens) {
             return untruncated;
         }
-        int questionCut = MinTruncation.of(item.questionLength(), removed -> fits(item.dropQuestionPrefix(removed)));
-        ChoiceItem rest = item.dropQuestionPrefix(questionCut);
+        int questionCharsRemoved = MinTruncation.of(item.questionLength(), removed -> fits(item.dropQuestionPrefix(removed)));
+        ChoiceItem truncatedItem = item.dropQuestionPrefix(questionCharsRemoved);
         int longestOption = item.maxOptionLength();
-        int optionCut = fits(rest)
+        int optionCharsRemoved = fits(truncatedItem)
                 ? 0
-                : MinTruncation.of(longestOption, removed -> fits(rest.truncateOptions(longestOption - removed)));
+                : MinTruncation.of(longestOption, removed -> fits(truncatedItem.truncateOptions(longestOption - removed)));
         return tokenize(
-                prompt.questionOnly(rest.truncateOptions(longestOption - optionCut)),
-                new Truncation(questionCut, optionCut));
+                promptBuilder.questionOnly(truncatedItem.truncateOptions(longestOption - optionCharsRemoved)),
+                new Truncation(questionCharsRemoved, optionCharsRemoved));
     }
 
     /**
@@ -97,26 +97,26 @@ final class LetterPrompts {
 
     private int[] ids(String text) throws IOException {
         String mapped = mappers.map(text);
-        return task.inChat()
+        return task.usesChatTemplate()
                 ? generator.prompt(ChatAnswers.conversation(model, mapped))
                 : tokenizer.encodePrompt(mapped);
     }
 
-    private Prompt tokenize(ChoicePrompt.Fitted fitted, Truncation cut) throws IOException {
+    private Prompt tokenize(ChoicePrompt.Fitted fitted, Truncation truncation) throws IOException {
         String mapped = mappers.map(fitted.text());
         if (task.style() == Style.LM_EVAL) {
             ContextTokens tokens = ContextTokens.of(mapped, answers, tokenizer);
-            return new Prompt(mapped, tokens.context(), tokens.continuations(), fitted, cut);
+            return new Prompt(mapped, tokens.context(), tokens.continuations(), fitted, truncation);
         }
-        if (letters.isEmpty()) {
+        if (letterTokenIds.isEmpty()) {
             // computed once, because all prompts have the same ending
-            letters = Arrays.stream(
-                            task.inChat()
+            letterTokenIds = Arrays.stream(
+                            task.usesChatTemplate()
                                     ? LetterTokens.inChat(ids(fitted.text()), tokenizer)
-                                    : LetterTokens.after(mapped, tokenizer))
+                                    : LetterTokens.afterPrompt(mapped, tokenizer))
                     .mapToObj(letter -> new int[] {letter})
                     .toList();
         }
-        return new Prompt(mapped, ids(fitted.text()), letters, fitted, cut);
+        return new Prompt(mapped, ids(fitted.text()), letterTokenIds, fitted, truncation);
     }
 }

@@ -27,11 +27,11 @@ final class LetterTokens {
      * @param prompt any of the task's prompts, which all have the same ending
      * @throws IOException if a letter is not a single token after the prompt
      */
-    static int[] after(String prompt, Tokenizer tokenizer) throws IOException {
+    static int[] afterPrompt(String prompt, Tokenizer tokenizer) throws IOException {
         LetterTokens tokens = new LetterTokens(tokenizer, prompt);
         int[] letters = new int[ChoiceItem.LETTERS.size()];
         for (int i = 0; i < letters.length; i++) {
-            letters[i] = tokens.of(ChoiceItem.LETTERS.get(i));
+            letters[i] = tokens.tokenIdOf(ChoiceItem.LETTERS.get(i));
         }
         return letters;
     }
@@ -47,10 +47,10 @@ final class LetterTokens {
                     .mapToInt(ids -> ids[ids.length - 1])
                     .toArray();
         }
-        return after("\n", tokenizer);
+        return afterPrompt("\n", tokenizer);
     }
 
-    private int of(String letter) throws IOException {
+    private int tokenIdOf(String letter) throws IOException {
         int[] combined = tokenizer.encode(prompt + letter);
         if (combined.length == ids.length + 1 && Arrays.mismatch(combined, ids) == ids.length) {
             return combined[ids.length];

@@ -18,19 +18,19 @@ import org.steelworks.eval.inference.LanguageModel;
 public final class OpenEvaluation {
     private final String identity;
     private final GenerationQueue queue;
-    private final Map<String, String> facts;
+    private final Map<String, String> deviceProperties;
     private final Map<String, TaskRun> runs = new LinkedHashMap<>();
 
     /** Works with an evaluation while its model is loaded. */
     @FunctionalInterface
     public interface Work {
-        void with(OpenEvaluation evaluation) throws IOException;
+        void run(OpenEvaluation evaluation) throws IOException;
     }
 
     OpenEvaluation(String identity, LanguageModel model, List<TaskRun> tasks, GenerationQueue queue) {
         this.queue = queue;
         this.identity = identity;
-        this.facts = model.deviceFacts();
+        this.deviceProperties = model.deviceProperties();
         tasks.forEach(task -> runs.put(task.name(), task));
     }
 
@@ -40,23 +40,23 @@ public final class OpenEvaluation {
     }
 
     /** The properties of the device that results also depend on, such as the library build and CPU model. */
-    public Map<String, String> deviceFacts() {
-        return facts;
+    public Map<String, String> deviceProperties() {
+        return deviceProperties;
     }
 
     /** How many samples each task or subject has, in the order of the results. */
-    public Map<String, Long> samples() {
-        Map<String, Long> samples = new LinkedHashMap<>();
-        runs.forEach((name, run) -> samples.put(name, run.samples()));
-        return samples;
+    public Map<String, Long> sampleCounts() {
+        Map<String, Long> sampleCounts = new LinkedHashMap<>();
+        runs.forEach((name, run) -> sampleCounts.put(name, run.samples()));
+        return sampleCounts;
     }
 
     /** The batch size of each task that generates several answers at once. */
     public Map<String, Integer> batchSizes() {
         Map<String, Integer> batchSizes = new LinkedHashMap<>();
         runs.forEach((name, run) -> {
-            if (queue.rows() > 1 && !(run instanceof LikelihoodRun)) {
-                batchSizes.put(name, queue.rows());
+            if (queue.batchSize() > 1 && !(run instanceof LikelihoodRun)) {
+                batchSizes.put(name, queue.batchSize());
             }
         });
         return batchSizes;
@@ -78,7 +78,7 @@ public final class OpenEvaluation {
                     consumer.accept(outOfOrder.remove(index), index);
                 }
             });
-            queue.awaitFreeRow();
+            queue.awaitFreeSlot();
         }
         queue.finish();
     }

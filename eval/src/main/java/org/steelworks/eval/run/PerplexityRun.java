@@ -31,17 +31,17 @@ final class PerplexityRun implements LikelihoodRun {
     private final LanguageModel model;
     private final ShardSet shards;
     private final ShardIndex index;
-    private final long available;
+    private final long totalBlocks;
     private final long samples;
 
     private PerplexityRun(LanguageModel model, ShardSet shards, ShardIndex index, long limit) {
         this.model = model;
         this.shards = shards;
         this.index = index;
-        this.available = shards.members().stream()
+        this.totalBlocks = shards.members().stream()
                 .mapToLong(member -> member.entry().blocks())
                 .sum();
-        this.samples = Math.min(limit, available);
+        this.samples = Math.min(limit, totalBlocks);
     }
 
     /** Opens the shards and checks that they were packed for the model. */
@@ -94,9 +94,9 @@ final class PerplexityRun implements LikelihoodRun {
         ObjectNode line = SampleLine.of(sample, doc, "", promptHash(sample));
         line.put("filter", "none");
         line.putArray("metrics").add(LOSS);
-        line.put(TARGETS, loss.targets());
+        line.put(TARGETS, loss.targetCount());
         line.put("loss_sum", loss.sum());
-        if (loss.targets() > 0) {
+        if (loss.targetCount() > 0) {
             line.put(LOSS, loss.value());
         }
         return line;
@@ -112,7 +112,7 @@ final class PerplexityRun implements LikelihoodRun {
             }
             remaining -= member.entry().blocks();
         }
-        throw new IllegalArgumentException("there are " + available + " blocks, no block " + sample);
+        throw new IllegalArgumentException("there are " + totalBlocks + " blocks, no block " + sample);
     }
 
     private int[] block(long sample) throws IOException {
@@ -149,7 +149,7 @@ final class PerplexityRun implements LikelihoodRun {
         metrics.put("perplexity", StrictMath.exp(mean.mean()));
         metrics.put("loss_per_token", sum / targets);
         Map<String, Boolean> higherIsBetter = Map.of(LOSS, false, "perplexity", false, "loss_per_token", false);
-        return new TaskScore(name(), name(), metrics, higherIsBetter, lines.size(), available, 0);
+        return new TaskScore(name(), name(), metrics, higherIsBetter, lines.size(), totalBlocks, 0);
     }
 
     @Override

@@ -13,9 +13,9 @@ import org.steelworks.eval.task.reward.ExampleReward;
  * The prompting options of an evaluation.
  *
  * @param chat whether to evaluate CMMLU in chat mode, which is the default for the other benchmarks
- * @param letters whether to evaluate C-Eval by letter likelihood, which is the default for CMMLU
- * @param reasoned whether to use a chain-of-thought prompt if the benchmark has one
- * @param partial whether subjects may be missing
+ * @param scoreByLetterLikelihood whether to evaluate C-Eval by letter likelihood, which is the default for CMMLU
+ * @param chainOfThought whether to use a chain-of-thought prompt if the benchmark has one
+ * @param allowMissingSubjects whether subjects may be missing
  * @param style the prompt style. The lm-eval style always scores letter likelihoods.
  * @param split the split to evaluate, or empty for the default
  * @param reward scores the answers to user-supplied examples. Its creator must close it.
@@ -23,9 +23,9 @@ import org.steelworks.eval.task.reward.ExampleReward;
  */
 public record PromptOptions(
         boolean chat,
-        boolean letters,
-        boolean reasoned,
-        boolean partial,
+        boolean scoreByLetterLikelihood,
+        boolean chainOfThought,
+        boolean allowMissingSubjects,
         Style style,
         String split,
         ExampleReward reward,
@@ -34,11 +34,11 @@ public record PromptOptions(
     public static final PromptOptions DEFAULT = new PromptOptions(false, false, false);
 
     public PromptOptions {
-        if (chat && letters) {
+        if (chat && scoreByLetterLikelihood) {
             throw new IllegalArgumentException(
                     "a benchmark is evaluated either in a chat or by letter probabilities: choose one");
         }
-        if (style == Style.LM_EVAL && (chat || reasoned)) {
+        if (style == Style.LM_EVAL && (chat || chainOfThought)) {
             throw new IllegalArgumentException(
                     "the lm-eval style scores letter probabilities and supports neither chat nor"
                             + " reasoning: use the style " + Style.ORIGINAL.key());
@@ -46,18 +46,18 @@ public record PromptOptions(
     }
 
     /** Creates options that score user-supplied examples by exact match. */
-    public PromptOptions(boolean chat, boolean letters, boolean reasoned, boolean partial, Style style, String split) {
-        this(chat, letters, reasoned, partial, style, split, new ExactMatch(), Thinking.AUTO);
+    public PromptOptions(boolean chat, boolean scoreByLetterLikelihood, boolean chainOfThought, boolean allowMissingSubjects, Style style, String split) {
+        this(chat, scoreByLetterLikelihood, chainOfThought, allowMissingSubjects, style, split, new ExactMatch(), Thinking.AUTO);
     }
 
     /** Creates options with Steel-LLM's prompt style and the default split. */
-    public PromptOptions(boolean chat, boolean reasoned, boolean partial) {
-        this(chat, false, reasoned, partial, Style.ORIGINAL, "");
+    public PromptOptions(boolean chat, boolean chainOfThought, boolean allowMissingSubjects) {
+        this(chat, false, chainOfThought, allowMissingSubjects, Style.ORIGINAL, "");
     }
 
     /** Returns the benchmark's letter-likelihood task, or empty if it is evaluated in chat mode. */
-    Optional<LetterTask> byLetters(ChoiceBenchmark benchmark) {
-        if (style == Style.ORIGINAL && !letters && (chat || benchmark != ChoiceBenchmark.CMMLU)) {
+    Optional<LetterTask> letterTask(ChoiceBenchmark benchmark) {
+        if (style == Style.ORIGINAL && !scoreByLetterLikelihood && (chat || benchmark != ChoiceBenchmark.CMMLU)) {
             return Optional.empty();
         }
         return Optional.of(LetterTask.of(benchmark, style)
@@ -69,9 +69,9 @@ public record PromptOptions(
     /** Returns the data that the benchmark's folder must contain. */
     ChoiceDataset.Requirements requirements(ChoiceBenchmark benchmark, int fewShot) {
         String splitName = split.isEmpty() ? benchmark.split() : split;
-        boolean byLetters = byLetters(benchmark).isPresent();
+        boolean usesLetterLikelihood = letterTask(benchmark).isPresent();
         // CMMLU's default mode accepts missing subjects, for compatibility
-        boolean lenient = benchmark == ChoiceBenchmark.CMMLU && byLetters && style == Style.ORIGINAL;
-        return new ChoiceDataset.Requirements(splitName, byLetters ? fewShot : 0, partial || lenient);
+        boolean lenient = benchmark == ChoiceBenchmark.CMMLU && usesLetterLikelihood && style == Style.ORIGINAL;
+        return new ChoiceDataset.Requirements(splitName, usesLetterLikelihood ? fewShot : 0, allowMissingSubjects || lenient);
     }
 }

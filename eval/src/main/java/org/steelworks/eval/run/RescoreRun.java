@@ -31,16 +31,16 @@ import org.steelworks.eval.task.answer.ChoiceItem;
  * next to the old ones and keeps both.
  */
 public final class RescoreRun {
-    private static final String REASONED = "_reasoned";
+    private static final String CHAIN_OF_THOUGHT_SUFFIX = "_reasoned";
 
     private final ResultFiles files;
-    private final Path results;
-    private final JsonNode previous;
+    private final Path resultsFile;
+    private final JsonNode previousResults;
 
     private RescoreRun(ResultFiles files) throws IOException {
         this.files = files;
-        this.results = files.results();
-        this.previous = files.read();
+        this.resultsFile = files.results();
+        this.previousResults = files.read();
     }
 
     /**
@@ -62,38 +62,38 @@ public final class RescoreRun {
         Map<String, List<ObjectNode>> samples = new LinkedHashMap<>();
         Map<String, ObjectNode> settings = new LinkedHashMap<>();
         List<TaskScore> scores = new ArrayList<>();
-        Map<TaskScore, BenchmarkSubject> parts = new LinkedHashMap<>();
+        Map<TaskScore, BenchmarkSubject> subjectByScore = new LinkedHashMap<>();
         List<String> notes = new ArrayList<>();
-        for (Map.Entry<String, JsonNode> task : previous.path("configs").properties()) {
+        for (Map.Entry<String, JsonNode> task : previousResults.path("configs").properties()) {
             String name = task.getKey();
-            Optional<BenchmarkSubject> part =
-                    part(name, task.getValue().path("split").asText());
-            if (part.isEmpty() && !name.equals(Gsm8kRun.NAME) && !name.equals(HumanEvalRun.NAME)) {
+            Optional<BenchmarkSubject> benchmarkSubject =
+                    benchmarkSubject(name, task.getValue().path("split").asText());
+            if (benchmarkSubject.isEmpty() && !name.equals(Gsm8kRun.NAME) && !name.equals(HumanEvalRun.NAME)) {
                 notes.add(name + " is skipped: "
                         + (name.equals(EvalTask.EXAMPLES.key())
                                 ? "its reward needs the rows of the data, so evaluate it again"
                                 : "it has no generated answers to rescore"));
                 continue;
             }
-            List<ObjectNode> lines = lines(name);
-            grade(name, part, lines);
+            List<ObjectNode> sampleRecords = sampleRecords(name);
+            grade(name, benchmarkSubject, sampleRecords);
             TaskScore score = ChatAnswers.score(
                     name,
-                    part.map(subjectPart -> "- " + subjectPart.subject()).orElse(name),
-                    lines,
-                    previous.path("n-samples").path(name).path("original").asLong(),
-                    previous.path("n-shot").path(name).asInt());
-            samples.put(name, lines);
+                    benchmarkSubject.map(subject -> "- " + subject.subject()).orElse(name),
+                    sampleRecords,
+                    previousResults.path("n-samples").path(name).path("original").asLong(),
+                    previousResults.path("n-shot").path(name).asInt());
+            samples.put(name, sampleRecords);
             settings.put(name, task.getValue().deepCopy());
             scores.add(score);
-            part.ifPresent(subjectPart -> parts.put(score, subjectPart));
+            benchmarkSubject.ifPresent(subject -> subjectByScore.put(score, subject));
         }
         if (scores.isEmpty()) {
-            throw new InvalidTaskData(results
+            throw new InvalidTaskData(resultsFile
                     + ": holds no task with generated answers, so there is nothing to rescore; steel eval generates"
                     + " answers with --tasks ceval,mmlu,gsm8k,humaneval or --chat");
         }
-        return publish(clock, startMillis, samples, settings, scores, BenchmarkGroups.of(parts), notes);
+        return publish(clock, startMillis, samples, settings, scores, BenchmarkGroups.of(subjectByScore), notes);
     }
 
     private ScoreReport publish(
@@ -105,25 +105,25 @@ public final class RescoreRun {
             List<TaskScore.Group> groups,
             List<String> notes)
             throws IOException {
-        ResultsWriter writer = ResultsWriter.into(results.getParent(), clock);
-        List<Path> written = new ArrayList<>();
+        ResultsWriter writer = ResultsWriter.forExistingFolder(resultsFile.getParent(), clock);
+        List<Path> sampleFiles = new ArrayList<>();
         for (Map.Entry<String, List<ObjectNode>> task : samples.entrySet()) {
-            written.add(writer.samples(task.getKey(), task.getValue()));
+            sampleFiles.add(writer.writeSamples(task.getKey(), task.getValue()));
         }
         double seconds = (clock.millis() - startMillis) / 1000.0;
-        String model = previous.path("model_name").asText();
-        ObjectNode json = new ResultsJson(model, Map.of(), startMillis, seconds).of(scores, groups, settings);
-        json.set("config", previous.path("config"));
-        json.put("rescored_from", results.getFileName().toString());
-        return new ScoreReport(model, scores, groups, writer.results(json), written, 0, notes, seconds);
+        String model = previousResults.path("model_name").asText();
+        ObjectNode json = new ResultsJson(model, Map.of(), startMillis, seconds).toJson(scores, groups, settings);
+        json.set("config", previousResults.path("config"));
+        json.put("rescored_from", resultsFile.getFileName().toString());
+        return new ScoreReport(model, scores, groups, writer.writeResults(json), sampleFiles, 0, notes, seconds);
     }
 
     /** Parses the benchmark and subject from a task name. */
-    private static Optional<BenchmarkSubject> part(String task, String split) {
+    private static Optional<BenchmarkSubject> benchmarkSubject(String task, String split) {
         for (ChoiceBenchmark benchmark : ChoiceBenchmark.values()) {
             String chat = benchmark.key() + "_chat";
             String suffix = split.equals(benchmark.split()) ? "" : "_" + split;
-            for (String group : List.of(chat + REASONED + suffix, chat + REASONED, chat + suffix, chat)) {
+            for (String group : List.of(chat + CHAIN_OF_THOUGHT_SUFFIX + suffix, chat + CHAIN_OF_THOUGHT_SUFFIX, chat + suffix, chat)) {
                 if (task.startsWith(group + "_")) {
                     return Optional.of(new BenchmarkSubject(
                             benchmark, Style.ORIGINAL, group, split, task.substring(group.length() + 1)));
@@ -133,32 +133,32 @@ public final class RescoreRun {
         return Optional.empty();
     }
 
-    private List<ObjectNode> lines(String task) throws IOException {
+    private List<ObjectNode> sampleRecords(String task) throws IOException {
         Path file = files.samples(task);
         if (!Files.isRegularFile(file)) {
             throw new NoSuchFileException(
-                    file + ": is missing, and " + results.getFileName() + " names its task; both files are needed");
+                    file + ": is missing, and " + resultsFile.getFileName() + " names its task; both files are needed");
         }
-        List<ObjectNode> lines = new ArrayList<>();
+        List<ObjectNode> sampleRecords = new ArrayList<>();
         for (String line : Files.readAllLines(file)) {
-            String where = file + ", line " + (lines.size() + 1);
+            String where = file + ", line " + (sampleRecords.size() + 1);
             if (!(CanonicalJson.read(line, where) instanceof ObjectNode sample)
                     || !sample.path("resps").path(0).path(0).isTextual()) {
                 throw new InvalidTaskData(where + ": holds no answer; this file was not written by steel eval");
             }
-            lines.add(sample);
+            sampleRecords.add(sample);
         }
-        return lines;
+        return sampleRecords;
     }
 
-    private static void grade(String task, Optional<BenchmarkSubject> part, List<ObjectNode> lines) throws IOException {
+    private static void grade(String task, Optional<BenchmarkSubject> benchmarkSubject, List<ObjectNode> sampleRecords) throws IOException {
         if (task.equals(HumanEvalRun.NAME)) {
-            HumanEvalRun.grade(lines, PythonSandbox.open());
+            HumanEvalRun.grade(sampleRecords, PythonSandbox.open());
             return;
         }
-        for (ObjectNode line : lines) {
-            if (part.isPresent()) {
-                BenchmarkSubject subjectPart = part.get();
+        for (ObjectNode line : sampleRecords) {
+            if (benchmarkSubject.isPresent()) {
+                BenchmarkSubject subject = benchmarkSubject.get();
                 JsonNode doc = line.path("doc");
                 List<String> options = ChoiceItem.LETTERS.stream()
                         .map(letter -> doc.path(letter).asText())
@@ -166,7 +166,7 @@ public final class RescoreRun {
                 int correctIndex = ChoiceItem.LETTERS.indexOf(doc.path("Answer").asText());
                 ChoiceItem item = new ChoiceItem(task, doc.path("Question").asText(), options, correctIndex);
                 ChatChoiceRun.grade(
-                        line, item, subjectPart.benchmark(), subjectPart.group().contains(REASONED));
+                        line, item, subject.benchmark(), subject.group().contains(CHAIN_OF_THOUGHT_SUFFIX));
             } else {
                 Gsm8kRun.grade(line);
             }

@@ -21,15 +21,15 @@ final class SampleCollector {
     private final SampleJournal journal;
     private final EvalListener listener;
     private final BooleanSupplier cancelled;
-    private final long total;
-    private long done;
+    private final long totalSamples;
+    private long completedSamples;
 
     SampleCollector(List<TaskRun> runs, SampleJournal journal, EvalListener listener, BooleanSupplier cancelled) {
         this.runs = runs;
         this.journal = journal;
         this.listener = listener;
         this.cancelled = cancelled;
-        this.total = runs.stream().mapToLong(TaskRun::samples).sum();
+        this.totalSamples = runs.stream().mapToLong(TaskRun::samples).sum();
     }
 
     /** Returns each task's per-sample result records, in dataset order. */
@@ -37,36 +37,36 @@ final class SampleCollector {
         Map<TaskRun, List<ObjectNode>> samples = new LinkedHashMap<>();
         try {
             for (TaskRun run : runs) {
-                ObjectNode[] lines = new ObjectNode[Math.toIntExact(run.samples())];
-                samples.put(run, Arrays.asList(lines));
-                for (int sample = 0; sample < lines.length; sample++) {
-                    start(run, sample, lines, queue);
-                    queue.awaitFreeRow();
+                ObjectNode[] results = new ObjectNode[Math.toIntExact(run.samples())];
+                samples.put(run, Arrays.asList(results));
+                for (int sampleIndex = 0; sampleIndex < results.length; sampleIndex++) {
+                    start(run, sampleIndex, results, queue);
+                    queue.awaitFreeSlot();
                 }
             }
             queue.finish();
         } catch (ComputeCancelled e) {
-            throw new EvalStopped(done, total);
+            throw new EvalStopped(completedSamples, totalSamples);
         }
         return samples;
     }
 
-    private void start(TaskRun run, int sample, ObjectNode[] lines, GenerationQueue queue) throws IOException {
+    private void start(TaskRun run, int sampleIndex, ObjectNode[] results, GenerationQueue queue) throws IOException {
         if (cancelled.getAsBoolean()) {
-            throw new EvalStopped(done, total);
+            throw new EvalStopped(completedSamples, totalSamples);
         }
-        SampleSink keep = line -> {
-            lines[sample] = line;
-            listener.progress(run.name(), ++done, total);
+        SampleSink storeResult = line -> {
+            results[sampleIndex] = line;
+            listener.progress(run.name(), ++completedSamples, totalSamples);
         };
-        Optional<ObjectNode> recorded = journal.find(run.name(), sample, run.promptHash(sample));
+        Optional<ObjectNode> recorded = journal.find(run.name(), sampleIndex, run.promptHash(sampleIndex));
         if (recorded.isPresent()) {
-            keep.accept(recorded.get());
+            storeResult.accept(recorded.get());
             return;
         }
-        run.start(sample, queue, cancelled, line -> {
+        run.start(sampleIndex, queue, cancelled, line -> {
             journal.add(run.name(), line);
-            keep.accept(line);
+            storeResult.accept(line);
         });
     }
 }

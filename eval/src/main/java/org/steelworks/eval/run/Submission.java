@@ -16,7 +16,7 @@ final class Submission {
     /** Returns the submissions by the benchmark's name in the results. Empty if all reference answers are known. */
     static Map<String, ObjectNode> of(Map<TaskRun, List<ObjectNode>> samples) {
         Map<String, ObjectNode> files = new LinkedHashMap<>();
-        samples.forEach((run, lines) -> run.part().ifPresent(part -> {
+        samples.forEach((run, lines) -> run.benchmarkSubject().ifPresent(part -> {
             if (lines.stream().allMatch(line -> line.path("target").asText().isEmpty())) {
                 ObjectNode answers = files.computeIfAbsent(part.group(), group -> JsonNodeFactory.instance.objectNode())
                         .putObject(part.subject());

@@ -14,7 +14,7 @@ interface TaskRun extends AutoCloseable {
     String name();
 
     /** The benchmark and subject of this task, or empty for a standalone task. */
-    default Optional<BenchmarkSubject> part() {
+    default Optional<BenchmarkSubject> benchmarkSubject() {
         return Optional.empty();
     }
 

@@ -16,17 +16,17 @@ record TruncationCounts(long examples, long descriptions, long questions) {
      * This key and the next two record, per sample, the dropped examples, the dropped header and the question's
      * truncated characters.
      */
-    static final String EXAMPLES = "examples_left_out";
+    static final String DROPPED_EXAMPLES_KEY = "examples_left_out";
 
-    static final String DESCRIPTION = "description_left_out";
-    static final String QUESTION = "question_cut";
+    static final String DROPPED_HEADER_KEY = "description_left_out";
+    static final String TRUNCATED_QUESTION_KEY = "question_cut";
     /** The key for the characters truncated from the longest option. It is written only if there are any. */
-    static final String OPTIONS = "options_cut";
+    static final String TRUNCATED_OPTIONS_KEY = "options_cut";
 
     static final TruncationCounts NONE = new TruncationCounts(0, 0, 0);
 
     static TruncationCounts of(List<ObjectNode> samples) {
-        return new TruncationCounts(count(samples, EXAMPLES), count(samples, DESCRIPTION), count(samples, QUESTION));
+        return new TruncationCounts(count(samples, DROPPED_EXAMPLES_KEY), count(samples, DROPPED_HEADER_KEY), count(samples, TRUNCATED_QUESTION_KEY));
     }
 
     private static long count(List<ObjectNode> samples, String key) {
@@ -51,8 +51,8 @@ record TruncationCounts(long examples, long descriptions, long questions) {
                 ? Optional.empty()
                 : Optional.of("some questions are too long for the model: " + examples + " had fewer examples, "
                         + descriptions + " had no subject line, and " + questions
-                        + " were truncated at the start; the samples files say which (" + EXAMPLES + ", " + DESCRIPTION
+                        + " were truncated at the start; the samples files say which (" + DROPPED_EXAMPLES_KEY + ", " + DROPPED_HEADER_KEY
                         + ", "
-                        + QUESTION + ", " + OPTIONS + ")");
+                        + TRUNCATED_QUESTION_KEY + ", " + TRUNCATED_OPTIONS_KEY + ")");
     }
 }

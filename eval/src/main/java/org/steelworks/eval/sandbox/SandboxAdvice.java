@@ -7,7 +7,7 @@ import java.util.List;
 
 /** Suggests a fix if the sandbox cannot start, usually because unprivileged users may not create namespaces. */
 final class SandboxAdvice {
-    private static final String CONTAINER =
+    private static final String CONTAINER_ADVICE =
             "in a container, start it with  docker run --security-opt seccomp=unconfined --security-opt apparmor=unconfined";
 
     private record Setting(String name, int forbids, int allows) {}
@@ -31,15 +31,15 @@ final class SandboxAdvice {
         return forKernelSettings(Path.of("/proc/sys"));
     }
 
-    /** @param kernel the sysctl folder, normally {@code /proc/sys} */
-    static String forKernelSettings(Path kernel) {
+    /** @param sysctlFolder the sysctl folder, normally {@code /proc/sys} */
+    static String forKernelSettings(Path sysctlFolder) {
         return SETTINGS.stream()
                 .filter(setting ->
-                        value(kernel.resolve(setting.name.replace('.', '/'))).equals(Integer.toString(setting.forbids)))
+                        value(sysctlFolder.resolve(setting.name.replace('.', '/'))).equals(Integer.toString(setting.forbids)))
                 .findFirst()
                 .map(setting -> "user namespaces are not allowed on this machine. Run as root:  sysctl -w "
                         + setting.name + "=" + setting.allows)
-                .orElse(CONTAINER);
+                .orElse(CONTAINER_ADVICE);
     }
 
     private static String value(Path setting) {

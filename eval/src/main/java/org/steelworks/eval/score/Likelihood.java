@@ -11,7 +11,7 @@ import java.util.List;
  */
 public record Likelihood(double logProb, boolean greedy, float logit) {
     /** The likelihood of an empty continuation. */
-    public static final Likelihood CERTAIN = new Likelihood(0, true, 0);
+    public static final Likelihood EMPTY = new Likelihood(0, true, 0);
 
     /**
      * Extends the continuation by one token.

@@ -18,12 +18,12 @@ public record SampleMean(long count, double mean, double standardError) {
             sum += value;
         }
         double mean = sum / values.size();
-        double squares = 0;
+        double sumSquaredDeviations = 0;
         for (double value : values) {
-            squares += (value - mean) * (value - mean);
+            sumSquaredDeviations += (value - mean) * (value - mean);
         }
         int n = values.size();
-        double error = n < 2 ? Double.NaN : StrictMath.sqrt(squares / (n - 1) / n);
+        double error = n < 2 ? Double.NaN : StrictMath.sqrt(sumSquaredDeviations / (n - 1) / n);
         return new SampleMean(n, mean, error);
     }
 }

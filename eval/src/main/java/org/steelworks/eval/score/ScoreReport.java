@@ -53,11 +53,11 @@ public record ScoreReport(
     public record Headline(String task, String metric, double value, long questions) {}
 
     /** Returns the primary score of each requested task, except tasks without public answers. */
-    public List<Headline> headlines() {
-        List<Headline> headlines = new ArrayList<>();
+    public List<Headline> primaryScores() {
+        List<Headline> primaryScores = new ArrayList<>();
         for (TaskScore.Group group : groups) {
             if (group.alias().equals(group.name())) {
-                headlines.add(
+                primaryScores.add(
                         new Headline(group.name(), ACCURACY, group.metrics().get(ACCURACY), questions(group)));
             }
         }
@@ -70,10 +70,10 @@ public record ScoreReport(
                     .orElse(ACCURACY);
             Double score = task.metrics().get(metric);
             if (task.alias().equals(task.name()) && !members.contains(task.name()) && score != null) {
-                headlines.add(new Headline(task.name(), metric, score, task.samples()));
+                primaryScores.add(new Headline(task.name(), metric, score, task.samples()));
             }
         }
-        return headlines;
+        return primaryScores;
     }
 
     /** Counts the questions of a group, including nested groups. */
@@ -89,10 +89,10 @@ public record ScoreReport(
                         .sum();
     }
 
-    /** The values of {@link #headlines} by task name. */
-    public Map<String, Double> headline() {
-        Map<String, Double> headline = new LinkedHashMap<>();
-        headlines().forEach(score -> headline.put(score.task(), score.value()));
-        return headline;
+    /** The values of {@link #primaryScores} by task name. */
+    public Map<String, Double> primaryScoreByTask() {
+        Map<String, Double> primaryScoreByTask = new LinkedHashMap<>();
+        primaryScores().forEach(score -> primaryScoreByTask.put(score.task(), score.value()));
+        return primaryScoreByTask;
     }
 }

@@ -22,9 +22,9 @@ final class BenchmarkRows {
     /**
      * A benchmark row.
      *
-     * @param where its file and row number, for error messages
+     * @param location its file and row number, for error messages
      */
-    record Row(String where, JsonNode fields) {
+    record Row(String location, JsonNode fields) {
         /** Returns a field by its normalized name, or empty if it is missing. */
         String text(String name) {
             JsonNode value = NormalizedKeys.of(fields).first(List.of(name));
@@ -52,7 +52,7 @@ final class BenchmarkRows {
                     }
                     rows.add(new Row(file.location(line.number()), row.object()));
                 });
-                file.notes().forEach(note -> notes.addPart(path, note));
+                file.notes().forEach(note -> notes.addPartialSkip(path, note));
             } catch (DamagedInput e) {
                 throw new InvalidTaskData(e.getMessage(), e);
             }
@@ -64,15 +64,15 @@ final class BenchmarkRows {
      * Finds the benchmark authors' original file, optionally gzipped, or else the split in the Hugging Face Hub layout.
      * Returns an empty list if neither exists.
      */
-    static List<Path> find(Path published, String config, String split, SkippedFiles notes) throws IOException {
-        List<Path> files = plainOrGzipped(published);
-        return files.isEmpty() ? ofSplit(published.resolveSibling(""), config, split, notes) : files;
+    static List<Path> find(Path originalFile, String config, String split, SkippedFiles notes) throws IOException {
+        List<Path> files = plainOrGzipped(originalFile);
+        return files.isEmpty() ? findSplitFiles(originalFile.resolveSibling(""), config, split, notes) : files;
     }
 
     /** Like {@link #find}, but does not search the hub's subfolders. */
-    static List<Path> findInFolder(Path published, String split, SkippedFiles notes) throws IOException {
-        List<Path> files = plainOrGzipped(published);
-        return files.isEmpty() ? ofSplit(published.resolveSibling(""), split, notes) : files;
+    static List<Path> findInFolder(Path originalFile, String split, SkippedFiles notes) throws IOException {
+        List<Path> files = plainOrGzipped(originalFile);
+        return files.isEmpty() ? findSplitFiles(originalFile.resolveSibling(""), split, notes) : files;
     }
 
     private static List<Path> plainOrGzipped(Path file) {
@@ -86,7 +86,7 @@ final class BenchmarkRows {
      * Returns a split's files, found directly in the folder or in a subfolder named after the split. Only the first
      * match by name and its sibling shards are used, so that a copy or variant does not duplicate the questions.
      */
-    static List<Path> ofSplit(Path folder, String split, SkippedFiles notes) throws IOException {
+    static List<Path> findSplitFiles(Path folder, String split, SkippedFiles notes) throws IOException {
         if (!Files.isDirectory(folder)) {
             return List.of();
         }
@@ -120,9 +120,9 @@ final class BenchmarkRows {
      * Returns a split's files from the first location that has any: the Hugging Face {@code config} subfolder,
      * {@code data}, or the folder itself.
      */
-    static List<Path> ofSplit(Path folder, String config, String split, SkippedFiles notes) throws IOException {
+    static List<Path> findSplitFiles(Path folder, String config, String split, SkippedFiles notes) throws IOException {
         for (Path candidate : List.of(folder.resolve(config), folder.resolve("data"), folder)) {
-            List<Path> files = ofSplit(candidate, split, notes);
+            List<Path> files = findSplitFiles(candidate, split, notes);
             if (!files.isEmpty()) {
                 return files;
             }

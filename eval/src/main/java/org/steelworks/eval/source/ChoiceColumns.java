@@ -19,27 +19,27 @@ import org.steelworks.text.chat.NormalizedKeys;
  *
  * @param question the question column, or null
  * @param passages the columns with context passages
- * @param list the column that lists all options, or null if each option has its own column
+ * @param optionsColumn the column that lists all options, or null if each option has its own column
  * @param options the option columns by 0-based index, possibly more than four
- * @param countsFromOne whether the option columns are numbered from 1
+ * @param oneBased whether the option columns are numbered from 1
  * @param answer the answer column, or null
  * @param unused all other columns
  */
 record ChoiceColumns(
         String question,
         List<String> passages,
-        String list,
+        String optionsColumn,
         SortedMap<Integer, String> options,
-        boolean countsFromOne,
+        boolean oneBased,
         String answer,
         List<String> unused) {
     /** The original MMLU files have no header. Their options may be "A" to "D", so those names alone are not a header. */
     static final TableLayout LAYOUT =
-            new TableLayout(ChoiceColumns::knownNames, List.of("question", "A", "B", "C", "D", "answer"), true);
+            new TableLayout(ChoiceColumns::headerScore, List.of("question", "A", "B", "C", "D", "answer"), true);
 
-    private static final List<String> QUESTIONS =
+    private static final List<String> QUESTION_COLUMNS =
             List.of("question", "question_text", "question_stem", "stem", "query", "prompt", "问题", "题目", "题干");
-    private static final List<String> ANSWERS = List.of(
+    private static final List<String> ANSWER_COLUMNS = List.of(
             "answer",
             "answerkey",
             "answer_key",
@@ -55,7 +55,7 @@ record ChoiceColumns(
             "正确答案",
             "标准答案",
             "参考答案");
-    private static final List<String> PASSAGES = List.of(
+    private static final List<String> PASSAGE_COLUMNS = List.of(
             "passage",
             "context",
             "article",
@@ -74,7 +74,7 @@ record ChoiceColumns(
             "背景",
             "段落",
             "原文");
-    private static final List<String> LISTS = List.of("choices", "options", "选项");
+    private static final List<String> OPTION_LIST_COLUMNS = List.of("choices", "options", "选项");
     /** Columns that are never treated as options, regardless of their position. */
     private static final Pattern METADATA = Pattern.compile(
             "id|index|idx|no|subject|category|topic|level|difficulty|source|explanation|hint|notes?|column_[0-9]+|unnamed.*");
@@ -82,64 +82,64 @@ record ChoiceColumns(
     private static final Pattern OPTION = Pattern.compile(
             "\\(?([a-j])[.)]?(?:_?选?项)?|(?:options?|choices?|opt?|answer|ans|选项|答案)[_.]?([a-j]|0|[1-9][0-9]?)");
 
-    private static int knownNames(Set<String> names) {
+    private static int headerScore(Set<String> names) {
         int known = (int) names.stream()
-                .filter(name -> QUESTIONS.contains(name)
-                        || ANSWERS.contains(name)
-                        || LISTS.contains(name)
+                .filter(name -> QUESTION_COLUMNS.contains(name)
+                        || ANSWER_COLUMNS.contains(name)
+                        || OPTION_LIST_COLUMNS.contains(name)
                         || OPTION.matcher(name).matches())
                 .count();
         // Two matches are not enough: a data row could contain the option "stem" and the answer "B".
-        boolean hasMore = known > 2 || names.stream().anyMatch(name -> ANSWERS.contains(name) || LISTS.contains(name));
-        boolean isHeader = (hasMore && QUESTIONS.stream().anyMatch(names::contains))
-                || (known > 4 && ANSWERS.stream().anyMatch(names::contains));
+        boolean hasEnoughMatches = known > 2 || names.stream().anyMatch(name -> ANSWER_COLUMNS.contains(name) || OPTION_LIST_COLUMNS.contains(name));
+        boolean isHeader = (hasEnoughMatches && QUESTION_COLUMNS.stream().anyMatch(names::contains))
+                || (known > 4 && ANSWER_COLUMNS.stream().anyMatch(names::contains));
         return isHeader ? known : 0;
     }
 
     static ChoiceColumns of(BenchmarkRows.Row row) throws InvalidTaskData {
         Map<String, String> remaining = new LinkedHashMap<>();
         for (Map.Entry<String, JsonNode> field : row.fields().properties()) {
-            String plain = NormalizedKeys.normalize(field.getKey());
-            String repeated = plain.replaceFirst("_\\(column_[0-9]+\\)$", "");
-            if (remaining.containsKey(repeated)
-                    && (hasRole(repeated) || OPTION.matcher(repeated).matches())) {
+            String normalized = NormalizedKeys.normalize(field.getKey());
+            String baseName = normalized.replaceFirst("_\\(column_[0-9]+\\)$", "");
+            if (remaining.containsKey(baseName)
+                    && (hasRole(baseName) || OPTION.matcher(baseName).matches())) {
                 throw new InvalidTaskData(
-                        row.where() + ": two columns are named " + remaining.get(repeated) + "; rename one");
+                        row.location() + ": two columns are named " + remaining.get(baseName) + "; rename one");
             }
-            remaining.put(plain, field.getKey());
+            remaining.put(normalized, field.getKey());
         }
         List<String> order = remaining.keySet().stream()
                 .filter(name -> !METADATA.matcher(name).matches())
                 .toList();
-        String question = take(remaining, QUESTIONS);
-        String answer = take(remaining, ANSWERS);
+        String question = removeFirstMatch(remaining, QUESTION_COLUMNS);
+        String answer = removeFirstMatch(remaining, ANSWER_COLUMNS);
         // A "text" that repeats the question is a formatted copy of the row, and may show the answer.
-        String copy =
-                question != null && repeats(row, remaining.get("text"), question) ? remaining.remove("text") : null;
+        String formattedCopyColumn =
+                question != null && containsQuestion(row, remaining.get("text"), question) ? remaining.remove("text") : null;
         List<String> passages = new ArrayList<>();
-        for (String passage = take(remaining, PASSAGES); passage != null; passage = take(remaining, PASSAGES)) {
+        for (String passage = removeFirstMatch(remaining, PASSAGE_COLUMNS); passage != null; passage = removeFirstMatch(remaining, PASSAGE_COLUMNS)) {
             passages.add(passage);
         }
-        String list = take(remaining, LISTS);
+        String optionsColumn = removeFirstMatch(remaining, OPTION_LIST_COLUMNS);
         SortedMap<Integer, String> options = new TreeMap<>();
-        boolean countsFromOne = list == null && takeOptions(row, remaining, options);
-        List<String> between = order.stream()
+        boolean oneBased = optionsColumn == null && takeOptions(row, remaining, options);
+        List<String> candidateOptionColumns = order.stream()
                 .dropWhile(name -> question == null || !name.equals(NormalizedKeys.normalize(question)))
                 .takeWhile(name -> answer == null || !name.equals(NormalizedKeys.normalize(answer)))
                 .filter(remaining::containsKey)
                 .toList();
-        if (list == null && options.isEmpty() && between.size() == 4) {
+        if (optionsColumn == null && options.isEmpty() && candidateOptionColumns.size() == 4) {
             // Fallback: exactly four unrecognized columns between the question and the answer are taken as the options.
-            between.forEach(name -> options.put(options.size(), remaining.remove(name)));
+            candidateOptionColumns.forEach(name -> options.put(options.size(), remaining.remove(name)));
         }
-        if (copy != null) {
-            remaining.put("text", copy);
+        if (formattedCopyColumn != null) {
+            remaining.put("text", formattedCopyColumn);
         }
         return new ChoiceColumns(
-                question, passages, list, options, countsFromOne, answer, List.copyOf(remaining.values()));
+                question, passages, optionsColumn, options, oneBased, answer, List.copyOf(remaining.values()));
     }
 
-    private static boolean repeats(BenchmarkRows.Row row, String column, String question) {
+    private static boolean containsQuestion(BenchmarkRows.Row row, String column, String question) {
         return column != null
                 && row.fields()
                         .path(column)
@@ -148,10 +148,10 @@ record ChoiceColumns(
     }
 
     private static boolean hasRole(String name) {
-        return QUESTIONS.contains(name) || ANSWERS.contains(name) || PASSAGES.contains(name) || LISTS.contains(name);
+        return QUESTION_COLUMNS.contains(name) || ANSWER_COLUMNS.contains(name) || PASSAGE_COLUMNS.contains(name) || OPTION_LIST_COLUMNS.contains(name);
     }
 
-    private static String take(Map<String, String> remaining, List<String> names) {
+    private static String removeFirstMatch(Map<String, String> remaining, List<String> names) {
         return names.stream()
                 .filter(remaining::containsKey)
                 .findFirst()
@@ -172,20 +172,20 @@ record ChoiceColumns(
         if (labels.isEmpty()) {
             remaining.keySet().stream().filter(name -> name.matches("[0-9]")).forEach(name -> labels.put(name, name));
         }
-        int first = labels.containsValue("0") ? 0 : 1;
+        int indexBase = labels.containsValue("0") ? 0 : 1;
         boolean numbered = false;
         for (Map.Entry<String, String> label : labels.entrySet()) {
             numbered = Character.isDigit(label.getValue().charAt(0));
             int index = numbered
-                    ? Integer.parseInt(label.getValue()) - first
+                    ? Integer.parseInt(label.getValue()) - indexBase
                     : label.getValue().charAt(0) - 'a';
             String name = remaining.remove(label.getKey());
             String other = options.put(index, name);
             if (other != null) {
                 throw new InvalidTaskData(
-                        row.where() + ": the columns " + other + " and " + name + " name the same option; remove one");
+                        row.location() + ": the columns " + other + " and " + name + " name the same option; remove one");
             }
         }
-        return numbered && first == 1;
+        return numbered && indexBase == 1;
     }
 }

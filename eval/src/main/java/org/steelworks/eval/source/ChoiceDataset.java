@@ -29,9 +29,9 @@ public record ChoiceDataset(ChoiceBenchmark benchmark, String split, Map<String,
      *
      * @param split the split to evaluate
      * @param examples the number of few-shot examples per subject
-     * @param partial whether subjects may be missing
+     * @param allowMissingSubjects whether subjects may be missing
      */
-    public record Requirements(String split, int examples, boolean partial) {}
+    public record Requirements(String split, int examples, boolean allowMissingSubjects) {}
 
     /**
      * Reads and validates all subjects.
@@ -50,12 +50,12 @@ public record ChoiceDataset(ChoiceBenchmark benchmark, String split, Map<String,
                     + "-*.parquet; specify the folder that contains these"
                     + notes.summarize().stream().map(note -> ". " + note).collect(Collectors.joining()));
         }
-        if (!requirements.partial() && !files.byColumn()) {
+        if (!requirements.allowMissingSubjects() && !files.hasSubjectColumn()) {
             checkComplete(folder, benchmark, files.subjects().keySet());
         }
         Map<String, List<ChoiceItem>> questions =
                 items(files, all -> true, new ChoiceFileReader(benchmark.hasHiddenAnswers(split), notes));
-        if (!requirements.partial() && files.byColumn()) {
+        if (!requirements.allowMissingSubjects() && files.hasSubjectColumn()) {
             checkComplete(folder, benchmark, questions.keySet());
         }
         ChoiceFiles exampleFiles = requirements.examples() == 0
@@ -78,8 +78,8 @@ public record ChoiceDataset(ChoiceBenchmark benchmark, String split, Map<String,
             ChoiceFiles files, Predicate<String> subjectFilter, ChoiceFileReader reader) throws IOException {
         Map<String, List<ChoiceItem>> items = new TreeMap<>();
         for (Map.Entry<String, List<Path>> subject : files.subjects().entrySet()) {
-            if (files.byColumn() || subjectFilter.test(subject.getKey())) {
-                items.putAll(reader.read(subject.getValue(), subject.getKey(), files.byColumn()));
+            if (files.hasSubjectColumn() || subjectFilter.test(subject.getKey())) {
+                items.putAll(reader.read(subject.getValue(), subject.getKey(), files.hasSubjectColumn()));
             }
         }
         return items;

@@ -26,7 +26,7 @@ import org.steelworks.text.chat.NormalizedKeys;
  * are rejected.
  */
 final class ChoiceFileReader {
-    private static final int OPTIONS = ChoiceItem.LETTERS.size();
+    private static final int OPTION_COUNT = ChoiceItem.LETTERS.size();
     private static final Pattern LETTER = Pattern.compile("\\(?([a-z])[.)]?");
     private static final Pattern NUMBER = Pattern.compile("([0-9])(\\.0)?");
 
@@ -47,9 +47,9 @@ final class ChoiceFileReader {
      * Reads the questions from the files, grouped by subject. The result is never empty.
      *
      * @param subject the default subject
-     * @param byColumn whether a {@code subject} column overrides the default
+     * @param hasSubjectColumn whether a {@code subject} column overrides the default
      */
-    Map<String, List<ChoiceItem>> read(List<Path> files, String subject, boolean byColumn) throws IOException {
+    Map<String, List<ChoiceItem>> read(List<Path> files, String subject, boolean hasSubjectColumn) throws IOException {
         List<Row> rows = BenchmarkRows.read(files, ChoiceColumns.LAYOUT, notes);
         if (rows.isEmpty()) {
             throw new InvalidTaskData(files.get(0) + ": holds no question; remove the file, or fetch it again");
@@ -58,12 +58,12 @@ final class ChoiceFileReader {
         for (Row row : rows) {
             columns.put(row, ChoiceColumns.of(row));
         }
-        int firstNumber = firstNumber(rows, columns);
+        int answerIndexBase = answerIndexBase(rows, columns);
         Map<String, List<ChoiceItem>> subjects = new TreeMap<>();
         for (Row row : rows) {
-            String rowSubject = byColumn ? row.text("subject").strip().replaceAll("[^\\p{L}\\p{N}_-]+", "_") : "";
+            String rowSubject = hasSubjectColumn ? row.text("subject").strip().replaceAll("[^\\p{L}\\p{N}_-]+", "_") : "";
             subjects.computeIfAbsent(rowSubject.isEmpty() ? subject : rowSubject, key -> new ArrayList<>())
-                    .add(item(row, columns.get(row), firstNumber));
+                    .add(item(row, columns.get(row), answerIndexBase));
             reportUnused(files.get(0), row, columns.get(row));
         }
         for (List<ChoiceItem> items : subjects.values()) {
@@ -86,12 +86,12 @@ final class ChoiceFileReader {
      * Returns whether numeric answers start at 0 or 1. The default is 0. With columns {@code option1} to
      * {@code option4}, the answers must contain a 0 or a 4 to be unambiguous.
      */
-    private static int firstNumber(List<Row> rows, Map<Row, ChoiceColumns> columns) throws InvalidTaskData {
+    private static int answerIndexBase(List<Row> rows, Map<Row, ChoiceColumns> columns) throws InvalidTaskData {
         Map<String, Row> numbers = new LinkedHashMap<>();
         for (Row row : rows) {
             Matcher number = NUMBER.matcher(
                     NormalizedKeys.normalize(text(row, columns.get(row).answer())));
-            if (columns.get(row).countsFromOne() && number.matches()) {
+            if (columns.get(row).oneBased() && number.matches()) {
                 numbers.putIfAbsent(number.group(1), row);
             }
         }
@@ -101,31 +101,31 @@ final class ChoiceFileReader {
         if (numbers.containsKey("4")) {
             return 1;
         }
-        throw new InvalidTaskData(numbers.values().iterator().next().where()
+        throw new InvalidTaskData(numbers.values().iterator().next().location()
                 + ": the options are numbered from 1, and it is not clear whether the answers count from 0 or from 1;"
                 + " write the answers as the letters A to D");
     }
 
-    private static ChoiceItem item(Row row, ChoiceColumns columns, int firstNumber) throws InvalidTaskData {
+    private static ChoiceItem item(Row row, ChoiceColumns columns, int answerIndexBase) throws InvalidTaskData {
         String question = text(row, columns.question());
         if (question.isBlank()) {
             throw columns.question() == null
-                    ? noColumn(row, "the question")
-                    : new InvalidTaskData(row.where() + ": the question is empty; fill it in, or remove the row");
+                    ? missingColumnError(row, "the question")
+                    : new InvalidTaskData(row.location() + ": the question is empty; fill it in, or remove the row");
         }
         List<String> options =
-                columns.list() == null ? optionsFromColumns(row, columns) : optionsFromList(row, columns.list());
-        while (options.size() > OPTIONS && options.get(options.size() - 1).isBlank()) {
+                columns.optionsColumn() == null ? optionsFromColumns(row, columns) : optionsFromList(row, columns.optionsColumn());
+        while (options.size() > OPTION_COUNT && options.get(options.size() - 1).isBlank()) {
             options.remove(options.size() - 1);
         }
-        if (options.size() != OPTIONS) {
+        if (options.size() != OPTION_COUNT) {
             throw new InvalidTaskData(
-                    row.where() + ": has " + options.size()
+                    row.location() + ": has " + options.size()
                             + " options, but this benchmark asks questions with exactly four (A to D); change or remove the row");
         }
-        for (int i = 0; i < OPTIONS; i++) {
+        for (int i = 0; i < OPTION_COUNT; i++) {
             if (options.get(i).isBlank()) {
-                throw new InvalidTaskData(row.where() + ": option " + ChoiceItem.LETTERS.get(i)
+                throw new InvalidTaskData(row.location() + ": option " + ChoiceItem.LETTERS.get(i)
                         + " is empty; fill it in, or remove the row");
             }
         }
@@ -134,13 +134,13 @@ final class ChoiceFileReader {
             String passage = text(row, name);
             passages.append(passage.isBlank() ? "" : passage + "\n");
         }
-        return new ChoiceItem(row.where(), passages + question, options, answer(row, columns, options, firstNumber));
+        return new ChoiceItem(row.location(), passages + question, options, answer(row, columns, options, answerIndexBase));
     }
 
     private static List<String> optionsFromColumns(Row row, ChoiceColumns columns) throws InvalidTaskData {
-        for (int i = 0; i < OPTIONS; i++) {
+        for (int i = 0; i < OPTION_COUNT; i++) {
             if (!columns.options().containsKey(i)) {
-                throw noColumn(row, "option " + ChoiceItem.LETTERS.get(missingOption(columns, i)));
+                throw missingColumnError(row, "option " + ChoiceItem.LETTERS.get(missingOption(columns, i)));
             }
         }
         List<String> options = new ArrayList<>();
@@ -154,7 +154,7 @@ final class ChoiceFileReader {
      * Returns the option to report as missing. Up to three unrecognized columns are assumed to be the first options.
      */
     private static int missingOption(ChoiceColumns columns, int first) {
-        return columns.options().isEmpty() && columns.unused().size() < OPTIONS
+        return columns.options().isEmpty() && columns.unused().size() < OPTION_COUNT
                 ? columns.unused().size()
                 : first;
     }
@@ -192,44 +192,44 @@ final class ChoiceFileReader {
     }
 
     private static InvalidTaskData notAList(Row row, String name) {
-        return new InvalidTaskData(row.where() + ": " + name
+        return new InvalidTaskData(row.location() + ": " + name
                 + " is not a list of texts; write it as a JSON list, or use the columns A, B, C and D");
     }
 
     /** Parses the answer, which is a letter, a number, or the text of exactly one option. */
-    private static int answer(Row row, ChoiceColumns columns, List<String> options, int firstNumber)
+    private static int answer(Row row, ChoiceColumns columns, List<String> options, int answerIndexBase)
             throws InvalidTaskData {
         String rawAnswer = text(row, columns.answer());
-        String plain = NormalizedKeys.normalize(rawAnswer);
-        if (plain.isEmpty()) {
+        String normalizedAnswer = NormalizedKeys.normalize(rawAnswer);
+        if (normalizedAnswer.isEmpty()) {
             return ChoiceItem.UNKNOWN;
         }
-        Matcher letter = LETTER.matcher(plain);
-        Matcher number = NUMBER.matcher(plain);
+        Matcher letter = LETTER.matcher(normalizedAnswer);
+        Matcher number = NUMBER.matcher(normalizedAnswer);
         List<String> texts = options.stream().map(String::strip).toList();
         int index = texts.indexOf(rawAnswer.strip()) == texts.lastIndexOf(rawAnswer.strip())
                 ? texts.indexOf(rawAnswer.strip())
                 : -1;
         List<String> labels = new ArrayList<>();
-        if (columns.list() != null) {
+        if (columns.optionsColumn() != null) {
             // ARC labels the options of some questions 1 to 4.
-            parsed(row, columns.list())
+            parsed(row, columns.optionsColumn())
                     .path("label")
                     .forEach(label -> labels.add(NormalizedKeys.normalize(label.asText())));
         }
-        if (labels.contains(plain)) {
-            index = labels.indexOf(plain);
+        if (labels.contains(normalizedAnswer)) {
+            index = labels.indexOf(normalizedAnswer);
         } else if (letter.matches()) {
             index = letter.group(1).charAt(0) - 'a';
         } else if (number.matches()) {
-            index = Integer.parseInt(number.group(1)) - firstNumber;
-        } else if (plain.chars().noneMatch(Character::isLetter)) {
+            index = Integer.parseInt(number.group(1)) - answerIndexBase;
+        } else if (normalizedAnswer.chars().noneMatch(Character::isLetter)) {
             // Numbers are not matched against the option texts, because 0 to 3 would then be ambiguous.
             index = -1;
         }
-        if (index < 0 || index >= OPTIONS) {
+        if (index < 0 || index >= OPTION_COUNT) {
             throw new InvalidTaskData(
-                    row.where() + ": the answer is '" + rawAnswer + "', it must be A, B, C or D (or 0 to 3)");
+                    row.location() + ": the answer is '" + rawAnswer + "', it must be A, B, C or D (or 0 to 3)");
         }
         return index;
     }
@@ -237,15 +237,15 @@ final class ChoiceFileReader {
     private static String text(Row row, String name) throws InvalidTaskData {
         JsonNode value = name == null ? null : row.fields().get(name);
         if (value != null && value.isContainerNode()) {
-            throw new InvalidTaskData(row.where() + ": " + name + " is a list or an object; write it as one text");
+            throw new InvalidTaskData(row.location() + ": " + name + " is a list or an object; write it as one text");
         }
         return value == null ? "" : value.asText("");
     }
 
-    private static InvalidTaskData noColumn(Row row, String role) {
+    private static InvalidTaskData missingColumnError(Row row, String role) {
         List<String> names = new ArrayList<>();
         row.fields().fieldNames().forEachRemaining(names::add);
-        return new InvalidTaskData(row.where() + ": there is no column for " + role + ", the columns are " + names
+        return new InvalidTaskData(row.location() + ": there is no column for " + role + ", the columns are " + names
                 + "; name them question, A, B, C, D and answer");
     }
 
@@ -253,7 +253,7 @@ final class ChoiceFileReader {
         for (String name : columns.unused()) {
             boolean hasText = BenchmarkRows.hasText(row.fields().get(name));
             if (hasText && !name.toLowerCase(Locale.ROOT).equals("subject") && reported.add(name)) {
-                notes.addPart(
+                notes.addPartialSkip(
                         file,
                         "the column " + ShownName.of(name)
                                 + " is not used; name it passage to show it before the question");

@@ -25,15 +25,15 @@ import org.steelworks.eval.task.EvalTask;
  *   <li>all subjects in one table with a subject column: {@code all/test-00000-of-00001.parquet}.
  * </ol>
  *
- * @param byColumn whether the single-table layout is used. If so, {@code subjects} has one key, which is the default
+ * @param hasSubjectColumn whether the single-table layout is used. If so, {@code subjects} has one key, which is the default
  *     subject for rows without one.
  */
-record ChoiceFiles(Map<String, List<Path>> subjects, boolean byColumn) {
+record ChoiceFiles(Map<String, List<Path>> subjects, boolean hasSubjectColumn) {
     static final String FEW_SHOT_SPLIT = "dev";
 
     private static final List<String> SPLITS = List.of(FEW_SHOT_SPLIT, "val", "test");
     /** Folders that hold several subjects. */
-    private static final List<String> COMBINED = List.of("all", "data", "default");
+    private static final List<String> COMBINED_FOLDERS = List.of("all", "data", "default");
     /** Preferred in this order if a subject has several files. */
     private static final List<String> EXTENSIONS = List.of(".csv", ".csv.gz", ".jsonl", ".jsonl.gz", ".tsv", ".tsv.gz");
 
@@ -47,7 +47,7 @@ record ChoiceFiles(Map<String, List<Path>> subjects, boolean byColumn) {
         if (!subjects.isEmpty()) {
             return new ChoiceFiles(subjects, false);
         }
-        List<Path> combined = BenchmarkRows.ofSplit(folder, COMBINED.get(0), split, notes);
+        List<Path> combined = BenchmarkRows.findSplitFiles(folder, COMBINED_FOLDERS.get(0), split, notes);
         Path name = folder.toAbsolutePath().normalize().getFileName();
         return new ChoiceFiles(combined.isEmpty() ? Map.of() : Map.of(String.valueOf(name), combined), true);
     }
@@ -58,8 +58,8 @@ record ChoiceFiles(Map<String, List<Path>> subjects, boolean byColumn) {
         Path searchFolder = hasSplitFolder ? folder.resolve(split) : folder;
         List<Path> found =
                 new ArrayList<>(DatasetFolder.dataFiles(searchFolder, 1, hasSplitFolder ? notes : new SkippedFiles()));
-        found.sort(Comparator.comparingInt(ChoiceFiles::rank));
-        boolean hasPreferredFiles = !found.isEmpty() && rank(found.get(0)) < EXTENSIONS.size();
+        found.sort(Comparator.comparingInt(ChoiceFiles::extensionPriority));
+        boolean hasPreferredFiles = !found.isEmpty() && extensionPriority(found.get(0)) < EXTENSIONS.size();
         Map<String, List<Path>> subjects = new TreeMap<>();
         for (Path file : found) {
             String name = file.getFileName().toString();
@@ -79,9 +79,9 @@ record ChoiceFiles(Map<String, List<Path>> subjects, boolean byColumn) {
                 continue;
             }
             // In a flat folder, files without a split suffix hold questions, never few-shot examples.
-            boolean unnamed = SPLITS.stream().noneMatch(other -> stem.endsWith("_" + other))
+            boolean usableWithoutSuffix = SPLITS.stream().noneMatch(other -> stem.endsWith("_" + other))
                     && (hasSplitFolder || !(split.equals(FEW_SHOT_SPLIT) || isOtherSplit(stem, split)));
-            if (hasSplitSuffix || unnamed) {
+            if (hasSplitSuffix || usableWithoutSuffix) {
                 List<Path> first = subjects.putIfAbsent(
                         hasSplitSuffix ? stem.substring(0, stem.lastIndexOf('_')) : stem, List.of(file));
                 if (first != null) {
@@ -96,9 +96,9 @@ record ChoiceFiles(Map<String, List<Path>> subjects, boolean byColumn) {
         return !stem.startsWith(split) && stem.matches("train|test|dev|val|validation");
     }
 
-    private static int rank(Path file) {
-        int rank = EXTENSIONS.indexOf(BenchmarkRows.extension(file).toLowerCase(Locale.ROOT));
-        return rank < 0 ? EXTENSIONS.size() : rank;
+    private static int extensionPriority(Path file) {
+        int extensionPriority = EXTENSIONS.indexOf(BenchmarkRows.extension(file).toLowerCase(Locale.ROOT));
+        return extensionPriority < 0 ? EXTENSIONS.size() : extensionPriority;
     }
 
     private static Map<String, List<Path>> findFolderPerSubject(Path folder, String split, SkippedFiles notes)
@@ -109,10 +109,10 @@ record ChoiceFiles(Map<String, List<Path>> subjects, boolean byColumn) {
                 String name = subject.getFileName().toString();
                 boolean excluded = name.startsWith(".")
                         || name.matches("train|test|dev|val|validation")
-                        || COMBINED.contains(name)
+                        || COMBINED_FOLDERS.contains(name)
                         || Arrays.stream(EvalTask.values())
                                 .anyMatch(task -> task.key().equals(name));
-                List<Path> files = excluded ? List.of() : BenchmarkRows.ofSplit(subject, split, notes);
+                List<Path> files = excluded ? List.of() : BenchmarkRows.findSplitFiles(subject, split, notes);
                 if (!files.isEmpty()) {
                     subjects.put(name, files);
                 }

@@ -17,9 +17,9 @@ import org.steelworks.eval.task.ClozeQuestion;
  * The questions of a {@link ClozeBenchmark}, read from the authors' original files or the Hugging Face Hub version.
  *
  * @param file the first source file of the questions
- * @param pool the train split from which few-shot examples are drawn, or empty for a zero-shot evaluation
+ * @param fewShotPool the train split from which few-shot examples are drawn, or empty for a zero-shot evaluation
  */
-public record ClozeFiles(Path file, String split, List<ClozeQuestion> questions, List<ClozeQuestion> pool) {
+public record ClozeFiles(Path file, String split, List<ClozeQuestion> questions, List<ClozeQuestion> fewShotPool) {
     /**
      * Reads and validates all rows.
      *
@@ -32,50 +32,50 @@ public record ClozeFiles(Path file, String split, List<ClozeQuestion> questions,
             throw new InvalidTaskData(benchmark.key() + " cannot score the split '" + split + "'; use val or test");
         }
         List<Path> files = files(benchmark, folder, splitName, notes);
-        List<ClozeQuestion> pool = List.of();
+        List<ClozeQuestion> fewShotPool = List.of();
         if (fewShot > 0) {
             List<Path> train = files(benchmark, folder, ClozeBenchmark.TRAIN, notes);
-            pool = questions(benchmark, train, notes);
-            long distinct = pool.stream().distinct().count();
+            fewShotPool = questions(benchmark, train, notes);
+            long distinct = fewShotPool.stream().distinct().count();
             if (distinct <= fewShot) {
                 throw new InvalidTaskData(train.get(0) + ": has " + distinct + " distinct examples, too few to draw "
                         + fewShot + "; use --few-shot " + (distinct - 1) + " or less");
             }
         }
-        return new ClozeFiles(files.get(0), splitName, questions(benchmark, files, notes), pool);
+        return new ClozeFiles(files.get(0), splitName, questions(benchmark, files, notes), fewShotPool);
     }
 
     private static List<Path> files(ClozeBenchmark benchmark, Path folder, String split, SkippedFiles notes)
             throws IOException {
-        String published = published(benchmark, split);
+        String originalFileName = originalFileName(benchmark, split);
         for (Path candidate : candidateFolders(benchmark, folder)) {
-            List<Path> files = BenchmarkRows.findInFolder(candidate.resolve(published), split, notes);
+            List<Path> files = BenchmarkRows.findInFolder(candidate.resolve(originalFileName), split, notes);
             if (files.isEmpty() && split.equals("val")) {
-                files = BenchmarkRows.ofSplit(candidate, "dev", notes);
+                files = BenchmarkRows.findSplitFiles(candidate, "dev", notes);
             }
-            if (!files.isEmpty() && !isOtherArc(benchmark, files.get(0))) {
+            if (!files.isEmpty() && !isWrongArcSubset(benchmark, files.get(0))) {
                 return files;
             }
         }
-        throw new NoSuchFileException(folder + ": has neither " + published + " nor the hub's "
+        throw new NoSuchFileException(folder + ": has neither " + originalFileName + " nor the hub's "
                 + (split.equals("val") ? "validation" : split) + "-*.parquet for " + benchmark.key()
                 + (split.equals(ClozeBenchmark.TRAIN) ? ", which --few-shot needs" : "")
                 + "; put the data set into a folder named " + benchmark.key() + " in --data");
     }
 
-    private static boolean isOtherArc(ClozeBenchmark benchmark, Path file) {
+    private static boolean isWrongArcSubset(ClozeBenchmark benchmark, Path file) {
         List<String> words = Split.words(file.getFileName().toString());
         return (benchmark == ClozeBenchmark.ARC_EASY && words.contains("challenge"))
                 || (benchmark == ClozeBenchmark.ARC_CHALLENGE && words.contains("easy"));
     }
 
-    private static String published(ClozeBenchmark benchmark, String split) {
+    private static String originalFileName(ClozeBenchmark benchmark, String split) {
         String dev = split.equals("val") ? "dev" : split;
-        String capital = dev.substring(0, 1).toUpperCase(Locale.ROOT) + dev.substring(1);
+        String capitalizedSplit = dev.substring(0, 1).toUpperCase(Locale.ROOT) + dev.substring(1);
         return switch (benchmark) {
                     case HELLASWAG -> "hellaswag_" + split;
-                    case ARC_EASY -> "ARC-Easy-" + capital;
-                    case ARC_CHALLENGE -> "ARC-Challenge-" + capital;
+                    case ARC_EASY -> "ARC-Easy-" + capitalizedSplit;
+                    case ARC_CHALLENGE -> "ARC-Challenge-" + capitalizedSplit;
                     case PIQA -> split.equals("val") ? "valid" : split;
                     case WINOGRANDE -> split.equals(ClozeBenchmark.TRAIN) ? "train_xl" : dev;
                     case OPENBOOKQA -> dev;
@@ -123,7 +123,7 @@ public record ClozeFiles(Path file, String split, List<ClozeQuestion> questions,
         for (int i = 0; i < rows.size(); i++) {
             questions.add(new ClozeRow(benchmark, rows.get(i)).question(labels.isEmpty() ? null : labels.get(i)));
             if (questions.get(i).options().stream().anyMatch(String::isBlank)) {
-                notes.addPart(files.get(0), "question " + (i + 1) + " has an empty option, which is scored as it is");
+                notes.addPartialSkip(files.get(0), "question " + (i + 1) + " has an empty option, which is scored as it is");
             }
         }
         return questions;

@@ -35,7 +35,7 @@ record ClozeRow(ClozeBenchmark benchmark, BenchmarkRows.Row row) {
         return switch (benchmark) {
             case HELLASWAG -> {
                 List<String> endings = texts("endings", field("endings"));
-                yield ClozeBenchmark.scene(
+                yield ClozeBenchmark.hellaSwagQuestion(
                         text("activity_label"),
                         text("ctx_a"),
                         row.text("ctx_b"),
@@ -51,12 +51,12 @@ record ClozeRow(ClozeBenchmark benchmark, BenchmarkRows.Row row) {
                 if (!text("sentence").contains("_")) {
                     throw invalid("its sentence has no _ for the gap");
                 }
-                yield ClozeBenchmark.gap(
+                yield ClozeBenchmark.winoGrandeQuestion(
                         text("sentence"),
                         List.of(text("option1"), text("option2")),
                         index("answer", row.text("answer"), 1, 2));
             }
-            case ARC_EASY, ARC_CHALLENGE, OPENBOOKQA -> labelled();
+            case ARC_EASY, ARC_CHALLENGE, OPENBOOKQA -> ai2Question();
         };
     }
 
@@ -64,23 +64,23 @@ record ClozeRow(ClozeBenchmark benchmark, BenchmarkRows.Row row) {
      * Parses an ARC or OpenBookQA row. AI2's original layout nests a stem and a list of options under {@code question}.
      * The Hugging Face layout has parallel lists of texts and labels.
      */
-    private ClozeQuestion labelled() throws InvalidTaskData {
+    private ClozeQuestion ai2Question() throws InvalidTaskData {
         NormalizedKeys keys = NormalizedKeys.of(row.fields());
         String name = keys.hasAny(List.of("question_stem")) ? "question_stem" : "question";
-        boolean published =
-                !keys.hasAny(List.of("choices")) && nested(field(name)).has("stem");
-        JsonNode stem = published ? nested(field(name)).path("stem") : field(name);
-        JsonNode choices = published ? nested(field(name)).path("choices") : nested(field("choices"));
+        boolean isOriginalLayout =
+                !keys.hasAny(List.of("choices")) && parseNested(field(name)).has("stem");
+        JsonNode stem = isOriginalLayout ? parseNested(field(name)).path("stem") : field(name);
+        JsonNode choices = isOriginalLayout ? parseNested(field(name)).path("choices") : parseNested(field("choices"));
         List<String> options = texts("choices.text", column(choices, "text"));
         List<String> labels = texts("choices.label", column(choices, "label"));
         if (!stem.isValueNode() || stem.asText().isBlank() || options.size() != labels.size()) {
             throw invalid("it needs a question, and a label for each option");
         }
-        String key = text("answerkey").strip();
-        if (!labels.contains(key)) {
-            throw invalid("its answerKey is '" + key + "', not one of " + String.join(", ", labels));
+        String answerLabel = text("answerkey").strip();
+        if (!labels.contains(answerLabel)) {
+            throw invalid("its answerKey is '" + answerLabel + "', not one of " + String.join(", ", labels));
         }
-        return benchmark.question(stem.asText(), options, labels.indexOf(key));
+        return benchmark.question(stem.asText(), options, labels.indexOf(answerLabel));
     }
 
     private static JsonNode column(JsonNode choices, String name) {
@@ -90,13 +90,13 @@ record ClozeRow(ClozeBenchmark benchmark, BenchmarkRows.Row row) {
     }
 
     /** Parses a list or object that a CSV or spreadsheet cell stores as text. Returns other values unchanged. */
-    private static JsonNode nested(JsonNode value) {
+    private static JsonNode parseNested(JsonNode value) {
         JsonNode parsed = value.isTextual() ? CellLiteral.parse(value.textValue()) : null;
         return parsed == null ? value : parsed;
     }
 
     private List<String> texts(String name, JsonNode value) throws InvalidTaskData {
-        JsonNode list = nested(value);
+        JsonNode list = parseNested(value);
         List<String> texts = new ArrayList<>();
         for (JsonNode element : list) {
             if (element.isValueNode() && !element.isNull()) {
@@ -109,17 +109,17 @@ record ClozeRow(ClozeBenchmark benchmark, BenchmarkRows.Row row) {
         return texts;
     }
 
-    private int index(String name, String value, int first, int count) throws InvalidTaskData {
+    private int index(String name, String value, int indexBase, int count) throws InvalidTaskData {
         String number = value.strip().replaceFirst("(\\.0+)?([eE]\\+?0+)?$", "");
         if (number.isEmpty() || number.equals("-1")) {
-            throw new InvalidTaskData(row.where() + ": has no " + name + ", so it cannot be scored; use a split whose"
+            throw new InvalidTaskData(row.location() + ": has no " + name + ", so it cannot be scored; use a split whose"
                     + " answers are public"
                     + (benchmark == ClozeBenchmark.PIQA ? ", with its labels file, such as valid-labels.lst" : ""));
         }
-        int index = number.matches("[0-9]{1,2}") ? Integer.parseInt(number) - first : -1;
+        int index = number.matches("[0-9]{1,2}") ? Integer.parseInt(number) - indexBase : -1;
         if (index < 0 || index >= count) {
             throw invalid(
-                    "its " + name + " is '" + value + "', not a number from " + first + " to " + (first + count - 1));
+                    "its " + name + " is '" + value + "', not a number from " + indexBase + " to " + (indexBase + count - 1));
         }
         return index;
     }
@@ -142,7 +142,7 @@ record ClozeRow(ClozeBenchmark benchmark, BenchmarkRows.Row row) {
     }
 
     private InvalidTaskData invalid(String reason) {
-        return new InvalidTaskData(row.where() + ": is not a question of " + benchmark.key() + ", because " + reason
+        return new InvalidTaskData(row.location() + ": is not a question of " + benchmark.key() + ", because " + reason
                 + "; fix the row, or download the data set again");
     }
 }

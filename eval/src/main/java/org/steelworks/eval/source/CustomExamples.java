@@ -39,14 +39,14 @@ import org.steelworks.text.chat.Talk;
  * @param available the total number of questions in the files
  */
 public record CustomExamples(List<Question> questions, long available) {
-    private static final ExampleReader PROMPTS = new ExampleReader(RunKind.GRPO, null, new FieldMap(Map.of()));
-    private static final ExampleReader ANSWERS = new ExampleReader(RunKind.SFT, null, new FieldMap(Map.of()));
+    private static final ExampleReader PROMPT_READER = new ExampleReader(RunKind.GRPO, null, new FieldMap(Map.of()));
+    private static final ExampleReader SFT_READER = new ExampleReader(RunKind.SFT, null, new FieldMap(Map.of()));
 
     /**
      * @param messages the conversation before the last answer
      * @param row all fields, with the last question in {@code prompt} and the reference in {@code answer}
      */
-    public record Question(String where, List<ChatMessage> messages, ObjectNode row) {}
+    public record Question(String location, List<ChatMessage> messages, ObjectNode row) {}
 
     /** Reads and checks all rows, and keeps the first {@code limit}. */
     public static CustomExamples read(Path path, ExampleReward reward, long limit, SkippedFiles notes)
@@ -60,12 +60,12 @@ public record CustomExamples(List<Question> questions, long available) {
                 file.forEach(line -> {
                     Optional<Question> question = question(line, file.location(line.number()), reward);
                     if (question.isEmpty()) {
-                        notes.addPart(source, "row " + line.number() + " is labelled as undesirable and is skipped");
+                        notes.addPartialSkip(source, "row " + line.number() + " is labelled as undesirable and is skipped");
                     } else if (available.getAndIncrement() < limit) {
                         questions.add(question.get());
                     }
                 });
-                file.notes().forEach(note -> notes.addPart(source, note));
+                file.notes().forEach(note -> notes.addPartialSkip(source, note));
             } catch (DamagedInput e) {
                 throw new InvalidTaskData(e.getMessage(), e);
             }
@@ -85,29 +85,29 @@ public record CustomExamples(List<Question> questions, long available) {
         return folder.of(Split.TEST).isEmpty() ? folder.forValidation() : folder.of(Split.TEST);
     }
 
-    private static Optional<Question> question(RawLine line, String where, ExampleReward reward)
+    private static Optional<Question> question(RawLine line, String location, ExampleReward reward)
             throws InvalidTaskData {
         JsonRow json = JsonRow.of(line, ReadingRules.CORRECTED, ExampleReader::isBareList);
         if (json.object() == null) {
-            throw new InvalidTaskData(where + ": " + json.problem());
+            throw new InvalidTaskData(location + ": " + json.problem());
         }
         Example.Prompt prompt;
         try {
             prompt = prompt(json.object());
         } catch (InvalidConversation e) {
             throw new InvalidTaskData(
-                    where + ": " + e.getMessage().replaceFirst("; data\\.fields[^;]*$", "; rename other fields"), e);
+                    location + ": " + e.getMessage().replaceFirst("; data\\.fields[^;]*$", "; rename other fields"), e);
         }
         if (prompt.undesirable()) {
             return Optional.empty();
         }
-        String problem = prompt.talk().tools() == null
-                ? reward.problem(prompt.fields())
+        String problem = prompt.conversation().tools() == null
+                ? reward.validationError(prompt.fields())
                 : "it defines tools, which an evaluation cannot show to the model; remove the row";
         if (!problem.isEmpty()) {
-            throw new InvalidTaskData(where + ": " + problem);
+            throw new InvalidTaskData(location + ": " + problem);
         }
-        return Optional.of(new Question(where, prompt.talk().messages(), prompt.fields()));
+        return Optional.of(new Question(location, prompt.conversation().messages(), prompt.fields()));
     }
 
     /**
@@ -116,15 +116,15 @@ public record CustomExamples(List<Question> questions, long available) {
      */
     private static Example.Prompt prompt(JsonNode row) {
         if (!NormalizedKeys.of(row).hasAny(List.of("chosen"))) {
-            return (Example.Prompt) PROMPTS.read(RowValue.of(row));
+            return (Example.Prompt) PROMPT_READER.read(RowValue.of(row));
         }
-        Talk conversation = ANSWERS.read(RowValue.of(row)).talk();
+        Talk conversation = SFT_READER.read(RowValue.of(row)).conversation();
         List<ChatMessage> messages = conversation.messages();
         int last = messages.size() - 1;
         ObjectNode fields = row.deepCopy();
         fields.put("prompt", messages.get(last - 1).text())
                 .put("answer", messages.get(last).withInlineReasoning().text());
         return new Example.Prompt(
-                conversation.with(messages.subList(0, last)), ExampleFormat.PREFERENCE, fields, false);
+                conversation.withMessages(messages.subList(0, last)), ExampleFormat.PREFERENCE, fields, false);
     }
 }

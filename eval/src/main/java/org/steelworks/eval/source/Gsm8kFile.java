@@ -18,7 +18,7 @@ import org.steelworks.text.chat.NormalizedKeys;
  * Reads GSM8K. Each row has a question and a worked answer whose last line gives the numeric result after {@code ####}.
  */
 public final class Gsm8kFile {
-    private static final String RESULT = "####";
+    private static final String RESULT_MARKER = "####";
 
     private Gsm8kFile() {}
 
@@ -26,8 +26,8 @@ public final class Gsm8kFile {
     public record Problem(String question, String answer) {
         /** The answer without its last line. */
         public String solution() {
-            int result = answer.lastIndexOf(RESULT);
-            return (result < 0 ? answer : answer.substring(0, result)).strip();
+            int markerIndex = answer.lastIndexOf(RESULT_MARKER);
+            return (markerIndex < 0 ? answer : answer.substring(0, markerIndex)).strip();
         }
     }
 
@@ -41,7 +41,7 @@ public final class Gsm8kFile {
     }
 
     /** Returns the first {@code count} problems of the train split as few-shot examples. */
-    public static List<Problem> examples(Path folder, int count, SkippedFiles notes) throws IOException {
+    public static List<Problem> fewShotExamples(Path folder, int count, SkippedFiles notes) throws IOException {
         if (count == 0) {
             return List.of();
         }
@@ -55,11 +55,11 @@ public final class Gsm8kFile {
     }
 
     private static List<Path> files(Path folder, String split, SkippedFiles notes) throws IOException {
-        Path published = folder.resolve(split + ".jsonl");
-        List<Path> files = BenchmarkRows.find(published, "main", split, notes);
+        Path originalFile = folder.resolve(split + ".jsonl");
+        List<Path> files = BenchmarkRows.find(originalFile, "main", split, notes);
         if (files.isEmpty()) {
             throw new NoSuchFileException(
-                    published
+                    originalFile
                             + ": there is no such file, with or without .gz, and no main/" + split
                             + "-*.parquet; GSM8K has test.jsonl with the problems and train.jsonl with the examples of --few-shot");
         }
@@ -74,12 +74,12 @@ public final class Gsm8kFile {
             Problem problem = new Problem(row.text("question"), row.text("answer"));
             if (problem.question().isBlank()
                     || NumberAnswer.last(problem.answer()).isEmpty()) {
-                throw new InvalidTaskData(row.where() + ": needs a question, and an answer with a number");
+                throw new InvalidTaskData(row.location() + ": needs a question, and an answer with a number");
             }
             problems.add(problem);
             for (Map.Entry<String, JsonNode> field : row.fields().properties()) {
                 if (BenchmarkRows.hasText(field.getValue()) && seen.add(NormalizedKeys.normalize(field.getKey()))) {
-                    notes.addPart(files.get(0), "the column " + ShownName.of(field.getKey()) + " is not used");
+                    notes.addPartialSkip(files.get(0), "the column " + ShownName.of(field.getKey()) + " is not used");
                 }
             }
         }

@@ -40,7 +40,7 @@ public final class HumanEvalFile {
     private static CodeProblem problem(BenchmarkRows.Row row) throws InvalidTaskData {
         for (String field : FIELDS) {
             if (row.text(field).isBlank()) {
-                throw new InvalidTaskData(row.where() + ": has no " + field);
+                throw new InvalidTaskData(row.location() + ": has no " + field);
             }
         }
         try {
@@ -51,7 +51,7 @@ public final class HumanEvalFile {
                     row.text("canonical_solution"),
                     row.text("test"));
         } catch (IllegalArgumentException e) {
-            throw new InvalidTaskData(row.where() + ": " + e.getMessage(), e);
+            throw new InvalidTaskData(row.location() + ": " + e.getMessage(), e);
         }
     }
 }

@@ -47,7 +47,7 @@ public record TextDocuments(List<String> texts, long available) {
         String name = file.getFileName().toString();
         FormatScan.Detection detected;
         try {
-            detected = new FormatScan(name, file, TextField.TEXT, TextFiles.DEFAULT, MAX_RECORD_BYTES).found();
+            detected = new FormatScan(name, file, TextField.TEXT, TextFiles.DEFAULT, MAX_RECORD_BYTES).detect();
         } catch (FormatScan.NotRead e) {
             notes.add(file, e.getMessage());
             return 0;
@@ -71,7 +71,7 @@ public record TextDocuments(List<String> texts, long available) {
                         texts.add(text.text());
                     }
                 } else {
-                    notes.addPart(file, "record " + line.number() + " has no text and is skipped");
+                    notes.addPartialSkip(file, "record " + line.number() + " has no text and is skipped");
                 }
             }
         }

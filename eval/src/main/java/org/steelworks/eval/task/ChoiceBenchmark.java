@@ -72,10 +72,10 @@ public enum ChoiceBenchmark {
 
     /** Returns the subject's name for prompts. An unknown subject uses its key with spaces for underscores. */
     public String nameOf(String subject) {
-        return subjects.containsKey(subject) ? subjects.get(subject).name : spaced(subject);
+        return subjects.containsKey(subject) ? subjects.get(subject).name : underscoresToSpaces(subject);
     }
 
-    private static String spaced(String subject) {
+    private static String underscoresToSpaces(String subject) {
         return subject.replace('_', ' ');
     }
 
@@ -101,22 +101,22 @@ public enum ChoiceBenchmark {
      */
     public String question(ChoiceItem item, boolean chainOfThought) {
         return switch (this) {
-            case CMMLU -> chinese(block(item, "\n\n").replace("____", ""));
+            case CMMLU -> chinesePrompt(questionWithOptions(item, "\n\n").replace("____", ""));
             case CEVAL -> {
-                String block = block(item, "\n\n").replace("____。", "( )");
-                yield chainOfThought ? "请一步步思考以下选择题的每个选项，然后再给出最终答案。\n\n 选择题：\n" + block : chinese(block);
+                String questionWithOptions = questionWithOptions(item, "\n\n").replace("____。", "( )");
+                yield chainOfThought ? "请一步步思考以下选择题的每个选项，然后再给出最终答案。\n\n 选择题：\n" + questionWithOptions : chinesePrompt(questionWithOptions);
             }
             case MMLU ->
                 "The following is a multiple-choice question. Please choose the most suitable one among A, B, C and D as the"
-                        + " answer to this question.\n\n" + block(item, "\n");
+                        + " answer to this question.\n\n" + questionWithOptions(item, "\n");
         };
     }
 
-    private static String chinese(String block) {
-        return "以下是一道单选题:\n" + block + "请给出答案。\n";
+    private static String chinesePrompt(String questionWithOptions) {
+        return "以下是一道单选题:\n" + questionWithOptions + "请给出答案。\n";
     }
 
-    private static String block(ChoiceItem item, String separator) {
+    private static String questionWithOptions(ChoiceItem item, String separator) {
         StringBuilder text = new StringBuilder(item.question()).append(separator);
         for (int i = 0; i < item.options().size(); i++) {
             text.append(ChoiceItem.LETTERS.get(i))
@@ -148,7 +148,7 @@ public enum ChoiceBenchmark {
                     .lines()
                     .toList()) {
                 String[] fields = line.split("\t", -1);
-                String name = fields.length > 2 ? fields[1] : spaced(fields[0]);
+                String name = fields.length > 2 ? fields[1] : underscoresToSpaces(fields[0]);
                 subjects.put(fields[0], new Subject(name, List.of(fields[fields.length - 1].split(",", -1))));
             }
             return subjects;

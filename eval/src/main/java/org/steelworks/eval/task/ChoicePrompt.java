@@ -16,10 +16,10 @@ public final class ChoicePrompt {
     /**
      * A prompt fitted to the context length.
      *
-     * @param examplesLeftOut the number of dropped examples
-     * @param headerLeftOut whether the header was dropped
+     * @param droppedExamples the number of dropped examples
+     * @param headerDropped whether the header was dropped
      */
-    public record Fitted(String text, int examplesLeftOut, boolean headerLeftOut) {}
+    public record Fitted(String text, int droppedExamples, boolean headerDropped) {}
 
     private record Part(String text, int tokens) {}
 
@@ -53,11 +53,11 @@ public final class ChoicePrompt {
     /** Builds a question's prompt. It exceeds the limit only if the question alone does. */
     public Fitted of(ChoiceItem item) {
         Part question = part(task.question(item));
-        int fixed = header.tokens + question.tokens;
-        if (fixed > maxTokens) {
+        int requiredTokens = header.tokens + question.tokens;
+        if (requiredTokens > maxTokens) {
             return questionOnly(item);
         }
-        List<Part> kept = examplesWithin(maxTokens - fixed);
+        List<Part> kept = examplesWithin(maxTokens - requiredTokens);
         StringBuilder prompt = new StringBuilder(header.text);
         kept.forEach(example -> prompt.append(example.text));
         return new Fitted(prompt.append(question.text).toString(), examples.size() - kept.size(), false);

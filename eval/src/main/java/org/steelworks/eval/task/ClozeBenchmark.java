@@ -56,19 +56,19 @@ public enum ClozeBenchmark {
     }
 
     /** A question of HellaSwag. */
-    public static ClozeQuestion scene(String activity, String first, String second, List<String> endings, int gold) {
+    public static ClozeQuestion hellaSwagQuestion(String activity, String contextA, String contextB, List<String> endings, int gold) {
         return new ClozeQuestion(
-                withoutMarkup(activity + ": " + first + " " + capitalized(second)),
+                withoutMarkup(activity + ": " + contextA + " " + capitalized(contextB)),
                 endings.stream().map(ClozeBenchmark::withoutMarkup).toList(),
                 null,
                 gold);
     }
 
     /** Builds a WinoGrande question. An underscore marks the blank in the sentence. */
-    public static ClozeQuestion gap(String sentence, List<String> options, int gold) {
-        int gap = sentence.indexOf('_');
+    public static ClozeQuestion winoGrandeQuestion(String sentence, List<String> options, int gold) {
+        int blankIndex = sentence.indexOf('_');
         return new ClozeQuestion(
-                sentence.substring(0, gap), options, PythonText.strip(sentence.substring(gap + 1)), gold);
+                sentence.substring(0, blankIndex), options, PythonText.strip(sentence.substring(blankIndex + 1)), gold);
     }
 
     private static String withoutMarkup(String text) {
@@ -89,28 +89,28 @@ public enum ClozeBenchmark {
      *
      * @param pool the candidates. If {@code count} is positive, there must be more than {@code count} distinct ones.
      */
-    public List<List<ClozeQuestion>> examples(List<ClozeQuestion> questions, List<ClozeQuestion> pool, int count) {
+    public List<List<ClozeQuestion>> fewShotExamples(List<ClozeQuestion> questions, List<ClozeQuestion> pool, int count) {
         PythonRandom random = new PythonRandom(FEW_SHOT_SEED);
         // Without a test split, lm-eval draws a spare example in case one is the question itself.
-        boolean spare = !split.equals("test");
+        boolean sampleOneExtra = !split.equals("test");
         List<List<ClozeQuestion>> result = new ArrayList<>();
         for (ClozeQuestion question : questions) {
-            List<ClozeQuestion> drawn = count == 0
+            List<ClozeQuestion> sampled = count == 0
                     ? List.of()
-                    : Arrays.stream(random.sample(pool.size(), spare ? count + 1 : count))
+                    : Arrays.stream(random.sample(pool.size(), sampleOneExtra ? count + 1 : count))
                             .mapToObj(pool::get)
-                            .filter(example -> !spare || !example.equals(question))
+                            .filter(example -> !sampleOneExtra || !example.equals(question))
                             .limit(count)
                             .toList();
-            if (drawn.size() < count) {
+            if (sampled.size() < count) {
                 List<ClozeQuestion> others = pool.stream()
                         .filter(candidate -> !candidate.equals(question))
                         .toList();
-                drawn = Arrays.stream(random.sample(others.size(), count))
+                sampled = Arrays.stream(random.sample(others.size(), count))
                         .mapToObj(others::get)
                         .toList();
             }
-            result.add(drawn);
+            result.add(sampled);
         }
         return result;
     }

@@ -44,14 +44,14 @@ public enum LetterTask {
     private final Style style;
     private final String key;
     private final String version;
-    private final Wording wording;
+    private final Wording template;
 
-    LetterTask(ChoiceBenchmark benchmark, Style style, String key, String version, Wording wording) {
+    LetterTask(ChoiceBenchmark benchmark, Style style, String key, String version, Wording template) {
         this.benchmark = benchmark;
         this.style = style;
         this.key = key;
         this.version = version;
-        this.wording = wording;
+        this.template = template;
     }
 
     /** Returns the benchmark's letter-likelihood task in the given style, or empty if the style has none. */
@@ -90,7 +90,7 @@ public enum LetterTask {
     }
 
     /** Whether the prompt is sent as a user message, so that the letter starts the assistant's answer. */
-    public boolean inChat() {
+    public boolean usesChatTemplate() {
         return this == CEVAL;
     }
 
@@ -100,20 +100,20 @@ public enum LetterTask {
      * @param subject the subject's name in the benchmark's language
      */
     public String header(String subject) {
-        return wording.header.formatted(subject);
+        return template.header.formatted(subject);
     }
 
     /** Formats a question up to and including the answer cue. */
     public String question(ChoiceItem item) {
         String question = style == Style.LM_EVAL ? PythonText.strip(item.question()) : item.question();
-        StringBuilder text = new StringBuilder(wording.questionPrefix).append(question);
+        StringBuilder text = new StringBuilder(template.questionPrefix).append(question);
         for (int i = 0; i < item.options().size(); i++) {
             text.append('\n')
                     .append(ChoiceItem.LETTERS.get(i))
                     .append(". ")
                     .append(item.options().get(i));
         }
-        return text.append('\n').append(wording.cue).toString();
+        return text.append('\n').append(template.cue).toString();
     }
 
     /** Formats a question with its answer as a few-shot example. */
@@ -123,6 +123,6 @@ public enum LetterTask {
 
     /** Formats a letter as the continuation of a question. */
     public String answer(String letter) {
-        return wording.delimiter + letter;
+        return template.delimiter + letter;
     }
 }

@@ -7,7 +7,7 @@ public final class MinTruncation {
     /** Tests whether a text fits after removing the given number of characters. */
     @FunctionalInterface
     public interface Fits<E extends Exception> {
-        boolean without(int characters) throws E;
+        boolean fitsAfterRemoving(int characters) throws E;
     }
 
     /**
@@ -20,7 +20,7 @@ public final class MinTruncation {
         int tooFew = -1;
         while (enough - tooFew > 1) {
             int middle = (enough + tooFew) >>> 1;
-            if (fits.without(middle)) {
+            if (fits.fitsAfterRemoving(middle)) {
                 enough = middle;
             } else {
                 tooFew = middle;

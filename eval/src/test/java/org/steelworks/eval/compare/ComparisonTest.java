@@ -102,7 +102,7 @@ class ComparisonTest {
         assertThat(comparison.differences()).extracting(Difference::text).containsExactly("limit 6 / 4");
         ComparedTask benchmark = comparison.tasks().get(0);
         assertThat(benchmark.askedAlike()).isFalse();
-        assertThat(benchmark.otherPrompts()).isEqualTo(2);
+        assertThat(benchmark.differentPrompts()).isEqualTo(2);
         assertThat(benchmark.differences()).extracting(Difference::text).containsExactly("num_fewshot 0 / 5");
         assertThat(comparison.tasks().get(1).differences())
                 .extracting(Difference::text)

@@ -151,7 +151,7 @@ class ChatPromptTest {
         assertThat(tokenizer.decode(prompt.ids(roundTrip("k")), true))
                 .isEqualTo(
                         "[{\"k\": \"f\"}][user]Q[assistant]<call>{\"name\": \"f\", \"arguments\": {\"k\": 1}}</call>[tool]R");
-        assertThat(prompt.callFormats())
+        assertThat(prompt.toolCallFormats())
                 .containsExactly(new CallFormat(
                         "<call>{\"name\": ", ", \"arguments\": ", "}</call>", "}</call><call>{\"name\": "));
         assertThat(prompt.ids(roundTrip("<|im_start|>"))).doesNotContain(START);
@@ -166,19 +166,19 @@ class ChatPromptTest {
                 .startsWith("[user]# Tools\n\n<tools>\n{\"k\":\"f\"}\n</tools>")
                 .endsWith("\n\nQ[assistant]<tool_call>\n{\"name\":\"f\",\"arguments\":{\"k\":1}}\n</tool_call>"
                         + "[user]<tool_response>\nR\n</tool_response>");
-        assertThat(prompt.callFormats()).containsExactly(CallFormat.PLAIN);
+        assertThat(prompt.toolCallFormats()).containsExactly(CallFormat.PLAIN);
     }
 
     @Test
     void shouldWriteToolsInChatMlAsTheTemplateOfFineTuningDoes() throws IOException {
-        String qwen = TemplateRule.trained("qwen", null, Optional.empty())
+        String qwen = TemplateRule.forTraining("qwen", null, Optional.empty())
                 .orElseThrow()
                 .text();
         ChatRequest request = roundTrip("k");
 
         assertThat(tokenizer.decode(prompt(qwen).ids(request), false))
                 .isEqualTo(ModelTemplate.of(qwen, Map.of())
-                        .write(request, true, ModelTemplate.FIXED_DATE)
+                        .render(request, true, ModelTemplate.FIXED_DATE)
                         .toString());
     }
 

@@ -23,7 +23,7 @@ class ContinuationScoresTest {
         List<int[]> continuations =
                 List.of(new int[] {32, 65}, new int[] {32, 66}, new int[] {67}, new int[] {1, 2, 3});
         try (LanguageModel model = LanguageModel.load(TinyModel.write(folder), null, ModelDevice.cpu(1))) {
-            List<Likelihood> scores = new ContinuationScores(model).of(prompt, continuations, () -> false);
+            List<Likelihood> scores = new ContinuationScores(model).score(prompt, continuations, () -> false);
             for (int i = 0; i < continuations.size(); i++) {
                 int[] continuation = continuations.get(i);
                 int[] whole = Arrays.copyOf(prompt, prompt.length + continuation.length);

@@ -40,7 +40,7 @@ class GenerationQueueTest {
                 new TextGenerator.Settings(tokens, Sampling.GREEDY, Set.of()),
                 () -> {
                     attempts.incrementAndGet();
-                    return Generator.TokenListener.ALL;
+                    return Generator.TokenListener.NEVER_STOP;
                 },
                 ended::add);
     }
@@ -49,7 +49,7 @@ class GenerationQueueTest {
         return model.generate(
                 prompt,
                 new Generator.Request(tokens, Sampling.GREEDY, Set.of()),
-                Generator.TokenListener.ALL,
+                Generator.TokenListener.NEVER_STOP,
                 () -> false);
     }
 
@@ -57,11 +57,11 @@ class GenerationQueueTest {
     @EnumSource(names = {"FP32", "BF16_MIXED"})
     void aSequenceThatOutgrowsItsMemoryStartsAgainWithTheSameResult(TrainSpec.Precision precision) throws IOException {
         try (LanguageModel model = load(precision)) {
-            int rows = model.size().paged() ? 2 : 1;
+            int rows = model.size().usesCpuDecoder() ? 2 : 1;
             BatchLimits limits =
-                    new BatchLimits(model.size(), rows, rows * model.size().cacheBytes(512));
+                    new BatchLimits(model.size(), rows, rows * model.size().kvCacheBytes(512));
             List<Completion> expected = new ArrayList<>();
-            try (GenerationQueue queue = model.queue(limits, () -> false)) {
+            try (GenerationQueue queue = model.newQueue(limits, () -> false)) {
                 for (int row = 0; row < rows; row++) {
                     expected.add(generateUnbatched(model, 520, row));
                     add(queue, 520, row);
@@ -77,7 +77,7 @@ class GenerationQueueTest {
     @Test
     void shouldDeliverShortAnswersFirstAndFinishActiveOnesAfterABadPrompt() throws IOException {
         try (LanguageModel model = load(TrainSpec.Precision.FP32);
-                GenerationQueue queue = model.queue(2, () -> false)) {
+                GenerationQueue queue = model.newQueue(2, () -> false)) {
             add(queue, 20, 1, 2);
             add(queue, 5, 3);
             add(queue, 5, new int[2000]);

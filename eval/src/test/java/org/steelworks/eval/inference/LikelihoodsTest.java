@@ -41,7 +41,7 @@ class LikelihoodsTest {
 
             for (int i = 0; i < all.size(); i++) {
                 int[] ids = all.get(i).ids();
-                double expected = loss(model, Arrays.copyOf(ids, all.get(i).first())) - loss(model, ids);
+                double expected = loss(model, Arrays.copyOf(ids, all.get(i).firstScoredIndex())) - loss(model, ids);
                 // The losses are fp32 sums of up to 256 terms near 6.
                 assertThat(scores.get(i).logProb()).isCloseTo(expected, within(1e-3));
                 assertThat(model.likelihoods(List.of(all.get(i)), () -> false)).containsExactly(scores.get(i));

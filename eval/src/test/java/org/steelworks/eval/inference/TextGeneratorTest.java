@@ -51,12 +51,12 @@ class TextGeneratorTest {
         TextGenerator.Settings settings = new TextGenerator.Settings(32, Sampling.GREEDY, Set.of());
         for (int prompt = 0; prompt < 3; prompt++) {
             TextGenerator.Result result =
-                    new TextGenerator(model).write(goldenPrompt(prompt), settings, piece -> {}, () -> false);
+                    new TextGenerator(model).generateFromIds(goldenPrompt(prompt), settings, piece -> {}, () -> false);
 
             List<Integer> expected = new ArrayList<>();
             greedy.get(prompt).path("greedy_kv_cache").forEach(id -> expected.add(id.asInt()));
             assertThat(result.ids()).isEqualTo(expected);
-            assertThat(result.end()).isEqualTo(Completion.FinishReason.LENGTH);
+            assertThat(result.finishReason()).isEqualTo(Completion.FinishReason.LENGTH);
         }
     }
 
@@ -99,7 +99,7 @@ class TextGeneratorTest {
         TextGenerator generator = new TextGenerator(model);
 
         TextGenerator.Result result =
-                generator.answer(List.of(new ChatMessage("user", "hi")), settings, piece -> {}, () -> false);
+                generator.chat(List.of(new ChatMessage("user", "hi")), settings, piece -> {}, () -> false);
 
         String prompt = "<|im_start|>system\nYou are a helpful assistant.<|im_end|>\n<|im_start|>user\nhi<|im_end|>\n"
                 + "<|im_start|>assistant\n";
@@ -149,13 +149,13 @@ class TextGeneratorTest {
     private static TextGenerator.Result answer(LanguageModel model, String message) throws IOException {
         TextGenerator.Settings settings = new TextGenerator.Settings(1, Sampling.GREEDY, Set.of());
         return new TextGenerator(model)
-                .answer(List.of(new ChatMessage("user", message)), settings, piece -> {}, () -> false);
+                .chat(List.of(new ChatMessage("user", message)), settings, piece -> {}, () -> false);
     }
 
     @Test
     void shouldCollectStopTokensFromTokenizerAndConfig() throws IOException {
         // eos and pad of the tokenizer, eos_token_id of config.json
-        assertThat(new TextGenerator(model).defaultStops()).containsExactlyInAnyOrder(261, 259, 502);
+        assertThat(new TextGenerator(model).defaultStopIds()).containsExactlyInAnyOrder(261, 259, 502);
     }
 
     @Test
@@ -165,10 +165,10 @@ class TextGeneratorTest {
 
         assertThatThrownBy(() -> generator.complete("", settings, piece -> {}, () -> false))
                 .hasMessageContaining("the prompt is empty");
-        assertThatThrownBy(() -> generator.write(new int[] {1, 512}, settings, piece -> {}, () -> false))
+        assertThatThrownBy(() -> generator.generateFromIds(new int[] {1, 512}, settings, piece -> {}, () -> false))
                 .hasMessageContaining("token 1 of the prompt is id 512")
                 .hasMessageContaining("vocab_size 512");
-        assertThatThrownBy(() -> generator.write(new int[257], settings, piece -> {}, () -> false))
+        assertThatThrownBy(() -> generator.generateFromIds(new int[257], settings, piece -> {}, () -> false))
                 .hasMessageContaining("257 tokens")
                 .hasMessageContaining("max_position_embeddings is 256");
     }

@@ -43,8 +43,8 @@ class TextStreamTest {
     void aContinuationKeepsItsFirstSpace() throws IOException {
         Path path = SpacedTokenizer.write(folder, List.of("a", "b", "\u2581", "\u2581a", "\u2581b"));
         try (Tokenizer tokenizer = Tokenizer.open(path)) {
-            assertThat(Detokenizer.continuing(tokenizer).add(SPACED_B)).isEqualTo(" b");
-            assertThat(Detokenizer.continuing(tokenizer).add(B)).isEqualTo("b");
+            assertThat(Detokenizer.forContinuation(tokenizer).add(SPACED_B)).isEqualTo(" b");
+            assertThat(Detokenizer.forContinuation(tokenizer).add(B)).isEqualTo("b");
         }
     }
 

@@ -187,6 +187,6 @@ class ChatChoiceRunTest {
         assertThat(line.path("arguments").path("gen_args_0").path("arg_0").asText())
                 .isEqualTo("Question: 1 + 1?\nLet's think step by step\nTwo.\nThe answer is 2\n\n"
                         + "Question: 2 + 2?\nLet's think step by step");
-        assertThat(report.headline()).containsOnlyKeys("gsm8k_chat");
+        assertThat(report.primaryScoreByTask()).containsOnlyKeys("gsm8k_chat");
     }
 }

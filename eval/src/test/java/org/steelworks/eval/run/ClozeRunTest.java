@@ -95,7 +95,7 @@ class ClozeRunTest {
                         "Question: Dry a cup\nAnswer:| Wipe it",
                         "Al beat Bo as Al| ran.",
                         "Ice is| cold");
-        assertThat(report.headlines())
+        assertThat(report.primaryScores())
                 .extracting(ScoreReport.Headline::metric)
                 .containsExactly("acc_norm", "acc_norm", "acc_norm", "acc_norm", "acc", "acc_norm");
     }

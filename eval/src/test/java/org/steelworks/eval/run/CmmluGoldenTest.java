@@ -48,7 +48,7 @@ class CmmluGoldenTest {
         try (LanguageModel model = LanguageModel.load(folder, null, ModelDevice.cpu(1))) {
             for (int i = 0; i < golden.path("prompts").size(); i++) {
                 List<Likelihood> scores = new ContinuationScores(model)
-                        .of(ints(golden.path("prompts").get(i)), letters, () -> false);
+                        .score(ints(golden.path("prompts").get(i)), letters, () -> false);
                 String chosen = ChoiceItem.LETTERS.get(Likelihood.best(scores));
 
                 JsonNode prompt = expected.get(i);

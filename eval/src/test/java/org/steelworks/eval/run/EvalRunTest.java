@@ -64,7 +64,7 @@ class EvalRunTest {
             assertThat(report.tasks().get(i).metrics().get("acc")).isEqualTo(accuracy);
             sum += accuracy;
         }
-        assertThat(report.headline()).containsEntry("cmmlu", sum / 2);
+        assertThat(report.primaryScoreByTask()).containsEntry("cmmlu", sum / 2);
         assertThat(report.groups())
                 .extracting(TaskScore.Group::name)
                 .containsExactly("cmmlu", "cmmlu_stem", "cmmlu_humanities");

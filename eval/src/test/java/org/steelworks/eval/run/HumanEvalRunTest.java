@@ -76,7 +76,7 @@ class HumanEvalRunTest {
 
         ScoreReport report = evaluate(EvalTask.HUMANEVAL);
 
-        assertThat(report.headline()).containsEntry("humaneval_chat", 0.0);
+        assertThat(report.primaryScoreByTask()).containsEntry("humaneval_chat", 0.0);
         JsonNode line = line(report.samples().get(0), 1);
         assertThat(line.path("doc").path("task_id").asText()).isEqualTo("t/1");
         assertThat(line.path("arguments").path("gen_args_0").path("arg_0").asText())
@@ -142,7 +142,7 @@ class HumanEvalRunTest {
         replaceAnswer(same.samples().get(3), "B");
         ScoreReport better = RescoreRun.run(same.results().getParent());
 
-        assertThat(better.headline())
+        assertThat(better.primaryScoreByTask())
                 .containsEntry("humaneval_chat", 1.0)
                 .containsEntry("gsm8k_chat", 1.0)
                 .containsEntry("cmmlu_chat", 1.0);

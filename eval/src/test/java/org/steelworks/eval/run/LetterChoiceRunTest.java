@@ -67,7 +67,7 @@ class LetterChoiceRunTest {
 
         ScoreReport report = run(EvalTask.CMMLU, LM_EVAL, 1);
 
-        assertThat(report.headline()).containsOnlyKeys("cmmlu");
+        assertThat(report.primaryScoreByTask()).containsOnlyKeys("cmmlu");
         JsonNode sample = line(report.samples().get(0), 3);
         JsonNode request = sample.path("arguments").path("gen_args_2");
         assertThat(request.path("arg_0").asText())
@@ -124,7 +124,7 @@ class LetterChoiceRunTest {
             ScoreReport report = run(EvalTask.CEVAL, options, 0);
 
             assertThat(report.groups()).isEmpty();
-            assertThat(report.headline()).isEmpty();
+            assertThat(report.primaryScoreByTask()).isEmpty();
             assertThat(report.tasks()).allMatch(task -> !task.metrics().containsKey("acc"));
             String name = letters ? "ceval_test" : "ceval_chat_test";
             String note = report.notes().get(report.notes().size() - 1);

@@ -23,21 +23,21 @@ class LetterTokensTest {
     void shouldNotUseTheSpacePrefixedLetterTokens() throws IOException {
         try (Tokenizer tokenizer = spaced()) {
             assertThat(tokenizer.encode("C")).as("with a space").containsExactly(A + 7);
-            assertThat(LetterTokens.after(PROMPT, tokenizer)).containsExactly(A, A + 1, A + 2, A + 3);
+            assertThat(LetterTokens.afterPrompt(PROMPT, tokenizer)).containsExactly(A, A + 1, A + 2, A + 3);
         }
     }
 
     @Test
     void shouldUseTheStandaloneTokenIfALetterMergesWithThePrompt() throws IOException {
         try (Tokenizer tokenizer = spaced("：", "：C")) {
-            assertThat(LetterTokens.after(PROMPT, tokenizer)).containsExactly(A, A + 1, A + 2, A + 3);
+            assertThat(LetterTokens.afterPrompt(PROMPT, tokenizer)).containsExactly(A, A + 1, A + 2, A + 3);
         }
     }
 
     @Test
     void shouldUseByteIdsWithAByteLevelTokenizer() throws IOException {
         try (Tokenizer tokenizer = Tokenizer.open(TinyModel.writeTokenizer(folder))) {
-            assertThat(LetterTokens.after(PROMPT, tokenizer)).containsExactly('A', 'B', 'C', 'D');
+            assertThat(LetterTokens.afterPrompt(PROMPT, tokenizer)).containsExactly('A', 'B', 'C', 'D');
         }
     }
 
@@ -45,7 +45,7 @@ class LetterTokensTest {
     void aLetterMayBeAByte() throws IOException {
         Path path = SpacedTokenizer.write(folder, List.of("A", "B", "C", "\u2581"));
         try (Tokenizer tokenizer = Tokenizer.open(path)) {
-            assertThat(LetterTokens.after(PROMPT, tokenizer)).containsExactly(A, A + 1, A + 2, 3 + 'D');
+            assertThat(LetterTokens.afterPrompt(PROMPT, tokenizer)).containsExactly(A, A + 1, A + 2, 3 + 'D');
         }
     }
 

@@ -48,12 +48,12 @@ class OwnFilesTest {
 
         try (LanguageModel loaded = LanguageModel.load(model, null, ModelDevice.cpu(1))) {
             int[] ids = IntStream.concat(
-                            loaded.tokenizer().special().eos().stream(),
+                            loaded.tokenizer().specialTokens().eos().stream(),
                             IntStream.of(loaded.tokenizer().encode(text)))
                     .toArray();
             double nats = loss(loaded, ids, 0, 257) + loss(loaded, ids, 44, 301) - loss(loaded, ids, 44, 257);
             // The two sums differ only in the order of their terms.
-            assertThat(report.headline().get("bpb")).isCloseTo(nats / 300 / Math.log(2), within(1e-9));
+            assertThat(report.primaryScoreByTask().get("bpb")).isCloseTo(nats / 300 / Math.log(2), within(1e-9));
         }
     }
 
@@ -85,10 +85,10 @@ class OwnFilesTest {
         ObjectNode json = JsonNodeFactory.instance.objectNode();
         json.putObject("answer").put("a", 1).put("b", "x");
 
-        assertThat(Stream.of("\nYes", "yes", "Yes.").map(answer -> new ExactMatch().of(text, answer)))
+        assertThat(Stream.of("\nYes", "yes", "Yes.").map(answer -> new ExactMatch().score(text, answer)))
                 .containsExactly(1.0, 0.0, 0.0);
         assertThat(Stream.of("{\"b\": \"x\", \"a\": 1}", "{\"a\": 1}", "{", "")
-                        .map(answer -> new ExactMatch().of(json, answer)))
+                        .map(answer -> new ExactMatch().score(json, answer)))
                 .containsExactly(1.0, 0.0, 0.0, 0.0);
     }
 

@@ -20,7 +20,7 @@ class ScoresTest {
 
     private static int best(float... logits) {
         return Likelihood.best(IntStream.range(0, 4)
-                .mapToObj(letter -> Likelihood.CERTAIN.append(logits, letter))
+                .mapToObj(letter -> Likelihood.EMPTY.append(logits, letter))
                 .toList());
     }
 
@@ -30,7 +30,7 @@ class ScoresTest {
         float[] logits = {0, ln2, 0, 0, 0, 0, ln2};
 
         // e^0 = 1 five times, 2 twice: 9 in all
-        Likelihood oneToken = Likelihood.CERTAIN.append(logits, 1);
+        Likelihood oneToken = Likelihood.EMPTY.append(logits, 1);
         assertThat(Math.exp(oneToken.logProb())).isCloseTo(2.0 / 9, within(1e-7));
         assertThat(oneToken.greedy()).isTrue();
         Likelihood twoTokens = oneToken.append(logits, 0);
@@ -40,7 +40,7 @@ class ScoresTest {
 
     @Test
     void hugeLogitsDoNotOverflow() {
-        assertThat(Likelihood.CERTAIN
+        assertThat(Likelihood.EMPTY
                         .append(new float[] {3e38f, -3e38f, 0, 0}, 0)
                         .logProb())
                 .isZero();

@@ -32,8 +32,8 @@ class ChoicePromptTest {
         int full = (HEADER + LONG_TEXT + SHORT_TEXT + QUESTION_TEXT).length();
         assertThat(prompt(full + 1, LONG, SHORT)).contains(LONG_TEXT);
         assertThat(prompt(full, LONG, SHORT)).isEqualTo(HEADER + SHORT_TEXT + QUESTION_TEXT);
-        assertThat(fitted(full + 1, LONG, SHORT).examplesLeftOut()).isZero();
-        assertThat(fitted(full, LONG, SHORT).examplesLeftOut()).isEqualTo(1);
+        assertThat(fitted(full + 1, LONG, SHORT).droppedExamples()).isZero();
+        assertThat(fitted(full, LONG, SHORT).droppedExamples()).isEqualTo(1);
     }
 
     @Test

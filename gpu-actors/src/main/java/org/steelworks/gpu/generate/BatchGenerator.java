@@ -18,24 +18,24 @@ import org.steelworks.gpu.model.ComputeCancelled;
  */
 public final class BatchGenerator<S> implements AutoCloseable {
     /** A round prefills prompts until it has computed this many tokens. */
-    private static final int PREFILL_TOKENS = 64;
+    private static final int PREFILL_TOKEN_BUDGET = 64;
 
     private record Active<S>(S sequence, DecodeState text) {}
 
     private final Decoder<S> decoder;
     private final ModelSpec spec;
-    private final int rows;
+    private final int batchSize;
     private final Deque<Active<S>> prefilling = new ArrayDeque<>();
     private final Deque<Active<S>> decoding = new ArrayDeque<>();
 
-    /** @param rows the batch size of a decoding step */
-    public BatchGenerator(Decoder<S> decoder, int rows) {
-        if (rows < 1) {
-            throw new IllegalArgumentException("rows " + rows + " must be at least 1");
+    /** @param batchSize the batch size of a decoding step */
+    public BatchGenerator(Decoder<S> decoder, int batchSize) {
+        if (batchSize < 1) {
+            throw new IllegalArgumentException("rows " + batchSize + " must be at least 1");
         }
         this.decoder = decoder;
         this.spec = decoder.spec();
-        this.rows = rows;
+        this.batchSize = batchSize;
     }
 
     /**
@@ -52,7 +52,7 @@ public final class BatchGenerator<S> implements AutoCloseable {
     }
 
     /** Adds a sequence. Call {@link #advance} to generate it. */
-    public void begin(int[] prompt, Generator.Request request, GenerationListener listener, BooleanSupplier cancelled) {
+    public void add(int[] prompt, Generator.Request request, GenerationListener listener, BooleanSupplier cancelled) {
         if (prompt.length == 0 || prompt.length > spec.maxPositions()) {
             throw new IllegalArgumentException("a prompt of " + prompt.length + " tokens must have 1 .. "
                     + spec.maxPositions() + ", the model's " + spec.maxPositionsKey());
@@ -66,18 +66,18 @@ public final class BatchGenerator<S> implements AutoCloseable {
     }
 
     /** The number of unfinished sequences. */
-    public int open() {
+    public int activeCount() {
         return prefilling.size() + decoding.size();
     }
 
     /** Runs one round of prefill and decoding. */
     public void advance() {
-        for (int tokens = 0; tokens < PREFILL_TOKENS && !prefilling.isEmpty(); ) {
+        for (int tokens = 0; tokens < PREFILL_TOKEN_BUDGET && !prefilling.isEmpty(); ) {
             Active<S> next = prefilling.remove();
             tokens += checkNotCancelled(next) ? prefill(next) : 0;
         }
         List<Active<S>> batch = new ArrayList<>();
-        while (batch.size() < rows && !decoding.isEmpty()) {
+        while (batch.size() < batchSize && !decoding.isEmpty()) {
             Active<S> next = decoding.remove();
             if (checkNotCancelled(next)) {
                 batch.add(next);
@@ -108,10 +108,10 @@ public final class BatchGenerator<S> implements AutoCloseable {
                 return prefilled.tokens();
             }
             if (active.text.request.promptAlternatives() >= 0) {
-                active.text.listener.onPrompt(prefilled.scores());
+                active.text.listener.onPrompt(prefilled.promptLogProbs());
             }
             if (active.text.request.maxNewTokens() == 0) {
-                end(active, Completion.FinishReason.LENGTH);
+                finish(active, Completion.FinishReason.LENGTH);
             } else {
                 sample(active, prefilled.logits());
             }
@@ -126,7 +126,7 @@ public final class BatchGenerator<S> implements AutoCloseable {
         int[] ids = batch.stream().mapToInt(active -> active.text.lastToken()).toArray();
         List<float[]> logits;
         try {
-            logits = decoder.step(batch.stream().map(Active::sequence).toList(), ids, rows);
+            logits = decoder.step(batch.stream().map(Active::sequence).toList(), ids, batchSize);
         } catch (RuntimeException e) {
             batch.forEach(active -> fail(active, e));
             return;
@@ -141,11 +141,11 @@ public final class BatchGenerator<S> implements AutoCloseable {
     }
 
     private void sample(Active<S> active, float[] logits) {
-        active.text.sample(logits).ifPresentOrElse(end -> end(active, end), () -> decoding.add(active));
+        active.text.sample(logits).ifPresentOrElse(finishReason -> finish(active, finishReason), () -> decoding.add(active));
     }
 
-    private void end(Active<S> active, Completion.FinishReason end) {
-        active.text.listener.onEnd(end);
+    private void finish(Active<S> active, Completion.FinishReason finishReason) {
+        active.text.listener.onEnd(finishReason);
         decoder.finish(active.sequence);
     }
 

@@ -6,22 +6,22 @@ import org.steelworks.gpu.tensor.Placement;
 /**
  * The chunk sizes of prefill with libtorch. Prompts can share only whole chunks.
  *
- * @param wide the chunk size while at least this many tokens remain
- * @param narrow the chunk size for the remainder
+ * @param largeChunk the chunk size while at least this many tokens remain
+ * @param smallChunk the chunk size for the remainder
  */
-record Chunking(int wide, int narrow) {
+record Chunking(int largeChunk, int smallChunk) {
     /**
      * Uses a single chunk size on a GPU, because the kernel launch overhead of a forward pass does not depend on the
      * token count.
      */
     static Chunking of(Placement placement) {
         return placement == Placement.CUDA
-                ? new Chunking(DecodingPlan.GPU_CHUNK, DecodingPlan.GPU_CHUNK)
+                ? new Chunking(DecodingPlan.GPU_PREFILL_CHUNK, DecodingPlan.GPU_PREFILL_CHUNK)
                 : new Chunking(128, 64);
     }
 
     /** The end of the chunk that begins at {@code from}, in a prompt of {@code length} tokens. */
     int end(int from, int length) {
-        return Math.min(length, from + (from % wide == 0 && from + wide <= length ? wide : narrow));
+        return Math.min(length, from + (from % largeChunk == 0 && from + largeChunk <= length ? largeChunk : smallChunk));
     }
 }

@@ -16,9 +16,9 @@ public interface Decoder<S> {
      *
      * @param tokens the number of tokens computed
      * @param logits the next-token logits, or null if the prompt is not fully prefilled yet
-     * @param scores the log-probabilities of each prompt token except the first, or empty if not requested
+     * @param promptLogProbs the log-probabilities of each prompt token except the first, or empty if not requested
      */
-    record Prefilled(int tokens, float[] logits, List<TopLogProbs> scores) {}
+    record Prefilled(int tokens, float[] logits, List<TopLogProbs> promptLogProbs) {}
 
     ModelSpec spec();
 
@@ -36,9 +36,9 @@ public interface Decoder<S> {
     /**
      * Feeds one token to each sequence and returns the next-token logits of each.
      *
-     * @param rows the batch size, which is at least the number of sequences
+     * @param batchSize the batch size, which is at least the number of sequences
      */
-    List<float[]> step(List<S> sequences, int[] ids, int rows);
+    List<float[]> step(List<S> sequences, int[] ids, int batchSize);
 
     /** Gives a sequence to the prefix cache. */
     void finish(S sequence);

@@ -7,7 +7,7 @@ import java.util.stream.LongStream;
  *
  * <p>Top-p and sampling each compare a cumulative probability with a threshold. That probability is a partial sum of
  * unnormalized softmax weights divided by their total, which is at least 1. The estimate is within 2 ×
- * {@link FastExp#ERROR} of the true value, plus rounding. Rounding and flushing tiny weights to zero shift the
+ * {@link FastExp#MAX_RELATIVE_ERROR} of the true value, plus rounding. Rounding and flushing tiny weights to zero shift the
  * estimated and the exact value by less than 2^-51 per token each.
  *
  * <p>A result is accepted only if the cumulative sums before and after the token are both outside this error margin
@@ -19,96 +19,96 @@ final class DrawEstimate {
 
     private static final int BLOCK = 256;
 
-    private final float[] scaled;
-    private final double largest;
+    private final float[] scaledLogits;
+    private final double maxLogit;
     private final double margin;
     /** Tokens more than this far below the largest logit have zero weight. */
     private double maxDistance = FastExp.MAX_DISTANCE;
-    /** Tokens of a lower {@link SamplingRule#rank} have no weight. */
+    /** Tokens of a lower {@link SamplingRule#sortKey} have no weight. */
     private long lowestRank = Long.MIN_VALUE;
 
-    private DrawEstimate(float[] scaled, float largest) {
-        this.scaled = scaled;
-        this.largest = largest;
-        this.margin = 4 * FastExp.ERROR + scaled.length * 0x1.0p-49;
+    private DrawEstimate(float[] scaledLogits, float maxLogit) {
+        this.scaledLogits = scaledLogits;
+        this.maxLogit = maxLogit;
+        this.margin = 4 * FastExp.MAX_RELATIVE_ERROR + scaledLogits.length * 0x1.0p-49;
     }
 
     /**
-     * Returns the index of the sampled token, or {@link #UNDECIDED}. {@code largest} is the maximum logit and must be
+     * Returns the index of the sampled token, or {@link #UNDECIDED}. {@code maxLogit} is the maximum logit and must be
      * finite.
      */
-    static int choose(float[] scaled, float largest, Sampling sampling, double uniform) {
-        DrawEstimate estimate = new DrawEstimate(scaled, largest);
-        if (sampling.topP() < 1 && !estimate.dropTail(sampling.topP())) {
+    static int choose(float[] scaledLogits, float maxLogit, Sampling sampling, double uniform) {
+        DrawEstimate estimate = new DrawEstimate(scaledLogits, maxLogit);
+        if (sampling.topP() < 1 && !estimate.applyTopP(sampling.topP())) {
             return UNDECIDED;
         }
         estimate.maxDistance = Math.min(estimate.maxDistance, SamplingRule.maxDistance(sampling.minP()));
-        return estimate.draw(uniform);
+        return estimate.sample(uniform);
     }
 
     /**
      * Finds the top-p cutoff, sorting only the tokens in the cutoff's {@link FastExp} table cell. Returns false if the
      * cutoff is within the error margin.
      */
-    private boolean dropTail(double topP) {
+    private boolean applyTopP(double topP) {
         double[] masses = new double[FastExp.CELLS];
-        for (float logit : scaled) {
-            double distance = largest - logit;
+        for (float logit : scaledLogits) {
+            double distance = maxLogit - logit;
             if (distance <= FastExp.MAX_DISTANCE) {
-                masses[FastExp.cell(distance)] += FastExp.ofMinus(distance);
+                masses[FastExp.cell(distance)] += FastExp.expNegative(distance);
             }
         }
         double total = sum(masses);
         double threshold = (1 - topP) * total;
-        double below = 0;
+        double tailMass = 0;
         int cell = masses.length - 1;
-        while (cell > 0 && below + masses[cell] <= threshold) {
-            below += masses[cell--];
+        while (cell > 0 && tailMass + masses[cell] <= threshold) {
+            tailMass += masses[cell--];
         }
         long[] ranks = ranksIn(cell);
         for (int i = 0; i < ranks.length; i++) {
-            double distance = largest - scaled[(int) ranks[i]];
-            double after = below + FastExp.ofMinus(distance);
+            double distance = maxLogit - scaledLogits[(int) ranks[i]];
+            double massAfter = tailMass + FastExp.expNegative(distance);
             boolean mostLikely = cell == 0 && i == ranks.length - 1;
-            if (mostLikely || after > threshold) {
+            if (mostLikely || massAfter > threshold) {
                 lowestRank = ranks[i];
                 maxDistance = distance;
-                return below < threshold - margin * total && (mostLikely || after > threshold + margin * total);
+                return tailMass < threshold - margin * total && (mostLikely || massAfter > threshold + margin * total);
             }
-            below = after;
+            tailMass = massAfter;
         }
         return false;
     }
 
     private long[] ranksIn(int cell) {
         LongStream.Builder ranks = LongStream.builder();
-        for (int i = 0; i < scaled.length; i++) {
-            double distance = largest - scaled[i];
+        for (int i = 0; i < scaledLogits.length; i++) {
+            double distance = maxLogit - scaledLogits[i];
             if (FastExp.cell(distance) == cell && distance <= FastExp.MAX_DISTANCE) {
-                ranks.add(SamplingRule.rank(scaled[i], i));
+                ranks.add(SamplingRule.sortKey(scaledLogits[i], i));
             }
         }
         return ranks.build().sorted().toArray();
     }
 
-    private int draw(double uniform) {
-        double[] blocks = new double[(scaled.length + BLOCK - 1) / BLOCK];
-        for (int block = 0; block < blocks.length; block++) {
-            blocks[block] = mass(block * BLOCK, Math.min(scaled.length, (block + 1) * BLOCK));
+    private int sample(double uniform) {
+        double[] blockMasses = new double[(scaledLogits.length + BLOCK - 1) / BLOCK];
+        for (int block = 0; block < blockMasses.length; block++) {
+            blockMasses[block] = mass(block * BLOCK, Math.min(scaledLogits.length, (block + 1) * BLOCK));
         }
-        double total = sum(blocks);
+        double total = sum(blockMasses);
         double threshold = uniform * total;
-        double before = 0;
+        double massBefore = 0;
         int block = 0;
-        while (block < blocks.length - 1 && before + blocks[block] <= threshold) {
-            before += blocks[block++];
+        while (block < blockMasses.length - 1 && massBefore + blockMasses[block] <= threshold) {
+            massBefore += blockMasses[block++];
         }
-        for (int i = block * BLOCK; i < scaled.length; i++) {
-            double after = before + mass(i, i + 1);
-            if (after > threshold) {
-                return before < threshold - margin * total && after > threshold + margin * total ? i : UNDECIDED;
+        for (int i = block * BLOCK; i < scaledLogits.length; i++) {
+            double massAfter = massBefore + mass(i, i + 1);
+            if (massAfter > threshold) {
+                return massBefore < threshold - margin * total && massAfter > threshold + margin * total ? i : UNDECIDED;
             }
-            before = after;
+            massBefore = massAfter;
         }
         return UNDECIDED;
     }
@@ -116,9 +116,9 @@ final class DrawEstimate {
     private double mass(int from, int to) {
         double mass = 0;
         for (int i = from; i < to; i++) {
-            double distance = largest - scaled[i];
-            if (distance < maxDistance || (distance == maxDistance && SamplingRule.rank(scaled[i], i) >= lowestRank)) {
-                mass += FastExp.ofMinus(distance);
+            double distance = maxLogit - scaledLogits[i];
+            if (distance < maxDistance || (distance == maxDistance && SamplingRule.sortKey(scaledLogits[i], i) >= lowestRank)) {
+                mass += FastExp.expNegative(distance);
             }
         }
         return mass;

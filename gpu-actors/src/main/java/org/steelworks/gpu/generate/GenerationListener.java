@@ -10,15 +10,15 @@ public interface GenerationListener {
     /**
      * Called after prefill if prompt log-probabilities were requested.
      *
-     * @param scores one entry per prompt token except the first
+     * @param promptLogProbs one entry per prompt token except the first
      */
-    default void onPrompt(List<TopLogProbs> scores) {}
+    default void onPrompt(List<TopLogProbs> promptLogProbs) {}
 
     /** Called for each generated token. Returns whether to continue. */
     boolean onToken(Completion.Token token);
 
     /** Called last if the sequence finishes normally. */
-    void onEnd(Completion.FinishReason end);
+    void onEnd(Completion.FinishReason finishReason);
 
     /** Called last if the sequence fails or is cancelled. */
     void onFailure(RuntimeException cause);

@@ -48,7 +48,7 @@ public final class Generator {
     @FunctionalInterface
     public interface TokenListener {
         /** Never stops generation. */
-        TokenListener ALL = token -> true;
+        TokenListener NEVER_STOP = token -> true;
 
         boolean onToken(Completion.Token token);
     }
@@ -71,8 +71,8 @@ public final class Generator {
         }
 
         @Override
-        public void onEnd(Completion.FinishReason end) {
-            completion = new Completion(tokens, end);
+        public void onEnd(Completion.FinishReason finishReason) {
+            completion = new Completion(tokens, finishReason);
         }
 
         @Override
@@ -92,8 +92,8 @@ public final class Generator {
     public Completion generate(int[] prompt, Request request, TokenListener listener, BooleanSupplier cancelled) {
         Collector collector = new Collector(listener);
         BatchGenerator<?> batch = new BatchGenerator<>(decoder, 1);
-        batch.begin(prompt, request, collector, cancelled);
-        while (batch.open() > 0) {
+        batch.add(prompt, request, collector, cancelled);
+        while (batch.activeCount() > 0) {
             batch.advance();
         }
         if (collector.failure != null) {

@@ -18,16 +18,16 @@ public final class SamplingRule {
     private SamplingRule() {}
 
     /**
-     * Samples the token after {@code context}. The last {@code generated} tokens of the context were generated, and the rest
+     * Samples the token after {@code context}. The last {@code generatedCount} tokens of the context were generated, and the rest
      * is the prompt.
      */
-    public static int next(float[] logits, int[] context, Sampling sampling, int generated) {
-        return pick(adjusted(logits, context, sampling, generated), sampling, uniform(sampling.seed(), generated));
+    public static int next(float[] logits, int[] context, Sampling sampling, int generatedCount) {
+        return sampleFromLogits(adjusted(logits, context, sampling, generatedCount), sampling, uniform(sampling.seed(), generatedCount));
     }
 
     /** Samples from the {@code allowed} tokens only. There must be at least one. */
-    static int next(float[] logits, int[] context, Sampling sampling, int generated, BitSet allowed) {
-        float[] adjusted = adjusted(logits, context, sampling, generated);
+    static int next(float[] logits, int[] context, Sampling sampling, int generatedCount, BitSet allowed) {
+        float[] adjusted = adjusted(logits, context, sampling, generatedCount);
         float[] masked = new float[logits.length];
         Arrays.fill(masked, Float.NEGATIVE_INFINITY);
         for (int from = allowed.nextSetBit(0); from >= 0; ) {
@@ -35,37 +35,37 @@ public final class SamplingRule {
             System.arraycopy(adjusted, from, masked, from, to - from);
             from = allowed.nextSetBit(to);
         }
-        int id = pick(masked, sampling, uniform(sampling.seed(), generated));
+        int id = sampleFromLogits(masked, sampling, uniform(sampling.seed(), generatedCount));
         if (!allowed.get(id)) {
             // Fall back to argmax. Non-finite logits, or logits that overflow at a tiny temperature, do not define a
             // distribution.
-            id = largest(masked);
+            id = argmax(masked);
         }
         return allowed.get(id) ? id : allowed.nextSetBit(0);
     }
 
     /** The token that the random number {@code uniform} selects. */
-    static int pick(float[] logits, Sampling sampling, double uniform) {
+    static int sampleFromLogits(float[] logits, Sampling sampling, double uniform) {
         if (sampling.greedy()) {
-            return largest(logits);
+            return argmax(logits);
         }
         float[] scaled = scaled(logits, sampling.temperature());
-        float largest = scaled[largest(scaled)];
-        if (!Float.isFinite(largest)) {
+        float maxLogit = scaled[argmax(scaled)];
+        if (!Float.isFinite(maxLogit)) {
             return 0;
         }
         if (!topKApplies(sampling.topK(), scaled)) {
-            return draw(scaled, largest, sampling, uniform);
+            return draw(scaled, maxLogit, sampling, uniform);
         }
-        int[] ids = atLeast(scaled, kthLargest(scaled, sampling.topK()));
-        return ids.length == 0 ? 0 : ids[draw(gather(scaled, ids), largest, sampling, uniform)];
+        int[] ids = indicesAtLeast(scaled, kthLargest(scaled, sampling.topK()));
+        return ids.length == 0 ? 0 : ids[draw(gather(scaled, ids), maxLogit, sampling, uniform)];
     }
 
-    private static int draw(float[] scaled, float largest, Sampling sampling, double uniform) {
+    private static int draw(float[] scaled, float maxLogit, Sampling sampling, double uniform) {
         int estimated = scaled.length > MAX_EXACT_TOKENS
-                ? DrawEstimate.choose(scaled, largest, sampling, uniform)
+                ? DrawEstimate.choose(scaled, maxLogit, sampling, uniform)
                 : DrawEstimate.UNDECIDED;
-        return estimated != DrawEstimate.UNDECIDED ? estimated : choose(softmax(scaled, largest, sampling), uniform);
+        return estimated != DrawEstimate.UNDECIDED ? estimated : sampleFromProbabilities(softmax(scaled, maxLogit, sampling), uniform);
     }
 
     /**
@@ -73,10 +73,10 @@ public final class SamplingRule {
      */
     static double[] probabilities(float[] logits, int[] context, Sampling sampling) {
         float[] scaled = scaled(adjusted(logits, context, sampling, 0), sampling.temperature());
-        int[] ids = atLeast(
+        int[] ids = indicesAtLeast(
                 scaled,
                 topKApplies(sampling.topK(), scaled) ? kthLargest(scaled, sampling.topK()) : Float.NEGATIVE_INFINITY);
-        double[] kept = softmax(gather(scaled, ids), scaled[largest(scaled)], sampling);
+        double[] kept = softmax(gather(scaled, ids), scaled[argmax(scaled)], sampling);
         double[] all = new double[scaled.length];
         for (int i = 0; i < ids.length; i++) {
             all[ids[i]] = kept[i];
@@ -85,7 +85,7 @@ public final class SamplingRule {
     }
 
     /** Applies the repetition penalty and logit adjustments to a copy. Returns the input array if there are none. */
-    private static float[] adjusted(float[] logits, int[] context, Sampling sampling, int generated) {
+    private static float[] adjusted(float[] logits, int[] context, Sampling sampling, int generatedCount) {
         double penalty = sampling.repetitionPenalty();
         if (penalty == 1 && sampling.adjustments().equals(Adjustments.NONE)) {
             return logits;
@@ -97,7 +97,7 @@ public final class SamplingRule {
                 result[id] = (float) (logit < 0 ? logit * penalty : logit / penalty);
             }
         }
-        sampling.adjustments().apply(result, Arrays.copyOfRange(context, context.length - generated, context.length));
+        sampling.adjustments().apply(result, Arrays.copyOfRange(context, context.length - generatedCount, context.length));
         return result;
     }
 
@@ -142,11 +142,11 @@ public final class SamplingRule {
         return root;
     }
 
-    private static int[] atLeast(float[] values, float smallest) {
+    private static int[] indicesAtLeast(float[] values, float threshold) {
         int[] ids = new int[MAX_EXACT_TOKENS];
         int count = 0;
         for (int i = 0; i < values.length; i++) {
-            if (values[i] >= smallest) {
+            if (values[i] >= threshold) {
                 if (count == ids.length) {
                     ids = Arrays.copyOf(ids, 2 * count);
                 }
@@ -165,18 +165,18 @@ public final class SamplingRule {
     }
 
     /** The exact probabilities after top-p and min-p. */
-    private static double[] softmax(float[] scaled, float largest, Sampling sampling) {
+    private static double[] softmax(float[] scaled, float maxLogit, Sampling sampling) {
         double[] weights = new double[scaled.length];
         for (int i = 0; i < scaled.length; i++) {
-            weights[i] = Float.isNaN(scaled[i]) ? 0 : StrictMath.exp((double) scaled[i] - largest);
+            weights[i] = Float.isNaN(scaled[i]) ? 0 : StrictMath.exp((double) scaled[i] - maxLogit);
         }
         if (sampling.topP() < 1) {
-            dropTail(scaled, weights, sampling.topP());
+            applyTopP(scaled, weights, sampling.topP());
         }
         double maxDistance = maxDistance(sampling.minP());
         double total = 0;
         for (int i = 0; i < scaled.length; i++) {
-            if ((double) largest - scaled[i] > maxDistance) {
+            if ((double) maxLogit - scaled[i] > maxDistance) {
                 weights[i] = 0;
             }
             total += weights[i];
@@ -191,13 +191,13 @@ public final class SamplingRule {
      * Applies top-p by zeroing the least likely tokens whose cumulative probability is at most 1 - topP. Always keeps
      * at least one token.
      */
-    private static void dropTail(float[] scaled, double[] weights, double topP) {
+    private static void applyTopP(float[] scaled, double[] weights, double topP) {
         long[] order = new long[scaled.length];
         double total = 0;
         int n = 0;
         for (int i = 0; i < scaled.length; i++) {
             if (weights[i] > 0) {
-                order[n++] = rank(scaled[i], i);
+                order[n++] = sortKey(scaled[i], i);
                 total += weights[i];
             }
         }
@@ -219,13 +219,13 @@ public final class SamplingRule {
     }
 
     /** Returns a sort key that orders tokens by logit, then by index. The low 32 bits hold the index. */
-    static long rank(float logit, int index) {
+    static long sortKey(float logit, int index) {
         int bits = Float.floatToIntBits(logit);
         return (long) (bits ^ (bits >> 31 & Integer.MAX_VALUE)) << 32 | index;
     }
 
     /** Returns the first token whose cumulative probability exceeds {@code uniform}. */
-    static int choose(double[] probabilities, double uniform) {
+    static int sampleFromProbabilities(double[] probabilities, double uniform) {
         double sum = 0;
         int last = 0;
         for (int i = 0; i < probabilities.length; i++) {
@@ -241,12 +241,12 @@ public final class SamplingRule {
     }
 
     /** Returns the index of the first maximum. */
-    static int largest(float[] values) {
+    static int argmax(float[] values) {
         int best = 0;
-        float largest = values[0];
+        float maxValue = values[0];
         for (int i = 1; i < values.length; i++) {
-            if (values[i] > largest) {
-                largest = values[i];
+            if (values[i] > maxValue) {
+                maxValue = values[i];
                 best = i;
             }
         }

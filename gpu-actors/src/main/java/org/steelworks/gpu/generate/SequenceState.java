@@ -18,11 +18,11 @@ final class SequenceState implements AutoCloseable {
     private final int topLogProbs;
     private final Chunking chunking;
 
-    private final List<TopLogProbs> scores = new ArrayList<>();
+    private final List<TopLogProbs> promptLogProbs = new ArrayList<>();
     /** The hidden state at the last token of each completed chunk. Kept only if the prompt is scored. */
     private final List<DeviceTensor> lastHiddenStates = new ArrayList<>();
 
-    private int read;
+    private int prefilledLength;
 
     /**
      * Creates a sequence that is not prefilled yet.
@@ -48,8 +48,8 @@ final class SequenceState implements AutoCloseable {
     }
 
     /** The number of positions in completed chunks. */
-    int read() {
-        return read;
+    int prefilledLength() {
+        return prefilledLength;
     }
 
     /** The end of the chunk that starts at {@code from}. */
@@ -58,25 +58,25 @@ final class SequenceState implements AutoCloseable {
     }
 
     /** The log-probabilities of the prefilled tokens. The first entry is meaningless. */
-    List<TopLogProbs> scores() {
-        return scores;
+    List<TopLogProbs> promptLogProbs() {
+        return promptLogProbs;
     }
 
     /** The last hidden state of the latest completed chunk, or null if there is none. */
-    DeviceTensor end() {
+    DeviceTensor lastHiddenState() {
         return lastHiddenStates.isEmpty() ? null : lastHiddenStates.get(lastHiddenStates.size() - 1);
     }
 
     /** Records a completed chunk with its scores and last hidden state. */
-    void addChunk(List<TopLogProbs> chunkScores, DeviceTensor end) {
+    void addChunk(List<TopLogProbs> chunkScores, DeviceTensor lastHiddenState) {
         addChunk();
-        scores.addAll(chunkScores);
-        lastHiddenStates.add(end);
+        promptLogProbs.addAll(chunkScores);
+        lastHiddenStates.add(lastHiddenState);
     }
 
     /** Records a completed chunk without scores. */
     void addChunk() {
-        read = chunkEnd(read);
+        prefilledLength = chunkEnd(prefilledLength);
     }
 
     /**
@@ -87,26 +87,26 @@ final class SequenceState implements AutoCloseable {
         if (other.topLogProbs > topLogProbs) {
             return 0;
         }
-        int limit = Math.min(read, other.tokens.length - 1);
+        int limit = Math.min(prefilledLength, other.tokens.length - 1);
         int mismatch = Arrays.mismatch(tokens, 0, limit, other.tokens, 0, limit);
         int commonLength = mismatch < 0 ? limit : mismatch;
-        int end = 0;
-        while (end < commonLength && chunkEnd(end) <= commonLength && chunkEnd(end) == other.chunkEnd(end)) {
-            end = chunkEnd(end);
+        int sharedEnd = 0;
+        while (sharedEnd < commonLength && chunkEnd(sharedEnd) <= commonLength && chunkEnd(sharedEnd) == other.chunkEnd(sharedEnd)) {
+            sharedEnd = chunkEnd(sharedEnd);
         }
-        return end;
+        return sharedEnd;
     }
 
     /**
      * Copies another sequence's scores and last hidden states up to a chunk boundary. The caller copies the KV cache.
      */
     void copyPrefix(SequenceState from, int upTo, UnaryOperator<DeviceTensor> copy) {
-        while (read < upTo) {
+        while (prefilledLength < upTo) {
             if (topLogProbs < 0) {
                 addChunk();
                 continue;
             }
-            List<TopLogProbs> copied = from.scores.subList(read, chunkEnd(read)).stream()
+            List<TopLogProbs> copied = from.promptLogProbs.subList(prefilledLength, chunkEnd(prefilledLength)).stream()
                     .map(score -> score.limit(topLogProbs))
                     .toList();
             addChunk(copied, copy.apply(from.lastHiddenStates.get(lastHiddenStates.size())));

@@ -24,11 +24,11 @@ public record TopLogProbs(double logProb, int[] ids, double[] logProbs) {
 
     /** Computes the log-probabilities from the logits at the token's position. */
     static TopLogProbs of(float[] logits, int id, int count) {
-        double largest = logits[SamplingRule.largest(logits)];
+        double largest = logits[SamplingRule.argmax(logits)];
         double sum = 0;
         for (float logit : logits) {
             double distance = largest - logit;
-            sum += distance > FastExp.MAX_DISTANCE ? 0 : FastExp.ofMinus(distance);
+            sum += distance > FastExp.MAX_DISTANCE ? 0 : FastExp.expNegative(distance);
         }
         double logSumExp = largest + StrictMath.log(sum);
         int[] ids = mostLikely(logits, Math.min(count, logits.length));

@@ -48,32 +48,32 @@ public final class TorchDecoder implements Decoder<SequenceState> {
             reusePrefix(sequence, others);
         }
         int[] prompt = sequence.tokens();
-        int from = sequence.read();
+        int from = sequence.prefilledLength();
         int end = decoder.mixesPositions() ? prompt.length : sequence.chunkEnd(from);
         int[] ids = Arrays.copyOfRange(prompt, from, end);
-        try (DeviceTensor h = decoder.read(ids, weights, sequence.cache, cancelled)) {
-            List<TopLogProbs> scores = scores(sequence, h, ids);
+        try (DeviceTensor hiddenStates = decoder.read(ids, weights, sequence.cache, cancelled)) {
+            List<TopLogProbs> scores = scores(sequence, hiddenStates, ids);
             if (end == prompt.length) {
-                decoder.nextTokenLogits(h, weights, logits(1), cancelled);
+                decoder.nextTokenLogits(hiddenStates, weights, logits(1), cancelled);
                 // the first token has no score
                 return new Prefilled(
                         ids.length,
                         row(0),
-                        Stream.concat(sequence.scores().stream(), scores.stream())
+                        Stream.concat(sequence.promptLogProbs().stream(), scores.stream())
                                 .skip(1)
                                 .toList());
             }
             if (sequence.topLogProbs() < 0) {
                 sequence.addChunk();
             } else {
-                sequence.addChunk(scores, decoder.lastPosition(h));
+                sequence.addChunk(scores, decoder.lastPosition(hiddenStates));
             }
             return new Prefilled(ids.length, null, List.of());
         }
     }
 
     private void reusePrefix(SequenceState sequence, Collection<SequenceState> others) {
-        SequenceState match = prefixCache.longestMatch(others, other -> other.sharedLength(sequence), sequence.read());
+        SequenceState match = prefixCache.longestMatch(others, other -> other.sharedLength(sequence), sequence.prefilledLength());
         if (match != null) {
             int end = match.sharedLength(sequence);
             decoder.copy(match.cache, sequence.cache, end);
@@ -81,14 +81,14 @@ public final class TorchDecoder implements Decoder<SequenceState> {
         }
     }
 
-    private List<TopLogProbs> scores(SequenceState sequence, DeviceTensor h, int... ids) {
+    private List<TopLogProbs> scores(SequenceState sequence, DeviceTensor hiddenStates, int... ids) {
         if (sequence.topLogProbs() < 0) {
             return List.of();
         }
-        DeviceTensor end = sequence.end();
-        try (DeviceTensor first = end == null ? decoder.beforeFirst() : null) {
+        DeviceTensor previousHidden = sequence.lastHiddenState();
+        try (DeviceTensor placeholderHidden = previousHidden == null ? decoder.dummyHiddenState() : null) {
             return Arrays.stream(
-                            decoder.alternatives(end == null ? first : end, h, ids, weights, sequence.topLogProbs()))
+                            decoder.topLogProbs(previousHidden == null ? placeholderHidden : previousHidden, hiddenStates, ids, weights, sequence.topLogProbs()))
                     .map(TopLogProbs::of)
                     .toList();
         }
@@ -118,10 +118,10 @@ public final class TorchDecoder implements Decoder<SequenceState> {
 
     @Override
     public void finish(SequenceState sequence) {
-        if (sequence.read() == 0) {
+        if (sequence.prefilledLength() == 0) {
             sequence.close();
         } else {
-            sequence.cache.truncate(sequence.read());
+            sequence.cache.truncate(sequence.prefilledLength());
             prefixCache.put(sequence, decoder.decoding().cacheBytes(sequence.cache.capacity()));
         }
     }

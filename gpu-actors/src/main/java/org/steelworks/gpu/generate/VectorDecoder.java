@@ -16,7 +16,7 @@ import org.steelworks.gpu.vector.VectorModel;
  */
 public final class VectorDecoder implements Decoder<VectorDecoder.Sequence> {
     /** The number of prompt tokens prefilled between two decoding steps of the other sequences. */
-    private static final int CHUNK = 128;
+    private static final int PREFILL_CHUNK_TOKENS = 128;
 
     /** A prompt with its KV cache and prefill results. */
     public static final class Sequence {
@@ -24,7 +24,7 @@ public final class VectorDecoder implements Decoder<VectorDecoder.Sequence> {
         private final int topLogProbs;
         private final PagedCache cache;
         /** The log-probabilities of the prompt tokens from index 1. */
-        private final List<TopLogProbs> scores = new ArrayList<>();
+        private final List<TopLogProbs> promptLogProbs = new ArrayList<>();
         /** The logits after the prompt, or null until prefill is complete. */
         private float[] logits;
 
@@ -38,7 +38,7 @@ public final class VectorDecoder implements Decoder<VectorDecoder.Sequence> {
          * Returns the number of positions reusable from another sequence. The last shared position is recomputed if its
          * logits are needed.
          */
-        private int sharedWith(Sequence other) {
+        private int reusablePrefixLength(Sequence other) {
             if (other.topLogProbs < topLogProbs) {
                 return 0;
             }
@@ -46,7 +46,7 @@ public final class VectorDecoder implements Decoder<VectorDecoder.Sequence> {
                 return prompt.length;
             }
             int common = other.cache.commonPrefixLength(prompt);
-            return topLogProbs < 0 ? Math.min(common, prompt.length - 1) : Math.min(common - 1, other.scores.size());
+            return topLogProbs < 0 ? Math.min(common, prompt.length - 1) : Math.min(common - 1, other.promptLogProbs.size());
         }
     }
 
@@ -74,36 +74,36 @@ public final class VectorDecoder implements Decoder<VectorDecoder.Sequence> {
         reusePrefix(sequence, others);
         int[] prompt = sequence.prompt;
         int from = sequence.cache.length();
-        int rows = Math.min(prompt.length - from, CHUNK);
-        if (rows > 0) {
-            model.read(
-                    List.of(new VectorModel.Part(sequence.cache, Arrays.copyOfRange(prompt, from, from + rows))),
+        int chunkLength = Math.min(prompt.length - from, PREFILL_CHUNK_TOKENS);
+        if (chunkLength > 0) {
+            model.forward(
+                    List.of(new VectorModel.Part(sequence.cache, Arrays.copyOfRange(prompt, from, from + chunkLength))),
                     cancelled);
-            int first = sequence.topLogProbs < 0 ? prompt.length - 1 - from : 0;
-            model.logits(first, rows, (logits, row) -> {
+            int firstLogitRow = sequence.topLogProbs < 0 ? prompt.length - 1 - from : 0;
+            model.logits(firstLogitRow, chunkLength, (logits, row) -> {
                 if (from + row + 1 == prompt.length) {
                     sequence.logits = logits;
                 } else {
-                    sequence.scores.add(TopLogProbs.of(logits, prompt[from + row + 1], sequence.topLogProbs));
+                    sequence.promptLogProbs.add(TopLogProbs.of(logits, prompt[from + row + 1], sequence.topLogProbs));
                 }
             });
         }
-        return new Prefilled(rows, sequence.logits == null ? null : sequence.logits.clone(), sequence.scores);
+        return new Prefilled(chunkLength, sequence.logits == null ? null : sequence.logits.clone(), sequence.promptLogProbs);
     }
 
     private void reusePrefix(Sequence sequence, Collection<Sequence> others) {
-        Sequence match = prefixCache.longestMatch(others, sequence::sharedWith, sequence.cache.length());
+        Sequence match = prefixCache.longestMatch(others, sequence::reusablePrefixLength, sequence.cache.length());
         if (match == null) {
             return;
         }
-        int positions = sequence.sharedWith(match);
+        int positions = sequence.reusablePrefixLength(match);
         sequence.cache.copyPrefix(match.cache, positions);
         sequence.logits = positions == sequence.prompt.length ? match.logits : null;
-        sequence.scores.clear();
+        sequence.promptLogProbs.clear();
         if (sequence.topLogProbs >= 0) {
-            match.scores.stream()
+            match.promptLogProbs.stream()
                     .limit(positions)
-                    .forEach(score -> sequence.scores.add(score.limit(sequence.topLogProbs)));
+                    .forEach(score -> sequence.promptLogProbs.add(score.limit(sequence.topLogProbs)));
         }
     }
 
@@ -112,7 +112,7 @@ public final class VectorDecoder implements Decoder<VectorDecoder.Sequence> {
         List<VectorModel.Part> parts = IntStream.range(0, ids.length)
                 .mapToObj(i -> new VectorModel.Part(sequences.get(i).cache, new int[] {ids[i]}))
                 .toList();
-        model.read(parts, () -> false);
+        model.forward(parts, () -> false);
         List<float[]> results = new ArrayList<>();
         model.logits(0, ids.length, (logits, row) -> results.add(logits));
         return results;

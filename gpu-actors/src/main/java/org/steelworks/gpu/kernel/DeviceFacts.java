@@ -59,7 +59,7 @@ public final class DeviceFacts {
             items.put("cuda.cublas", CudaDriver.cublasVersion());
             putVariables(items, CUDA_VARIABLES);
         }
-        items.put("cpu.capability", capability(library));
+        items.put("cpu.capability", cpuCapability(library));
         List<String> lines = cpuInfo();
         items.put("cpu.vendor", field(lines, "vendor_id"));
         items.put("cpu.family", field(lines, "cpu family"));
@@ -86,7 +86,7 @@ public final class DeviceFacts {
         return flags.contains(" avx512_bf16 ") || flags.contains(" amx_bf16 ");
     }
 
-    private static String capability(KernelLibrary library) {
+    private static String cpuCapability(KernelLibrary library) {
         try (DeviceTensor codes = library.kernel("cpu_capability").call()) {
             ByteBuffer bytes = codes.array().toByteBuffer(true).order(ByteOrder.LITTLE_ENDIAN);
             StringBuilder name = new StringBuilder();

@@ -7,7 +7,7 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class DeviceProgress {
     private static final ThreadLocal<DeviceProgress> CURRENT = new ThreadLocal<>();
 
-    private final AtomicLong done = new AtomicLong();
+    private final AtomicLong completedUnits = new AtomicLong();
     private volatile long threadId;
 
     /** Called once, by the device thread. */
@@ -20,13 +20,13 @@ public final class DeviceProgress {
     public static void advance() {
         DeviceProgress progress = CURRENT.get();
         if (progress != null) {
-            progress.done.incrementAndGet();
+            progress.completedUnits.incrementAndGet();
         }
     }
 
     /** Units of work so far. */
-    public long done() {
-        return done.get();
+    public long completedUnits() {
+        return completedUnits.get();
     }
 
     /** CPU time of the device thread so far. */

@@ -21,7 +21,7 @@ import org.steelworks.gpu.tensor.Placement;
 public final class DeviceThread implements AutoCloseable {
     private record Task(String name, Runnable body, CompletableFuture<?> future) {}
 
-    private static final Task END = new Task("end", () -> {}, new CompletableFuture<Void>());
+    private static final Task SHUTDOWN = new Task("end", () -> {}, new CompletableFuture<Void>());
 
     private final BlockingQueue<Task> queue;
     private final Thread thread;
@@ -67,11 +67,11 @@ public final class DeviceThread implements AutoCloseable {
         Libtorch.load();
         JniUtils.setGraphExecutorOptimize(false);
         JniUtils.setGradMode(true);
-        useThreads(threads);
+        setNumThreads(threads);
     }
 
     /** Sets the number of intra-op threads for all later calls. Device thread only. */
-    public static void useThreads(int threads) {
+    public static void setNumThreads(int threads) {
         JniUtils.setNumThreads(threads);
         if (JniUtils.getNumThreads() != threads) {
             throw new IllegalStateException(
@@ -134,7 +134,7 @@ public final class DeviceThread implements AutoCloseable {
             try {
                 Task task = queue.take();
                 task.body.run();
-                running = task != END;
+                running = task != SHUTDOWN;
             } catch (InterruptedException e) {
                 running = false;
             }
@@ -163,7 +163,7 @@ public final class DeviceThread implements AutoCloseable {
             closed = true;
         }
         try {
-            queue.put(END);
+            queue.put(SHUTDOWN);
             thread.join();
         } catch (InterruptedException e) {
             thread.interrupt();

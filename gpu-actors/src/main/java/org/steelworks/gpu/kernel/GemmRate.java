@@ -17,7 +17,7 @@ import org.steelworks.gpu.tensor.TensorScope;
 public final class GemmRate {
     private static final int SIZE = 256;
     private static final int CUDA_SIZE = 8_192;
-    private static final int TRIES = 64;
+    private static final int MAX_TRIALS = 64;
     private static final long MAX_NS = 200_000_000L;
 
     private GemmRate() {}
@@ -37,16 +37,16 @@ public final class GemmRate {
             }
             Kernel square = library.kernel("square_and_wait");
             square.run(matrix);
-            long best = Long.MAX_VALUE;
+            long bestNs = Long.MAX_VALUE;
             long startNs = nanoTime.getAsLong();
             long nowNs = startNs;
-            for (int i = 0; i < TRIES && nowNs - startNs < MAX_NS; i++) {
-                long fromNs = nowNs;
+            for (int i = 0; i < MAX_TRIALS && nowNs - startNs < MAX_NS; i++) {
+                long trialStartNs = nowNs;
                 square.run(matrix);
                 nowNs = nanoTime.getAsLong();
-                best = Math.min(best, Math.max(1, nowNs - fromNs));
+                bestNs = Math.min(bestNs, Math.max(1, nowNs - trialStartNs));
             }
-            return 2.0 * size * size * size / best * 1e9;
+            return 2.0 * size * size * size / bestNs * 1e9;
         }
     }
 }

@@ -36,7 +36,7 @@ public final class Kernel {
 
     /** Calls the kernel; the caller owns the one tensor it returns. */
     public DeviceTensor call(DeviceTensor... arguments) {
-        return callWith(List.of(), arguments);
+        return callWithList(List.of(), arguments);
     }
 
     /** Calls a kernel that returns several tensors; all are owned by {@code scope}. */
@@ -49,8 +49,8 @@ public final class Kernel {
     }
 
     /** Calls a kernel whose last parameter is a list of tensors; the caller owns the one tensor it returns. */
-    public DeviceTensor callWith(List<DeviceTensor> list, DeviceTensor... arguments) {
-        NDList results = invoke(list, arguments);
+    public DeviceTensor callWithList(List<DeviceTensor> tensorList, DeviceTensor... arguments) {
+        NDList results = invoke(tensorList, arguments);
         if (results.size() != 1) {
             results.close();
             throw new IllegalStateException("kernel " + name + " returned " + results.size() + " tensors, not one");
@@ -63,8 +63,8 @@ public final class Kernel {
         invoke(List.of(), arguments).close();
     }
 
-    /** @param list passed as a trailing {@code List[Tensor]} argument, or omitted if empty */
-    private NDList invoke(List<DeviceTensor> list, DeviceTensor... arguments) {
+    /** @param tensorList passed as a trailing {@code List[Tensor]} argument, or omitted if empty */
+    private NDList invoke(List<DeviceTensor> tensorList, DeviceTensor... arguments) {
         if (Thread.currentThread() != owner) {
             throw new IllegalStateException("kernel " + name + " was called on thread "
                     + Thread.currentThread().getName() + ", only " + owner.getName() + " may call libtorch");
@@ -74,24 +74,24 @@ public final class Kernel {
             for (DeviceTensor argument : arguments) {
                 values.add(IValue.from(argument.array()));
             }
-            if (!list.isEmpty()) {
+            if (!tensorList.isEmpty()) {
                 values.add(
-                        IValue.listFrom(list.stream().map(DeviceTensor::array).toArray(PtNDArray[]::new)));
+                        IValue.listFrom(tensorList.stream().map(DeviceTensor::array).toArray(PtNDArray[]::new)));
             }
             try (IValue result = ModuleCall.run(module, name, values.toArray(IValue[]::new))) {
                 DeviceProgress.advance();
                 return result.toNDList(memory.manager());
             }
         } catch (EngineException | UnsupportedOperationException e) {
-            DeviceFault.note(e);
-            throw new KernelException(name, describe(list, arguments), e);
+            DeviceFault.recordIfFatal(e);
+            throw new KernelException(name, describe(tensorList, arguments), e);
         } finally {
             values.forEach(IValue::close);
         }
     }
 
-    private static String describe(List<DeviceTensor> list, DeviceTensor... arguments) {
-        return Stream.concat(Arrays.stream(arguments), list.stream())
+    private static String describe(List<DeviceTensor> tensorList, DeviceTensor... arguments) {
+        return Stream.concat(Arrays.stream(arguments), tensorList.stream())
                 .map(tensor -> Arrays.toString(tensor.shape()))
                 .collect(Collectors.joining(", "));
     }

@@ -40,18 +40,18 @@ public final class KernelLibrary implements AutoCloseable {
     private final PtSymbolBlock module;
     private final KernelSource source;
     private final Map<String, Kernel> kernels = new HashMap<>();
-    private final DeviceTensor overwrite;
-    private final DeviceTensor add;
+    private final DeviceTensor overwriteMode;
+    private final DeviceTensor accumulateMode;
     /** A one-element tensor that selects the target device of {@code copy_like}. */
-    private final DeviceTensor anchor;
+    private final DeviceTensor deviceTemplate;
 
     private KernelLibrary(DeviceMemory memory, PtSymbolBlock module, KernelSource source) {
         this.memory = memory;
         this.module = module;
         this.source = source;
-        this.overwrite = memory.integers(0);
-        this.add = memory.integers(1);
-        this.anchor = memory.zeros(1);
+        this.overwriteMode = memory.integers(0);
+        this.accumulateMode = memory.integers(1);
+        this.deviceTemplate = memory.zeros(1);
     }
 
     /** Opens the kernels for the CPU, which works directly on Java's buffers. See {@link #open(Placement)}. */
@@ -112,19 +112,19 @@ public final class KernelLibrary implements AutoCloseable {
         if (dtype != DType.BF16) {
             return memory.view(buffer, dtype, shape);
         }
-        try (DeviceTensor words = memory.words(buffer, shape)) {
+        try (DeviceTensor words = memory.viewBf16Bits(buffer, shape)) {
             return kernel("words_as_bf16").call(words);
         }
     }
 
     /** Returns the buffer as a device tensor: a view if the device shares host memory, otherwise a copy. */
-    public DeviceTensor input(ByteBuffer buffer, DType dtype, long... shape) {
+    public DeviceTensor toDevice(ByteBuffer buffer, DType dtype, long... shape) {
         DeviceTensor view = view(buffer, dtype, shape);
-        if (memory.placement().shared()) {
+        if (memory.placement().sharesHostMemory()) {
             return view;
         }
         try (view) {
-            return kernel("copy_like").call(view, anchor);
+            return kernel("copy_like").call(view, deviceTemplate);
         }
     }
 
@@ -142,8 +142,8 @@ public final class KernelLibrary implements AutoCloseable {
     }
 
     /** Returns the mode argument for kernels that write a gradient. True accumulates, and false overwrites. */
-    public DeviceTensor mode(boolean accumulate) {
-        return accumulate ? add : overwrite;
+    public DeviceTensor gradientMode(boolean accumulate) {
+        return accumulate ? accumulateMode : overwriteMode;
     }
 
     @Override

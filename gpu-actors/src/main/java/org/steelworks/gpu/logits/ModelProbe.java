@@ -53,16 +53,16 @@ public final class ModelProbe implements AutoCloseable {
         int vocabSize = decoder.table().spec().vocabSize();
         Shape shape = Shape.of(batch.batch(), batch.length(), vocabSize);
         ByteBuffer out = AlignedBuffers.allocate(DType.F32, shape.elements());
-        try (DeviceVectors views = decoder.bind(weights)) {
-            decoder.logits(batch, views, out, cancelled);
+        try (DeviceVectors deviceWeights = decoder.bind(weights)) {
+            decoder.logits(batch, deviceWeights, out, cancelled);
         }
         return new HostTensor("logits", DType.F32, shape, out);
     }
 
     /** Returns the mean cross-entropy over the targets other than {@code ignoreIndex}, or NaN if there are none. */
     public double loss(HostTensor inputIds, HostTensor targets, int ignoreIndex, BooleanSupplier cancelled) {
-        try (DeviceVectors views = decoder.bind(weights)) {
-            return decoder.loss(batch(inputIds, targets), views, CausalLmLoss.plain(ignoreIndex), cancelled)
+        try (DeviceVectors deviceWeights = decoder.bind(weights)) {
+            return decoder.loss(batch(inputIds, targets), deviceWeights, CausalLmLoss.plain(ignoreIndex), cancelled)
                     .value();
         }
     }
@@ -98,42 +98,42 @@ public final class ModelProbe implements AutoCloseable {
      * @throws IllegalArgumentException if an id is outside the vocabulary
      */
     public Update update(
-            UpdateRows rows, ObjectiveSpec objective, ModelProbe reference, boolean grads, BooleanSupplier cancelled) {
+            UpdateRows rows, ObjectiveSpec objective, ModelProbe reference, boolean computeGradients, BooleanSupplier cancelled) {
         FlatVectors gradient = FlatVectors.zeros(decoder.table());
         double loss;
         HostTensor logProbs;
-        try (DeviceVectors views = decoder.bind(weights);
-                DeviceVectors sums =
-                        decoder.placement().shared() ? decoder.mirror(gradient) : decoder.deviceOnlyGradient()) {
-            SectionListener storing = section -> sums.store(section, gradient);
+        try (DeviceVectors deviceWeights = decoder.bind(weights);
+                DeviceVectors gradBuffers =
+                        decoder.placement().sharesHostMemory() ? decoder.bindWithoutLoading(gradient) : decoder.deviceOnlyGradient()) {
+            SectionListener copyToHost = section -> gradBuffers.store(section, gradient);
             if (objective.kind() == RunKind.SFT) {
-                logProbs = rows.sums(decoder.tokenScores(rows.batch(), views, cancelled));
+                logProbs = rows.sequenceLogProbs(decoder.tokenScores(rows.batch(), deviceWeights, cancelled));
                 CausalLmLoss mean = CausalLmLoss.plain(MicroBatch.IGNORE_INDEX);
-                GradientTarget target = new GradientTarget(sums, false, 1);
-                loss = (grads
-                                ? decoder.forwardBackward(rows.batch(), views, mean, target, 0, storing, cancelled)
-                                : decoder.loss(rows.batch(), views, mean, cancelled))
+                GradientTarget target = new GradientTarget(gradBuffers, false, 1);
+                loss = (computeGradients
+                                ? decoder.forwardBackward(rows.batch(), deviceWeights, mean, target, 0, copyToHost, cancelled)
+                                : decoder.loss(rows.batch(), deviceWeights, mean, cancelled))
                         .value();
             } else {
                 TokenObjective tokenObjective =
                         rows.objective(objective, batch -> reference.tokenScores(batch, cancelled));
                 TokenObjective.TokenScores tokenScores =
-                        decoder.tokenScores(rows.batch(), views, tokenObjective.needsEntropy(), cancelled);
-                logProbs = rows.sums(tokenScores);
+                        decoder.tokenScores(rows.batch(), deviceWeights, tokenObjective.needsEntropy(), cancelled);
+                logProbs = rows.sequenceLogProbs(tokenScores);
                 TokenObjective.LossGradients result = tokenObjective.evaluate(tokenScores);
                 loss = result.loss() / result.count();
-                if (grads) {
-                    GradientTarget mean = new GradientTarget(sums, false, 1.0 / result.count());
-                    decoder.forwardBackward(rows.batch(), views, tokenObjective, mean, 0, storing, cancelled);
+                if (computeGradients) {
+                    GradientTarget mean = new GradientTarget(gradBuffers, false, 1.0 / result.count());
+                    decoder.forwardBackward(rows.batch(), deviceWeights, tokenObjective, mean, 0, copyToHost, cancelled);
                 }
             }
         }
-        return new Update(loss, logProbs, grads ? gradient.tensors() : Map.of());
+        return new Update(loss, logProbs, computeGradients ? gradient.tensors() : Map.of());
     }
 
     private TokenObjective.TokenScores tokenScores(MicroBatch batch, BooleanSupplier cancelled) {
-        try (DeviceVectors views = decoder.bind(weights)) {
-            return decoder.tokenScores(batch, views, cancelled);
+        try (DeviceVectors deviceWeights = decoder.bind(weights)) {
+            return decoder.tokenScores(batch, deviceWeights, cancelled);
         }
     }
 

@@ -45,19 +45,19 @@ public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, flo
         if (shape.rank() != 2 || shape.elements() == 0) {
             throw new IllegalArgumentException("tensor " + IDS + " has shape " + shape + ", [B,S] is needed");
         }
-        Grid grid = new Grid(tensors, Math.toIntExact(shape.extent(0)), Math.toIntExact(shape.extent(1)));
-        if (kind == RunKind.DPO && grid.rows % 2 != 0) {
-            throw new IllegalArgumentException("tensor " + IDS + " has " + grid.rows
+        Grid inputs = new Grid(tensors, Math.toIntExact(shape.extent(0)), Math.toIntExact(shape.extent(1)));
+        if (kind == RunKind.DPO && inputs.rows % 2 != 0) {
+            throw new IllegalArgumentException("tensor " + IDS + " has " + inputs.rows
                     + " rows; pairs need an even number: first all chosen answers, then the rejected ones");
         }
-        int[] order = IntStream.range(0, grid.rows)
-                .map(row -> kind == RunKind.DPO ? row / 2 + row % 2 * (grid.rows / 2) : row)
+        int[] order = IntStream.range(0, inputs.rows)
+                .map(row -> kind == RunKind.DPO ? row / 2 + row % 2 * (inputs.rows / 2) : row)
                 .toArray();
-        UpdateRows rows = kind == RunKind.GRPO ? grid.answers(order) : grid.labelled(order);
+        UpdateRows rows = kind == RunKind.GRPO ? inputs.fromRollouts(order) : inputs.fromLabels(order);
         return kind == RunKind.SFT
                 ? rows
                 : new UpdateRows(
-                        rows.batch.inGroups(kind == RunKind.DPO ? 2 : grid.rows),
+                        rows.batch.withGroupSize(kind == RunKind.DPO ? 2 : inputs.rows),
                         order,
                         rows.advantages,
                         rows.oldLogProbs);
@@ -91,12 +91,12 @@ public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, flo
     }
 
     /** Returns the summed target log-probabilities of each input row, fp32 [B], named {@code logps}. */
-    HostTensor sums(TokenObjective.TokenScores scores) {
-        ByteBuffer sums = AlignedBuffers.allocate(DType.F32, order.length);
+    HostTensor sequenceLogProbs(TokenObjective.TokenScores scores) {
+        ByteBuffer sequenceLogProbs = AlignedBuffers.allocate(DType.F32, order.length);
         for (int row = 0; row < order.length; row++) {
-            sums.putFloat(order[row] * Float.BYTES, (float) scores.sum(row));
+            sequenceLogProbs.putFloat(order[row] * Float.BYTES, (float) scores.sum(row));
         }
-        return new HostTensor("logps", DType.F32, Shape.of(order.length), sums);
+        return new HostTensor("logps", DType.F32, Shape.of(order.length), sequenceLogProbs);
     }
 
     private static HostTensor required(Map<String, HostTensor> tensors, String name) {
@@ -126,7 +126,7 @@ public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, flo
 
     /** The input tensors with their batch shape. */
     private record Grid(Map<String, HostTensor> tensors, int rows, int length) {
-        UpdateRows labelled(int[] order) {
+        UpdateRows fromLabels(int[] order) {
             double[] labels = valuesShapedLikeIds(LABELS);
             long[] targets = new long[rows * length];
             for (int i = 0; i < targets.length; i++) {
@@ -136,27 +136,27 @@ public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, flo
             return new UpdateRows(batch(targets, order), order, null, null);
         }
 
-        UpdateRows answers(int[] order) {
+        UpdateRows fromRollouts(int[] order) {
             double[] mask = values(required(tensors, RESPONSE_MASK));
             int responseLength = mask.length / rows;
             double[] promptLengths = broadcast(PROMPT_LENGTH, 1);
             double[] advantages = broadcast(ADVANTAGES, responseLength);
-            double[] old = tensors.containsKey(OLD_LOG_PROBS) ? broadcast(OLD_LOG_PROBS, responseLength) : null;
+            double[] responseOldLogProbs = tensors.containsKey(OLD_LOG_PROBS) ? broadcast(OLD_LOG_PROBS, responseLength) : null;
             long[] ids = ids();
             long[] targets = new long[ids.length];
             Arrays.fill(targets, MicroBatch.IGNORE_INDEX);
             double[] rowAdvantages = new double[rows];
-            float[] oldLogProbs = old == null ? null : new float[ids.length];
+            float[] oldLogProbs = responseOldLogProbs == null ? null : new float[ids.length];
             for (int row = 0; row < rows; row++) {
                 double advantage = Double.NaN;
                 for (int i = 0; i < responseLength; i++) {
-                    int token = (int) promptLengths[row] + i;
+                    int position = (int) promptLengths[row] + i;
                     if (mask[row * responseLength + i] == 0) {
                         continue;
                     }
-                    if (token < 1 || token >= length) {
+                    if (position < 1 || position >= length) {
                         throw new IllegalArgumentException(
-                                "row " + row + ": token " + i + " of the answer is at position " + token + " of "
+                                "row " + row + ": token " + i + " of the answer is at position " + position + " of "
                                         + length + "; check " + PROMPT_LENGTH + " and " + RESPONSE_MASK);
                     }
                     double tokenAdvantage = advantages[row * responseLength + i];
@@ -165,10 +165,10 @@ public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, flo
                                 + " differ within one answer; each answer needs a single value");
                     }
                     advantage = tokenAdvantage;
-                    int index = row * length + token - 1;
+                    int index = row * length + position - 1;
                     targets[index] = ids[index + 1];
                     if (oldLogProbs != null) {
-                        oldLogProbs[index] = (float) old[row * responseLength + i];
+                        oldLogProbs[index] = (float) responseOldLogProbs[row * responseLength + i];
                     }
                 }
                 rowAdvantages[row] = Double.isNaN(advantage) ? 0 : advantage;
@@ -212,15 +212,15 @@ public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, flo
         }
 
         private MicroBatch batch(long[] targets, int[] order) {
-            int[] ends = ends();
+            int[] unpaddedLengths = unpaddedLengths();
             if (Arrays.stream(targets).allMatch(target -> target == MicroBatch.IGNORE_INDEX)) {
                 throw new IllegalArgumentException("no token is a training target, so there is no loss");
             }
-            return MicroBatch.of(ordered(ids(), order), ordered(targets, order), rows)
-                    .padded(Arrays.stream(order).map(row -> ends[row]).toArray());
+            return MicroBatch.of(reorderRows(ids(), order), reorderRows(targets, order), rows)
+                    .padded(Arrays.stream(order).map(row -> unpaddedLengths[row]).toArray());
         }
 
-        private long[] ordered(long[] values, int[] order) {
+        private long[] reorderRows(long[] values, int[] order) {
             return Arrays.stream(order)
                     .mapToObj(row -> Arrays.stream(values, row * length, (row + 1) * length))
                     .flatMapToLong(row -> row)
@@ -228,11 +228,11 @@ public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, flo
         }
 
         /** Returns the position at which each row's padding starts. */
-        private int[] ends() {
-            int[] ends = new int[rows];
-            Arrays.fill(ends, length);
+        private int[] unpaddedLengths() {
+            int[] unpaddedLengths = new int[rows];
+            Arrays.fill(unpaddedLengths, length);
             if (tensors.get(MASK) == null) {
-                return ends;
+                return unpaddedLengths;
             }
             double[] mask = valuesShapedLikeIds(MASK);
             for (int row = 0; row < rows; row++) {
@@ -246,9 +246,9 @@ public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, flo
                                 + " comes after padding; rows are padded on the right");
                     }
                 }
-                ends[row] = end;
+                unpaddedLengths[row] = end;
             }
-            return ends;
+            return unpaddedLengths;
         }
     }
 }

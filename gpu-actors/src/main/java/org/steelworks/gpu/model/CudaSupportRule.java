@@ -17,9 +17,9 @@ public final class CudaSupportRule {
      *
      * @param capability the GPU's compute capability, such as 80 for 8.0
      */
-    public static Optional<String> refusal(int headSize, TrainSpec.Precision precision, int capability) {
+    public static Optional<String> unsupportedReason(int headSize, TrainSpec.Precision precision, int capability) {
         boolean bf16 = precision == TrainSpec.Precision.BF16_MIXED;
-        if (bf16 && capability < GpuBudget.FIRST_WITH_BF16) {
+        if (bf16 && capability < GpuBudget.MIN_BF16_CAPABILITY) {
             return Optional.of(
                     "device cuda: precision bf16-mixed needs compute capability 8.0 or newer, and this GPU has "
                             + capability / 10 + "." + capability % 10 + ". Use precision fp32");

@@ -27,22 +27,22 @@ final class DecoderLayer implements Layer {
     /**
      * The activations that attention saves for its backward pass.
      *
-     * @param h1 the layer input plus the attention output
-     * @param y the post-attention RMSNorm of {@code h1}
-     * @param r the reciprocal RMS of the layer input
-     * @param heads the query, key and value heads
+     * @param residual the layer input plus the attention output
+     * @param ffnInput the post-attention RMSNorm of {@code residual}
+     * @param inputInvRms the reciprocal RMS of the layer input
+     * @param qkv the query, key and value heads
      * @param out the attention output before the output projection
      * @param lse the log-sum-exp of the attention scores
-     * @param r1 the reciprocal RMS of {@code h1}
+     * @param residualInvRms the reciprocal RMS of {@code residual}
      */
     private record Attention(
-            DeviceTensor h1,
-            DeviceTensor y,
-            DeviceTensor r,
-            DeviceTensor heads,
+            DeviceTensor residual,
+            DeviceTensor ffnInput,
+            DeviceTensor inputInvRms,
+            DeviceTensor qkv,
             DeviceTensor out,
             DeviceTensor lse,
-            DeviceTensor r1) {
+            DeviceTensor residualInvRms) {
         static Attention of(List<DeviceTensor> results) {
             return new Attention(
                     results.get(0),
@@ -56,15 +56,15 @@ final class DecoderLayer implements Layer {
     }
 
     /** The leaf tensors and output of an MoE block's autograd graph. */
-    private record Graph(DeviceTensor y, DeviceTensor matrices, DeviceTensor fp32Weights, DeviceTensor out) {}
+    private record Graph(DeviceTensor ffnInput, DeviceTensor matrices, DeviceTensor fp32Weights, DeviceTensor out) {}
 
     /**
      * The activations that a dense feed-forward block saves for its backward pass.
      *
-     * @param both the concatenated outputs of the gate and up projections
-     * @param gate the softmax weights of the experts for SOFTMOE_V1, otherwise empty
+     * @param gateUp the concatenated outputs of the gate and up projections
+     * @param routerWeights the softmax weights of the experts for SOFTMOE_V1, otherwise empty
      */
-    private record Dense(DeviceTensor both, DeviceTensor gate) {}
+    private record Dense(DeviceTensor gateUp, DeviceTensor routerWeights) {}
 
     private final class SavedTrace implements Trace {
         private final TensorScope scope = new TensorScope();
@@ -72,7 +72,7 @@ final class DecoderLayer implements Layer {
         private final int section;
         private final PositionInfo positions;
         private final DeviceTensor input;
-        private DeviceTensor matmul;
+        private DeviceTensor matmulWeights;
         private Attention attention;
         private Dense dense;
         private Graph graph;
@@ -91,8 +91,8 @@ final class DecoderLayer implements Layer {
         }
 
         @Override
-        public DeviceTensor backward(DeviceTensor gradient, DeviceVectors sums, boolean accumulate) {
-            return DecoderLayer.this.backward(this, gradient, weights, sums, section, positions, accumulate);
+        public DeviceTensor backward(DeviceTensor gradOutput, DeviceVectors gradBuffers, boolean accumulate) {
+            return DecoderLayer.this.backward(this, gradOutput, weights, gradBuffers, section, positions, accumulate);
         }
 
         @Override
@@ -102,7 +102,7 @@ final class DecoderLayer implements Layer {
     }
 
     private final KernelLibrary library;
-    private final WeightCast narrowing;
+    private final WeightCast weightCast;
     private final boolean dense;
     private final DeviceTensor dims;
     private final DeviceTensor eps;
@@ -111,14 +111,14 @@ final class DecoderLayer implements Layer {
     private final Kernel attentionBackward;
     private final Kernel denseForward;
     private final Kernel denseBackward;
-    private final Kernel mixtureMatrices;
-    private final Kernel mixtureForward;
-    private final Kernel mixtureBackward;
-    private final Kernel cached;
+    private final Kernel moeMatrices;
+    private final Kernel moeForward;
+    private final Kernel moeBackward;
+    private final Kernel cachedForward;
 
-    DecoderLayer(KernelLibrary library, WeightCast narrowing, ModelSpec spec, DeviceTensor dims, DeviceTensor eps) {
+    DecoderLayer(KernelLibrary library, WeightCast weightCast, ModelSpec spec, DeviceTensor dims, DeviceTensor eps) {
         this.library = library;
-        this.narrowing = narrowing;
+        this.weightCast = weightCast;
         this.dense = dense(spec);
         this.dims = dims;
         this.eps = eps;
@@ -127,10 +127,10 @@ final class DecoderLayer implements Layer {
         this.attentionBackward = library.kernel("attention_backward");
         this.denseForward = library.kernel("dense_forward");
         this.denseBackward = library.kernel("dense_backward");
-        this.mixtureMatrices = library.kernel("mixture_matrices");
-        this.mixtureForward = library.kernel("mixture_forward");
-        this.mixtureBackward = library.kernel("mixture_backward");
-        this.cached = library.kernel("layer_cached");
+        this.moeMatrices = library.kernel("mixture_matrices");
+        this.moeForward = library.kernel("mixture_forward");
+        this.moeBackward = library.kernel("mixture_backward");
+        this.cachedForward = library.kernel("layer_cached");
     }
 
     /** Whether the model's feed-forward block has explicit forward and backward kernels. */
@@ -141,53 +141,53 @@ final class DecoderLayer implements Layer {
     }
 
     @Override
-    public DeviceTensor infer(DeviceVectors weights, int section, DeviceTensor input, PositionInfo positions) {
+    public DeviceTensor forwardNoGrad(DeviceVectors weights, int section, DeviceTensor input, PositionInfo positions) {
         try (TensorScope scope = new TensorScope()) {
-            DeviceTensor matmul = narrowing.cast(weights.matmul(section), scope);
+            DeviceTensor matmulWeights = weightCast.cast(weights.matmul(section), scope);
             DeviceTensor fp32Weights = weights.fp32(section);
-            Attention attention = attention(scope, input, matmul, fp32Weights, positions);
+            Attention attention = attention(scope, input, matmulWeights, fp32Weights, positions);
             if (dense) {
-                List<DeviceTensor> results = denseForward.callAll(scope, attention.y, attention.h1, matmul, dims);
+                List<DeviceTensor> results = denseForward.callAll(scope, attention.ffnInput, attention.residual, matmulWeights, dims);
                 return scope.release(results.get(0));
             }
-            DeviceTensor matrices = scope.own(mixtureMatrices.call(matmul, dims));
-            DeviceTensor mixed = scope.own(mixtureForward.call(attention.y, matrices, fp32Weights, dims));
-            return library.kernel("added").call(attention.h1, mixed);
+            DeviceTensor matrices = scope.own(moeMatrices.call(matmulWeights, dims));
+            DeviceTensor moeOutput = scope.own(moeForward.call(attention.ffnInput, matrices, fp32Weights, dims));
+            return library.kernel("added").call(attention.residual, moeOutput);
         }
     }
 
     @Override
-    public Trace trace(DeviceVectors weights, int section, DeviceTensor input, PositionInfo positions) {
+    public Trace forwardWithGrad(DeviceVectors weights, int section, DeviceTensor input, PositionInfo positions) {
         SavedTrace trace = new SavedTrace(weights, section, input, positions);
         try {
-            return fill(trace, weights, section, positions);
+            return forwardAndSave(trace, weights, section, positions);
         } catch (RuntimeException e) {
             trace.close();
             throw e;
         }
     }
 
-    private Trace fill(SavedTrace trace, DeviceVectors weights, int section, PositionInfo positions) {
+    private Trace forwardAndSave(SavedTrace trace, DeviceVectors weights, int section, PositionInfo positions) {
         DeviceTensor fp32Weights = weights.fp32(section);
-        trace.matmul = narrowing.cast(weights.matmul(section), trace.scope);
-        trace.attention = attention(trace.scope, trace.input, trace.matmul, fp32Weights, positions);
-        DeviceTensor y = trace.attention.y;
-        DeviceTensor h1 = trace.attention.h1;
+        trace.matmulWeights = weightCast.cast(weights.matmul(section), trace.scope);
+        trace.attention = attention(trace.scope, trace.input, trace.matmulWeights, fp32Weights, positions);
+        DeviceTensor ffnInput = trace.attention.ffnInput;
+        DeviceTensor residual = trace.attention.residual;
         if (dense) {
-            List<DeviceTensor> results = denseForward.callAll(trace.scope, y, h1, trace.matmul, dims);
-            y.close();
+            List<DeviceTensor> results = denseForward.callAll(trace.scope, ffnInput, residual, trace.matmulWeights, dims);
+            ffnInput.close();
             trace.dense = new Dense(results.get(1), results.get(2));
             trace.out = trace.scope.release(results.get(0));
             return trace;
         }
-        DeviceTensor matrices = trace.scope.own(mixtureMatrices.call(trace.matmul, dims));
-        DeviceTensor yLeaf = trace.scope.own(leaf.call(y));
+        DeviceTensor matrices = trace.scope.own(moeMatrices.call(trace.matmulWeights, dims));
+        DeviceTensor ffnInputLeaf = trace.scope.own(leaf.call(ffnInput));
         DeviceTensor matricesLeaf = trace.scope.own(leaf.call(matrices));
         DeviceTensor fp32Leaf = trace.scope.own(leaf.call(fp32Weights));
-        DeviceTensor mixed = trace.scope.own(mixtureForward.call(yLeaf, matricesLeaf, fp32Leaf, dims));
-        trace.graph = new Graph(yLeaf, matricesLeaf, fp32Leaf, mixed);
-        try (DeviceTensor detached = leaf.call(mixed)) {
-            trace.out = library.kernel("added").call(h1, detached);
+        DeviceTensor moeOutput = trace.scope.own(moeForward.call(ffnInputLeaf, matricesLeaf, fp32Leaf, dims));
+        trace.graph = new Graph(ffnInputLeaf, matricesLeaf, fp32Leaf, moeOutput);
+        try (DeviceTensor detached = leaf.call(moeOutput)) {
+            trace.out = library.kernel("added").call(residual, detached);
         }
         return trace;
     }
@@ -195,18 +195,18 @@ final class DecoderLayer implements Layer {
     private Attention attention(
             TensorScope scope,
             DeviceTensor input,
-            DeviceTensor matmul,
+            DeviceTensor matmulWeights,
             DeviceTensor fp32Weights,
             PositionInfo positions) {
         return Attention.of(
                 positions.segments == null
                         ? attentionForward.callAll(
-                                scope, input, matmul, fp32Weights, positions.cos, positions.sin, dims, eps)
+                                scope, input, matmulWeights, fp32Weights, positions.cos, positions.sin, dims, eps)
                         : library.kernel("apart_forward")
                                 .callAll(
                                         scope,
                                         input,
-                                        matmul,
+                                        matmulWeights,
                                         fp32Weights,
                                         positions.cos,
                                         positions.sin,
@@ -217,29 +217,29 @@ final class DecoderLayer implements Layer {
 
     private DeviceTensor backward(
             SavedTrace trace,
-            DeviceTensor gradient,
+            DeviceTensor gradOutput,
             DeviceVectors weights,
-            DeviceVectors sums,
+            DeviceVectors gradBuffers,
             int section,
             PositionInfo positions,
             boolean accumulate) {
-        DeviceTensor mode = library.mode(accumulate);
+        DeviceTensor mode = library.gradientMode(accumulate);
         DeviceTensor fp32Weights = weights.fp32(section);
-        DeviceTensor matmulGradient = sums.matmul(section);
-        DeviceTensor fp32Gradient = sums.fp32(section);
+        DeviceTensor matmulGradient = gradBuffers.matmul(section);
+        DeviceTensor fp32Gradient = gradBuffers.fp32(section);
         Attention saved = trace.attention;
-        try (DeviceTensor dy = feedForwardBackward(trace, gradient, fp32Weights, matmulGradient, fp32Gradient, mode)) {
+        try (DeviceTensor ffnInputGradient = feedForwardBackward(trace, gradOutput, fp32Weights, matmulGradient, fp32Gradient, mode)) {
             List<DeviceTensor> arguments = new ArrayList<>(List.of(
-                    gradient,
-                    dy,
+                    gradOutput,
+                    ffnInputGradient,
                     trace.input,
-                    saved.h1,
-                    saved.r,
-                    saved.heads,
+                    saved.residual,
+                    saved.inputInvRms,
+                    saved.qkv,
                     saved.out,
                     saved.lse,
-                    saved.r1,
-                    trace.matmul,
+                    saved.residualInvRms,
+                    trace.matmulWeights,
                     fp32Weights,
                     positions.cos,
                     positions.sin,
@@ -257,31 +257,31 @@ final class DecoderLayer implements Layer {
 
     private DeviceTensor feedForwardBackward(
             SavedTrace trace,
-            DeviceTensor gradient,
+            DeviceTensor gradOutput,
             DeviceTensor fp32Weights,
             DeviceTensor matmulGradient,
             DeviceTensor fp32Gradient,
             DeviceTensor mode) {
         if (dense) {
             return denseBackward.call(
-                    gradient,
-                    trace.attention.h1,
-                    trace.attention.r1,
-                    trace.dense.both,
-                    trace.dense.gate,
-                    trace.matmul,
+                    gradOutput,
+                    trace.attention.residual,
+                    trace.attention.residualInvRms,
+                    trace.dense.gateUp,
+                    trace.dense.routerWeights,
+                    trace.matmulWeights,
                     fp32Weights,
                     matmulGradient,
                     mode,
                     dims);
         }
         Graph graph = trace.graph;
-        return mixtureBackward.call(
-                graph.out, graph.y, graph.matrices, graph.fp32Weights, gradient, matmulGradient, fp32Gradient, mode);
+        return moeBackward.call(
+                graph.out, graph.ffnInput, graph.matrices, graph.fp32Weights, gradOutput, matmulGradient, fp32Gradient, mode);
     }
 
     @Override
-    public DeviceTensor extend(
+    public DeviceTensor forwardWithCache(
             DeviceVectors weights,
             int section,
             DeviceTensor input,
@@ -289,10 +289,10 @@ final class DecoderLayer implements Layer {
             List<DeviceTensor> caches,
             DeviceTensor pasts) {
         try (TensorScope scope = new TensorScope()) {
-            return cached.callWith(
+            return cachedForward.callWithList(
                     caches,
                     input,
-                    narrowing.cast(weights.matmul(section), scope),
+                    weightCast.cast(weights.matmul(section), scope),
                     weights.fp32(section),
                     positions.cos,
                     positions.sin,

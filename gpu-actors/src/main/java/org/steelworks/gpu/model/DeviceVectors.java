@@ -50,7 +50,7 @@ public final class DeviceVectors implements AutoCloseable {
 
     /** Creates tensors for host vectors. If the device has separate memory, their values are undefined until loaded. */
     static DeviceVectors of(KernelLibrary library, FlatVectors host) {
-        return of(library, host, library.memory().placement().shared());
+        return of(library, host, library.memory().placement().sharesHostMemory());
     }
 
     /** @param shared whether the tensors are views of the host's memory */
@@ -87,7 +87,7 @@ public final class DeviceVectors implements AutoCloseable {
      */
     public static DeviceVectors upload(KernelLibrary library, ParameterTable table, DType matrixType, Reader reader)
             throws IOException {
-        if (library.memory().placement().shared()) {
+        if (library.memory().placement().sharesHostMemory()) {
             throw new IllegalArgumentException("a device that shares the host's memory needs no upload");
         }
         DeviceVectors weights = new DeviceVectors(library, table, null, false);
@@ -99,7 +99,7 @@ public final class DeviceVectors implements AutoCloseable {
                 ByteBuffer values = staging.slice(0, weights.bytes(vector)).order(ByteOrder.LITTLE_ENDIAN);
                 reader.read(vector, values);
                 weights.vectors[vector.ordinal()] = weights.scope.own(
-                        library.input(values.clear(), weights.deviceOnlyType.apply(vector), vector.length()));
+                        library.toDevice(values.clear(), weights.deviceOnlyType.apply(vector), vector.length()));
             }
         } catch (IOException | RuntimeException e) {
             weights.close();
@@ -127,7 +127,7 @@ public final class DeviceVectors implements AutoCloseable {
     }
 
     /**
-     * Whether these are the vectors of a LoRA adapter. Adapter weights require a call to {@link #adapt} before the
+     * Whether these are the vectors of a LoRA adapter. Adapter weights require a call to {@link #attachToBase} before the
      * first forward pass.
      */
     public boolean isAdapter() {
@@ -135,8 +135,8 @@ public final class DeviceVectors implements AutoCloseable {
     }
 
     /** Attaches this adapter to the loaded weights of its base model. The caller keeps ownership of them. */
-    public void adapt(DeviceVectors frozen) {
-        this.base = frozen;
+    public void attachToBase(DeviceVectors baseWeights) {
+        this.base = baseWeights;
     }
 
     /** Returns the base model's weights, without the adapter. */
@@ -167,7 +167,7 @@ public final class DeviceVectors implements AutoCloseable {
         for (FlatVector vector : vectors(section)) {
             int v = vector.ordinal();
             if (vectors[v] == null) {
-                vectors[v] = scope.own(library.input(host.bytes(v), host.dtype(v), vector.length()));
+                vectors[v] = scope.own(library.toDevice(host.bytes(v), host.dtype(v), vector.length()));
                 continue;
             }
             try (DeviceTensor view = hostView(vector, host)) {
@@ -184,13 +184,13 @@ public final class DeviceVectors implements AutoCloseable {
         }
     }
 
-    /** Copies a section into {@code to}. Does nothing if the tensors are views of {@code to}. */
-    public void store(int section, FlatVectors to) {
-        if (shared && to == host) {
+    /** Copies a section into {@code destination}. Does nothing if the tensors are views of {@code destination}. */
+    public void store(int section, FlatVectors destination) {
+        if (shared && destination == host) {
             return;
         }
         for (FlatVector vector : vectors(section)) {
-            try (DeviceTensor view = hostView(vector, to)) {
+            try (DeviceTensor view = hostView(vector, destination)) {
                 library.kernel("copy_into").run(view, vectors[vector.ordinal()]);
             }
         }
@@ -255,7 +255,7 @@ public final class DeviceVectors implements AutoCloseable {
                 .toList());
     }
 
-    DeviceTensor finalGain() {
+    DeviceTensor finalNormWeight() {
         return fp32(table.sections() - 1);
     }
 

@@ -16,7 +16,7 @@ import org.steelworks.gpu.tensor.Placement;
  * adapters are merged first.
  */
 public final class EvaluationKernels {
-    private static final List<String> ALWAYS = List.of(
+    private static final List<String> COMMON_KERNELS = List.of(
             "attention_forward",
             "copy_into",
             "copy_like",
@@ -42,7 +42,7 @@ public final class EvaluationKernels {
 
     /** The kernels that Java calls, by name. */
     static List<String> of(ModelSpec model) {
-        List<String> kernels = new ArrayList<>(ALWAYS);
+        List<String> kernels = new ArrayList<>(COMMON_KERNELS);
         kernels.addAll(
                 DecoderLayer.dense(model)
                         ? List.of("dense_forward")

@@ -55,7 +55,7 @@ final class Head {
     record ObjectiveResult(TokenObjective.LossGradients loss, DeviceTensor gradient) {}
 
     private final DeviceMemory memory;
-    private final WeightCast narrowing;
+    private final WeightCast weightCast;
     private final DeviceTensor dims;
     private final DeviceTensor eps;
     private final DeviceTensor narrow;
@@ -63,20 +63,20 @@ final class Head {
     private final Kernel norm;
     private final int chunkRows;
 
-    private record CachedLmHead(DeviceVectors weights, RowBlocks vocabulary, TensorScope scope) {}
+    private record CachedLmHead(DeviceVectors weights, RowBlocks lmHead, TensorScope scope) {}
 
     /** Null unless {@link #cacheLmHead} is in effect. */
     private CachedLmHead cached;
 
     Head(
             KernelLibrary library,
-            WeightCast narrowing,
+            WeightCast weightCast,
             ModelSpec spec,
             DeviceTensor dims,
             DeviceTensor eps,
             DeviceTensor narrow) {
         this.library = library;
-        this.narrowing = narrowing;
+        this.weightCast = weightCast;
         this.memory = library.memory();
         this.dims = dims;
         this.eps = eps;
@@ -114,58 +114,58 @@ final class Head {
     /** Returns the LM head matrix prepared for matmuls. {@code scope} owns it unless it is cached. */
     private RowBlocks lmHead(DeviceVectors weights, TensorScope scope) {
         if (isCached(weights)) {
-            return cached.vocabulary;
+            return cached.lmHead;
         }
         Kernel prepare = library.kernel("head_weights");
         return new RowBlocks(weights.lmHead().blocks().stream()
-                .map(block -> scope.own(prepare.call(narrowing.cast(block, scope), dims)))
+                .map(block -> scope.own(prepare.call(weightCast.cast(block, scope), dims)))
                 .toList());
     }
 
     /** The gradient buffers of the head's parameters. */
-    private record Sums(RowBlocks lmHead, DeviceTensor finalGain) {}
+    private record Sums(RowBlocks lmHead, DeviceTensor finalNormWeight) {}
 
     /** Selects the gradient buffers. Frozen parameters get an empty tensor, for which the kernels skip the gradient. */
-    private Sums sums(DeviceVectors all, RowBlocks lmHead, TensorScope scope) {
-        if (!all.isAdapter()) {
-            return new Sums(all.lmHead(), all.finalGain());
+    private Sums gradBuffers(DeviceVectors modelGradients, RowBlocks lmHead, TensorScope scope) {
+        if (!modelGradients.isAdapter()) {
+            return new Sums(modelGradients.lmHead(), modelGradients.finalNormWeight());
         }
-        DeviceTensor frozen = scope.own(memory.zeros(0));
-        return new Sums(new RowBlocks(Collections.nCopies(lmHead.blocks().size(), frozen)), frozen);
+        DeviceTensor emptyGradient = scope.own(memory.zeros(0));
+        return new Sums(new RowBlocks(Collections.nCopies(lmHead.blocks().size(), emptyGradient)), emptyGradient);
     }
 
     /**
      * Computes the loss and the input gradient, and writes the gradients of the LM head and final norm.
      *
-     * @param rowFactor the upstream gradient of the loss sum
+     * @param lossScale the upstream gradient of the loss sum
      */
-    Result forwardBackward(Pass pass, double rowFactor, DeviceVectors target, boolean accumulate) {
+    Result forwardBackward(Pass pass, double lossScale, DeviceVectors target, boolean accumulate) {
         try (TensorScope scope = new TensorScope()) {
-            DeviceTensor gain = pass.weights.finalGain();
-            List<DeviceTensor> normed = norm.callAll(scope, pass.h, gain, eps);
-            DeviceTensor x = normed.get(0);
+            DeviceTensor normWeight = pass.weights.finalNormWeight();
+            List<DeviceTensor> normed = norm.callAll(scope, pass.h, normWeight, eps);
+            DeviceTensor normedHidden = normed.get(0);
             DeviceTensor gradient =
-                    scope.own(library.kernel("head_gradient_rows").call(x));
-            DeviceTensor sum = scope.own(library.kernel("zero_sum").call(x));
-            DeviceTensor factors = scope.own(factors(pass.loss, rowFactor));
+                    scope.own(library.kernel("head_gradient_rows").call(normedHidden));
+            DeviceTensor sum = scope.own(library.kernel("zero_sum").call(normedHidden));
+            DeviceTensor lossParameters = scope.own(lossParameters(pass.loss, lossScale));
             RowBlocks lmHead = lmHead(pass.weights, scope);
-            Sums sums = sums(target, lmHead, scope);
-            Kernel chunk = library.kernel("head_chunk");
+            Sums gradBuffers = gradBuffers(target, lmHead, scope);
+            Kernel chunkKernel = library.kernel("head_chunk");
             Chunks chunks = new Chunks(pass.positions(), pass.loss.ignoreIndex(), accumulate);
-            run(chunks, pass.cancellation, rows -> chunk.callWith(
-                            lmHead.moreWith(sums.lmHead()),
-                            x,
+            forEachChunk(chunks, pass.cancellation, rows -> chunkKernel.callWithList(
+                            lmHead.remainingBlocksWith(gradBuffers.lmHead()),
+                            normedHidden,
                             lmHead.first(),
                             pass.targets,
                             gradient,
-                            sums.lmHead().first(),
+                            gradBuffers.lmHead().first(),
                             sum,
                             rows,
-                            factors,
+                            lossParameters,
                             narrow)
                     .close());
             DeviceTensor inputGradient = library.kernel("head_norm_backward")
-                    .call(gradient, pass.h, normed.get(1), gain, sums.finalGain(), library.mode(accumulate));
+                    .call(gradient, pass.h, normed.get(1), normWeight, gradBuffers.finalNormWeight(), library.gradientMode(accumulate));
             return new Result(HostCopy.scalar(library, sum), inputGradient);
         }
     }
@@ -174,17 +174,17 @@ final class Head {
      * Like {@link #forwardBackward}, but skips prompt and padding positions. The batch must have at least one target.
      */
     Result forwardBackwardOnTargets(
-            Pass pass, MicroBatch batch, double rowFactor, DeviceVectors sums, boolean accumulate) {
+            Pass pass, MicroBatch batch, double lossScale, DeviceVectors gradBuffers, boolean accumulate) {
         MicroBatch row = targetRow(batch);
         try (TensorScope scope = new TensorScope()) {
             Gathered gathered = gather(pass, row, scope);
-            Result result = forwardBackward(gathered.pass, rowFactor, sums, accumulate);
+            Result result = forwardBackward(gathered.pass, lossScale, gradBuffers, accumulate);
             return new Result(result.lossSum(), scatter(scope.own(result.gradient()), gathered, pass));
         }
     }
 
     private static MicroBatch targetRow(MicroBatch batch) {
-        return TargetTokens.of(batch, IntStream.range(0, batch.positions()).toArray())
+        return TargetTokens.of(batch, IntStream.range(0, batch.tokenCount()).toArray())
                 .row();
     }
 
@@ -195,28 +195,28 @@ final class Head {
         }
     }
 
-    /** Like {@link #weighted}, but computes logits only at positions with a target. */
-    ObjectiveResult weightedOnTargets(
+    /** Like {@link #objectiveForwardBackward}, but computes logits only at positions with a target. */
+    ObjectiveResult objectiveForwardBackwardOnTargets(
             Pass pass,
             TargetTokens targetTokens,
             TokenObjective objective,
-            double factor,
-            DeviceVectors sums,
+            double gradientScale,
+            DeviceVectors gradBuffers,
             boolean accumulate) {
         MicroBatch row = targetTokens.row();
         try (TensorScope scope = new TensorScope()) {
             Gathered gathered = gather(pass, row, scope);
             ObjectiveResult result =
-                    weighted(gathered.pass, row, targetTokens.onRow(objective), factor, sums, accumulate);
+                    objectiveForwardBackward(gathered.pass, row, targetTokens.adaptToGatheredRow(objective), gradientScale, gradBuffers, accumulate);
             return new ObjectiveResult(result.loss(), scatter(scope.own(result.gradient()), gathered, pass));
         }
     }
 
     /** Like {@link #tokenScores(Pass, MicroBatch, boolean)}, but computes logits only at positions with a target. */
-    TokenObjective.TokenScores tokenScoresOnTargets(Pass pass, TargetTokens targetTokens, boolean entropy) {
+    TokenObjective.TokenScores tokenScoresOnTargets(Pass pass, TargetTokens targetTokens, boolean needsEntropy) {
         MicroBatch row = targetTokens.row();
         try (TensorScope scope = new TensorScope()) {
-            return targetTokens.scatter(tokenScores(gather(pass, row, scope).pass, row, entropy));
+            return targetTokens.scatter(tokenScores(gather(pass, row, scope).pass, row, needsEntropy));
         }
     }
 
@@ -225,10 +225,10 @@ final class Head {
 
     /** @param row see {@link TargetTokens#row} */
     private Gathered gather(Pass pass, MicroBatch row, TensorScope scope) {
-        DeviceTensor index = scope.own(library.input(row.ids(), DType.I64, row.length()));
-        DeviceTensor h = scope.own(library.kernel("take_rows").call(pass.h, index));
-        DeviceTensor targets = scope.own(library.input(row.targets(), DType.I64, 1, row.length()));
-        return new Gathered(new Pass(pass.weights, h, targets, pass.loss, pass.cancellation), index);
+        DeviceTensor index = scope.own(library.toDevice(row.ids(), DType.I64, row.length()));
+        DeviceTensor hidden = scope.own(library.kernel("take_rows").call(pass.h, index));
+        DeviceTensor targets = scope.own(library.toDevice(row.targets(), DType.I64, 1, row.length()));
+        return new Gathered(new Pass(pass.weights, hidden, targets, pass.loss, pass.cancellation), index);
     }
 
     private DeviceTensor scatter(DeviceTensor gradient, Gathered gathered, Pass fullPass) {
@@ -238,70 +238,70 @@ final class Head {
     /**
      * Computes a {@link TokenObjective} and the input gradient, and writes the gradients of the LM head and final norm.
      *
-     * @param factor scales the gradient
+     * @param gradientScale scales the gradient
      */
-    ObjectiveResult weighted(
+    ObjectiveResult objectiveForwardBackward(
             Pass pass,
             MicroBatch batch,
             TokenObjective objective,
-            double factor,
+            double gradientScale,
             DeviceVectors target,
             boolean accumulate) {
         try (TensorScope scope = new TensorScope()) {
-            DeviceTensor gain = pass.weights.finalGain();
-            List<DeviceTensor> normed = norm.callAll(scope, pass.h, gain, eps);
-            DeviceTensor x = normed.get(0);
+            DeviceTensor normWeight = pass.weights.finalNormWeight();
+            List<DeviceTensor> normed = norm.callAll(scope, pass.h, normWeight, eps);
+            DeviceTensor normedHidden = normed.get(0);
             RowBlocks lmHead = lmHead(pass.weights, scope);
-            boolean entropy = objective.needsEntropy();
+            boolean needsEntropy = objective.needsEntropy();
             TokenObjective.LossGradients objectiveResult =
-                    objective.evaluate(tokenScores(pass, batch, x, lmHead, entropy));
+                    objective.evaluate(tokenScores(pass, batch, normedHidden, lmHead, needsEntropy));
             DeviceTensor gradient =
-                    scope.own(library.kernel("head_gradient_rows").call(x));
+                    scope.own(library.kernel("head_gradient_rows").call(normedHidden));
             ByteBuffer weights = AlignedBuffers.allocate(DType.F32, 2L * pass.positions());
             for (int i = 0; i < pass.positions(); i++) {
-                weights.putFloat((float) (factor * objectiveResult.logProbGradients()[i]));
-                weights.putFloat((float) (factor * objectiveResult.entropies()[i]));
+                weights.putFloat((float) (gradientScale * objectiveResult.logProbGradients()[i]));
+                weights.putFloat((float) (gradientScale * objectiveResult.entropies()[i]));
             }
-            DeviceTensor tokenWeights = scope.own(library.input(weights.flip(), DType.F32, pass.positions(), 2));
-            Sums sums = sums(target, lmHead, scope);
-            Kernel chunk = library.kernel("head_weighted");
-            run(
-                    new Chunks(pass.positions(), pass.loss.ignoreIndex(), accumulate, entropy),
+            DeviceTensor tokenWeights = scope.own(library.toDevice(weights.flip(), DType.F32, pass.positions(), 2));
+            Sums gradBuffers = gradBuffers(target, lmHead, scope);
+            Kernel chunkKernel = library.kernel("head_weighted");
+            forEachChunk(
+                    new Chunks(pass.positions(), pass.loss.ignoreIndex(), accumulate, needsEntropy),
                     pass.cancellation,
-                    rows -> chunk.callWith(
-                                    lmHead.moreWith(sums.lmHead()),
-                                    x,
+                    rows -> chunkKernel.callWithList(
+                                    lmHead.remainingBlocksWith(gradBuffers.lmHead()),
+                                    normedHidden,
                                     lmHead.first(),
                                     pass.targets,
                                     tokenWeights,
                                     gradient,
-                                    sums.lmHead().first(),
+                                    gradBuffers.lmHead().first(),
                                     rows,
                                     narrow)
                             .close());
             DeviceTensor inputGradient = library.kernel("head_norm_backward")
-                    .call(gradient, pass.h, normed.get(1), gain, sums.finalGain(), library.mode(accumulate));
+                    .call(gradient, pass.h, normed.get(1), normWeight, gradBuffers.finalNormWeight(), library.gradientMode(accumulate));
             return new ObjectiveResult(objectiveResult, inputGradient);
         }
     }
 
     /** Computes the targets' log-probabilities, and optionally the entropies, and copies them to the host. */
-    TokenObjective.TokenScores tokenScores(Pass pass, MicroBatch batch, boolean entropy) {
+    TokenObjective.TokenScores tokenScores(Pass pass, MicroBatch batch, boolean needsEntropy) {
         try (TensorScope scope = new TensorScope()) {
-            return tokenScores(pass, batch, normed(pass.h, pass.weights, scope), lmHead(pass.weights, scope), entropy);
+            return tokenScores(pass, batch, normed(pass.h, pass.weights, scope), lmHead(pass.weights, scope), needsEntropy);
         }
     }
 
     private TokenObjective.TokenScores tokenScores(
-            Pass pass, MicroBatch batch, DeviceTensor x, RowBlocks lmHead, boolean entropy) {
+            Pass pass, MicroBatch batch, DeviceTensor normedHidden, RowBlocks lmHead, boolean needsEntropy) {
         int positions = pass.positions();
         float[] interleaved;
         try (DeviceTensor tokenScores = memory.zeros(positions, 2)) {
-            Kernel chunk = library.kernel("head_seen");
-            run(
-                    new Chunks(positions, pass.loss.ignoreIndex(), true, entropy),
+            Kernel chunkKernel = library.kernel("head_seen");
+            forEachChunk(
+                    new Chunks(positions, pass.loss.ignoreIndex(), true, needsEntropy),
                     pass.cancellation,
-                    rows -> chunk.callWith(lmHead.more(), x, lmHead.first(), pass.targets, tokenScores, rows, narrow)
+                    rows -> chunkKernel.callWithList(lmHead.remainingBlocks(), normedHidden, lmHead.first(), pass.targets, tokenScores, rows, narrow)
                             .close());
             interleaved = HostCopy.floats(library, tokenScores);
         }
@@ -319,26 +319,26 @@ final class Head {
     /** Loss sum over the targets without gradients. */
     double lossSum(Pass pass) {
         try (TensorScope scope = new TensorScope()) {
-            DeviceTensor x = normed(pass.h, pass.weights, scope);
-            DeviceTensor sum = scope.own(library.kernel("zero_sum").call(x));
-            DeviceTensor factors = scope.own(factors(pass.loss, 1));
+            DeviceTensor normedHidden = normed(pass.h, pass.weights, scope);
+            DeviceTensor sum = scope.own(library.kernel("zero_sum").call(normedHidden));
+            DeviceTensor lossParameters = scope.own(lossParameters(pass.loss, 1));
             RowBlocks lmHead = lmHead(pass.weights, scope);
-            Kernel chunk = library.kernel("head_loss");
-            run(new Chunks(pass.positions(), pass.loss.ignoreIndex(), true), pass.cancellation, rows -> chunk.callWith(
-                            lmHead.more(), x, lmHead.first(), pass.targets, sum, rows, factors, narrow)
+            Kernel chunkKernel = library.kernel("head_loss");
+            forEachChunk(new Chunks(pass.positions(), pass.loss.ignoreIndex(), true), pass.cancellation, rows -> chunkKernel.callWithList(
+                            lmHead.remainingBlocks(), normedHidden, lmHead.first(), pass.targets, sum, rows, lossParameters, narrow)
                     .close());
             return HostCopy.scalar(library, sum);
         }
     }
 
-    /** Writes the logits of all rows of {@code h} into {@code logits} [rows, vocabulary]. */
-    void logits(DeviceVectors weights, DeviceTensor h, DeviceTensor logits, Cancellation cancellation) {
+    /** Writes the logits of all rows of {@code hidden} into {@code logits} [rows, vocabulary]. */
+    void logits(DeviceVectors weights, DeviceTensor hidden, DeviceTensor logits, Cancellation cancellation) {
         try (TensorScope scope = new TensorScope()) {
-            DeviceTensor x = normed(h, weights, scope);
+            DeviceTensor normedHidden = normed(hidden, weights, scope);
             RowBlocks lmHead = lmHead(weights, scope);
-            Kernel chunk = library.kernel("head_logits");
-            run(new Chunks((int) logits.shape()[0], 0, true), cancellation, rows -> chunk.callWith(
-                            lmHead.more(), x, lmHead.first(), logits, rows, narrow)
+            Kernel chunkKernel = library.kernel("head_logits");
+            forEachChunk(new Chunks((int) logits.shape()[0], 0, true), cancellation, rows -> chunkKernel.callWithList(
+                            lmHead.remainingBlocks(), normedHidden, lmHead.first(), logits, rows, narrow)
                     .close());
         }
     }
@@ -346,55 +346,55 @@ final class Head {
     /** Writes the log-probability of each row's target into {@code logProbs} [rows]. */
     void logProbs(
             DeviceVectors weights,
-            DeviceTensor h,
+            DeviceTensor hidden,
             DeviceTensor targets,
             DeviceTensor logProbs,
             Cancellation cancellation) {
         try (TensorScope scope = new TensorScope()) {
-            DeviceTensor x = normed(h, weights, scope);
+            DeviceTensor normedHidden = normed(hidden, weights, scope);
             RowBlocks lmHead = lmHead(weights, scope);
-            Kernel chunk = library.kernel("head_log_probs");
-            run(new Chunks((int) logProbs.shape()[0], 0, true), cancellation, rows -> chunk.callWith(
-                            lmHead.more(), x, lmHead.first(), targets, logProbs, rows, narrow)
+            Kernel chunkKernel = library.kernel("head_log_probs");
+            forEachChunk(new Chunks((int) logProbs.shape()[0], 0, true), cancellation, rows -> chunkKernel.callWithList(
+                            lmHead.remainingBlocks(), normedHidden, lmHead.first(), targets, logProbs, rows, narrow)
                     .close());
         }
     }
 
-    /** Returns the result of {@link SteelDecoder#alternatives}, flattened in row-major order. */
-    float[] alternatives(DeviceVectors weights, DeviceTensor before, DeviceTensor h, DeviceTensor targets, int count) {
+    /** Returns the result of {@link SteelDecoder#topLogProbs}, flattened in row-major order. */
+    float[] alternatives(DeviceVectors weights, DeviceTensor before, DeviceTensor hidden, DeviceTensor targets, int count) {
         try (TensorScope scope = new TensorScope()) {
             RowBlocks lmHead = lmHead(weights, scope);
             DeviceTensor topK = scope.own(memory.integers(count));
             DeviceTensor result = scope.own(library.kernel("head_alternatives")
-                    .callWith(
-                            lmHead.more(), before, h, weights.finalGain(), lmHead.first(), targets, topK, narrow, eps));
+                    .callWithList(
+                            lmHead.remainingBlocks(), before, hidden, weights.finalNormWeight(), lmHead.first(), targets, topK, narrow, eps));
             return HostCopy.floats(library, result);
         }
     }
 
-    private DeviceTensor normed(DeviceTensor h, DeviceVectors weights, TensorScope scope) {
-        return norm.callAll(scope, h, weights.finalGain(), eps).get(0);
+    private DeviceTensor normed(DeviceTensor hidden, DeviceVectors weights, TensorScope scope) {
+        return norm.callAll(scope, hidden, weights.finalNormWeight(), eps).get(0);
     }
 
-    private DeviceTensor factors(CausalLmLoss loss, double rowFactor) {
-        return memory.doubles(rowFactor, loss.labelSmoothing(), loss.zLoss(), loss.logitScale());
+    private DeviceTensor lossParameters(CausalLmLoss loss, double lossScale) {
+        return memory.doubles(lossScale, loss.labelSmoothing(), loss.zLoss(), loss.logitScale());
     }
 
     /**
      * The parameters of a chunked loop. The first chunk overwrites the LM head's gradient unless {@code accumulate} is set.
      */
-    private record Chunks(int positions, int ignoreIndex, boolean accumulate, boolean entropy) {
+    private record Chunks(int positions, int ignoreIndex, boolean accumulate, boolean needsEntropy) {
         Chunks(int positions, int ignoreIndex, boolean accumulate) {
             this(positions, ignoreIndex, accumulate, false);
         }
     }
 
-    private void run(Chunks chunks, Cancellation cancellation, Consumer<DeviceTensor> body) {
+    private void forEachChunk(Chunks chunks, Cancellation cancellation, Consumer<DeviceTensor> body) {
         for (int first = 0; first < chunks.positions; first += chunkRows) {
             cancellation.check("row " + first + " of the head");
             int end = Math.min(chunks.positions, first + chunkRows);
             int mode = chunks.accumulate || first > 0 ? 1 : 0;
-            try (DeviceTensor rows = memory.integers(first, end, chunks.ignoreIndex, mode, chunks.entropy ? 1 : 0)) {
+            try (DeviceTensor rows = memory.integers(first, end, chunks.ignoreIndex, mode, chunks.needsEntropy ? 1 : 0)) {
                 body.accept(rows);
             }
         }

@@ -20,9 +20,9 @@ final class KernelLayout {
      * Builds the kernels' {@code layout} argument. Kernels of earlier builds read it too, so new values must be
      * appended.
      *
-     * @param widened whether bf16 matmuls are computed in fp32
+     * @param upcastToFp32 whether bf16 matmuls are computed in fp32
      */
-    static long[] dims(ParameterTable table, boolean widened, Arithmetic arithmetic) {
+    static long[] dims(ParameterTable table, boolean upcastToFp32, Arithmetic arithmetic) {
         ModelSpec spec = table.spec();
         LongStream sizes = LongStream.of(
                 spec.hiddenSize(),
@@ -31,9 +31,9 @@ final class KernelLayout {
                 spec.feedForward().innerSize(),
                 spec.feedForward().experts(),
                 spec.feedForward().slotsPerExpert(),
-                mixture(spec.feedForward().kind()),
+                moeKindCode(spec.feedForward().kind()),
                 spec.feedForward().mlp() == MlpKind.SENET ? 1 : 0,
-                widened ? 1 : 0,
+                upcastToFp32 ? 1 : 0,
                 spec.attention().headSize());
         LongStream parts = Arrays.stream(LayerPart.values()).mapToLong(table::length);
         return LongStream.concat(LongStream.concat(sizes, parts), LongStream.of(arithmetic.readsCacheInPlace() ? 1 : 0))
@@ -46,18 +46,18 @@ final class KernelLayout {
         int[] partOfA = {0, 0, 0, 1, 2, 2, 3};
         int firstB = 4;
         long[] sizes = new long[firstB + partOfA.length];
-        List<String> names = LoraSpec.adaptable(table.spec());
+        List<String> names = LoraSpec.supportedModules(table.spec());
         for (int i = 0; i < names.size(); i++) {
             String module = LoraSpec.module(layer, names.get(i));
             if (table.spec().lora().adapts(module)) {
-                sizes[partOfA[i]] += table.find(module + LoraAdapter.A).length();
-                sizes[firstB + i] = table.find(module + LoraAdapter.B).length();
+                sizes[partOfA[i]] += table.find(module + LoraAdapter.A_SUFFIX).length();
+                sizes[firstB + i] = table.find(module + LoraAdapter.B_SUFFIX).length();
             }
         }
         return sizes;
     }
 
-    private static int mixture(FeedForwardKind kind) {
+    private static int moeKindCode(FeedForwardKind kind) {
         return switch (kind) {
             case RAW -> 0;
             case SOFTMOE_V1 -> 1;

@@ -21,7 +21,7 @@ public final class KvCache implements AutoCloseable {
         return length;
     }
 
-    void grow(int positions) {
+    void advance(int positions) {
         length += positions;
     }
 
@@ -31,7 +31,7 @@ public final class KvCache implements AutoCloseable {
      */
     public void truncate(int end) {
         length = Math.min(length, end);
-        if (store.reclaims()) {
+        if (store.reusesFreedPositions()) {
             capacity = Math.min(capacity, end);
         }
     }

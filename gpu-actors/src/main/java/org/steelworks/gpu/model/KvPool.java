@@ -28,7 +28,7 @@ final class KvPool implements KvStore {
     private final DecodingPlan plan;
     private final AttentionSpec attention;
     private final Runnable onEmpty;
-    private final Map<KvCache, Integer> starts = new HashMap<>();
+    private final Map<KvCache, Integer> offsets = new HashMap<>();
     private final List<DeviceTensor> layers = new ArrayList<>();
     /** The capacity of each layer's tensor, in positions. */
     private int size;
@@ -50,7 +50,7 @@ final class KvPool implements KvStore {
             }
         }
         KvCache cache = new KvCache(this, capacity);
-        starts.put(cache, findGap(capacity).orElseThrow());
+        offsets.put(cache, findGap(capacity).orElseThrow());
         return cache;
     }
 
@@ -63,47 +63,47 @@ final class KvPool implements KvStore {
     }
 
     @Override
-    public boolean reclaims() {
+    public boolean reusesFreedPositions() {
         return true;
     }
 
-    private List<KvCache> inOrder() {
-        return starts.keySet().stream()
-                .sorted(Comparator.comparing(starts::get))
+    private List<KvCache> cachesByOffset() {
+        return offsets.keySet().stream()
+                .sorted(Comparator.comparing(offsets::get))
                 .toList();
     }
 
     /** Returns the start of the first free range with at least the given length. */
     private OptionalInt findGap(int positions) {
-        int free = 0;
-        for (KvCache cache : inOrder()) {
-            if (starts.get(cache) - free >= positions) {
+        int nextFree = 0;
+        for (KvCache cache : cachesByOffset()) {
+            if (offsets.get(cache) - nextFree >= positions) {
                 break;
             }
-            free = starts.get(cache) + cache.capacity();
+            nextFree = offsets.get(cache) + cache.capacity();
         }
-        return size - free >= positions ? OptionalInt.of(free) : OptionalInt.empty();
+        return size - nextFree >= positions ? OptionalInt.of(nextFree) : OptionalInt.empty();
     }
 
     /** Moves all caches to the front, and returns the first free position. */
     private int compact() {
-        Map<KvCache, Integer> moved = new HashMap<>();
-        LongStream.Builder out = LongStream.builder();
-        LongStream.Builder back = LongStream.builder();
-        int free = 0;
+        Map<KvCache, Integer> newOffsets = new HashMap<>();
+        LongStream.Builder toStageRanges = LongStream.builder();
+        LongStream.Builder fromStageRanges = LongStream.builder();
+        int nextFree = 0;
         int staged = 0;
-        for (KvCache cache : inOrder()) {
-            if (starts.get(cache) != free && cache.length() > 0) {
-                out.add(staged).add(starts.get(cache)).add(cache.length());
-                back.add(free).add(staged).add(cache.length());
+        for (KvCache cache : cachesByOffset()) {
+            if (offsets.get(cache) != nextFree && cache.length() > 0) {
+                toStageRanges.add(staged).add(offsets.get(cache)).add(cache.length());
+                fromStageRanges.add(nextFree).add(staged).add(cache.length());
                 staged += cache.length();
             }
-            moved.put(cache, free);
-            free += cache.capacity();
+            newOffsets.put(cache, nextFree);
+            nextFree += cache.capacity();
         }
         if (staged > 0) {
-            long[] toStage = out.build().toArray();
-            long[] fromStage = back.build().toArray();
+            long[] toStage = toStageRanges.build().toArray();
+            long[] fromStage = fromStageRanges.build().toArray();
             // A cache's old and new ranges may overlap.
             try (DeviceTensor stage = allocate(staged)) {
                 for (DeviceTensor layer : layers) {
@@ -112,36 +112,36 @@ final class KvPool implements KvStore {
                 }
             }
         }
-        starts.putAll(moved);
-        return free;
+        offsets.putAll(newOffsets);
+        return nextFree;
     }
 
     /** Grows the pool. If memory runs out, the pool keeps its size and its caches. */
     private void grow(long positions) {
         int newSize = Math.toIntExact(positions);
-        int grown = 0;
+        int grownLayers = 0;
         try {
-            for (; grown < plan.model().layers(); grown++) {
+            for (; grownLayers < plan.model().layers(); grownLayers++) {
                 if (size == 0) {
                     layers.add(allocate(newSize));
                 } else {
-                    resize(grown, newSize);
+                    resize(grownLayers, newSize);
                 }
             }
         } catch (RuntimeException e) {
-            undoGrowth(grown, e);
+            undoGrowth(grownLayers, e);
             throw e;
         }
         size = newSize;
     }
 
-    private void undoGrowth(int grown, RuntimeException cause) {
+    private void undoGrowth(int grownLayers, RuntimeException cause) {
         if (size == 0) {
             release();
             return;
         }
         try {
-            for (int layer = 0; layer < grown; layer++) {
+            for (int layer = 0; layer < grownLayers; layer++) {
                 resize(layer, size);
             }
         } catch (RuntimeException e) {
@@ -157,7 +157,7 @@ final class KvPool implements KvStore {
             layers.set(layer, scope.release(resized)).close();
         }
         // libtorch's caching allocator would keep the old block, which is too small to reuse for the next layer.
-        library.memory().releaseUnused();
+        library.memory().emptyCache();
     }
 
     private DeviceTensor allocate(int positions) {
@@ -176,8 +176,8 @@ final class KvPool implements KvStore {
 
     @Override
     public void copy(KvCache from, KvCache to, int first, int end) {
-        long target = starts.get(to);
-        long source = starts.get(from);
+        long target = offsets.get(to);
+        long source = offsets.get(from);
         layers.forEach(layer -> copyRanges(layer, layer, target + first, source + first, end - first));
     }
 
@@ -191,23 +191,23 @@ final class KvPool implements KvStore {
         int columns = rows + 1;
         ByteBuffer bounds = AlignedBuffers.allocate(DType.I32, 3L * columns);
         for (int row = 0; row < columns; row++) {
-            boolean idle = row >= caches.size();
-            KvCache cache = caches.get(idle ? 0 : row);
+            boolean isPadding = row >= caches.size();
+            KvCache cache = caches.get(isPadding ? 0 : row);
             bounds.asIntBuffer()
                     .put(row, row * queries)
-                    .put(columns + row, row == rows ? size : starts.get(cache))
-                    .put(2 * columns + row, idle ? 1 : cache.length() + tokens);
+                    .put(columns + row, row == rows ? size : offsets.get(cache))
+                    .put(2 * columns + row, isPadding ? 1 : cache.length() + tokens);
         }
-        DeviceTensor onDevice = scope.own(library.input(bounds, DType.I32, 3, columns));
-        long[] ends = caches.stream()
-                .mapToLong(cache -> (long) starts.get(cache) + cache.length())
+        DeviceTensor onDevice = scope.own(library.toDevice(bounds, DType.I32, 3, columns));
+        long[] writeOffsets = caches.stream()
+                .mapToLong(cache -> (long) offsets.get(cache) + cache.length())
                 .toArray();
-        return new Arguments(scope.own(library.memory().integers(ends)), layer -> List.of(layers.get(layer), onDevice));
+        return new Arguments(scope.own(library.memory().integers(writeOffsets)), layer -> List.of(layers.get(layer), onDevice));
     }
 
     @Override
     public void free(KvCache cache) {
-        if (starts.remove(cache) != null && starts.isEmpty()) {
+        if (offsets.remove(cache) != null && offsets.isEmpty()) {
             release();
             onEmpty.run();
         }

@@ -10,10 +10,10 @@ interface KvStore {
     /**
      * The KV cache inputs of the {@code layer_cached} kernel.
      *
-     * @param pasts describes the positions already cached for each sequence
+     * @param pastPositions describes the positions already cached for each sequence
      * @param caches maps a layer index to its key and value tensors
      */
-    record Arguments(DeviceTensor pasts, IntFunction<List<DeviceTensor>> caches) {}
+    record Arguments(DeviceTensor pastPositions, IntFunction<List<DeviceTensor>> caches) {}
 
     KvCache open(int capacity);
 
@@ -21,7 +21,7 @@ interface KvStore {
     default void reserve(long positions) {}
 
     /** Whether memory for positions released by one cache can be reused by other caches. */
-    boolean reclaims();
+    boolean reusesFreedPositions();
 
     /** Copies the keys and values at positions {@code [first, end)}. */
     void copy(KvCache from, KvCache to, int first, int end);

@@ -14,34 +14,34 @@ interface Layer {
         DeviceTensor out();
 
         /**
-         * Runs the backward pass. Writes the parameter gradients to {@code sums}, or adds them if {@code accumulate} is
+         * Runs the backward pass. Writes the parameter gradients to {@code parameterGradients}, or adds them if {@code accumulate} is
          * set. Returns the input gradient, which the caller owns.
          */
-        DeviceTensor backward(DeviceTensor gradient, DeviceVectors sums, boolean accumulate);
+        DeviceTensor backward(DeviceTensor gradOutput, DeviceVectors parameterGradients, boolean accumulate);
 
         @Override
         void close();
     }
 
     /** Runs the forward pass without saving activations. The caller owns the output. */
-    DeviceTensor infer(DeviceVectors weights, int section, DeviceTensor input, DecoderLayer.PositionInfo positions);
+    DeviceTensor forwardNoGrad(DeviceVectors weights, int section, DeviceTensor input, DecoderLayer.PositionInfo positions);
 
     /**
      * Runs the forward pass and saves its activations. The caller owns the trace, which takes ownership of
      * {@code input}.
      */
-    Trace trace(DeviceVectors weights, int section, DeviceTensor input, DecoderLayer.PositionInfo positions);
+    Trace forwardWithGrad(DeviceVectors weights, int section, DeviceTensor input, DecoderLayer.PositionInfo positions);
 
     /**
      * Runs the forward pass on new positions and appends their keys and values to the caches.
      *
-     * @param caches the cache tensors from {@link KvStore#arguments}, which also provides {@code pasts}
+     * @param caches the cache tensors from {@link KvStore#arguments}, which also provides {@code pastPositions}
      */
-    DeviceTensor extend(
+    DeviceTensor forwardWithCache(
             DeviceVectors weights,
             int section,
             DeviceTensor input,
             DecoderLayer.PositionInfo positions,
             List<DeviceTensor> caches,
-            DeviceTensor pasts);
+            DeviceTensor pastPositions);
 }

@@ -13,43 +13,43 @@ import org.steelworks.gpu.tensor.TensorScope;
  */
 final class LoraLayer implements Layer {
     private final KernelLibrary library;
-    private final WeightCast narrowing;
+    private final WeightCast weightCast;
     private final DeviceTensor dims;
     private final DeviceTensor eps;
     private final DeviceTensor scale;
 
     /** A placeholder for layers without an adapter. */
-    private final DeviceTensor empty;
+    private final DeviceTensor emptyAdapter;
 
     /** The sizes of each layer's adapter parts. */
-    private final List<DeviceTensor> sizes = new ArrayList<>();
+    private final List<DeviceTensor> adapterSizes = new ArrayList<>();
 
     /** @param constants owns the created tensors */
     LoraLayer(
             KernelLibrary library,
-            WeightCast narrowing,
+            WeightCast weightCast,
             ParameterTable table,
             DeviceTensor dims,
             DeviceTensor eps,
             TensorScope constants) {
         this.library = library;
-        this.narrowing = narrowing;
+        this.weightCast = weightCast;
         this.dims = dims;
         this.eps = eps;
         this.scale = constants.own(library.memory().doubles(table.spec().lora().scale()));
-        this.empty = constants.own(library.memory().zeros(0));
+        this.emptyAdapter = constants.own(library.memory().zeros(0));
         for (int layer = 0; layer < table.spec().layers(); layer++) {
-            sizes.add(constants.own(library.memory().integers(KernelLayout.adapterSizes(table, layer))));
+            adapterSizes.add(constants.own(library.memory().integers(KernelLayout.adapterSizes(table, layer))));
         }
     }
 
     @Override
-    public DeviceTensor infer(
+    public DeviceTensor forwardNoGrad(
             DeviceVectors weights, int section, DeviceTensor input, DecoderLayer.PositionInfo positions) {
         try (TensorScope scope = new TensorScope()) {
-            DeviceTensor matmul = narrowing.cast(weights.matmul(section), scope);
+            DeviceTensor matmulWeights = weightCast.cast(weights.matmul(section), scope);
             return scope.release(
-                    forward(scope, weights, section, matmul, input, positions).get(0));
+                    forward(scope, weights, section, matmulWeights, input, positions).get(0));
         }
     }
 
@@ -57,15 +57,15 @@ final class LoraLayer implements Layer {
             TensorScope scope,
             DeviceVectors weights,
             int section,
-            DeviceTensor matmul,
+            DeviceTensor matmulWeights,
             DeviceTensor input,
             DecoderLayer.PositionInfo positions) {
         List<DeviceTensor> arguments = new ArrayList<>(List.of(
                 input,
-                matmul,
+                matmulWeights,
                 weights.fp32(section),
                 adapter(weights, section),
-                sizes.get(section - 1),
+                adapterSizes.get(section - 1),
                 scale,
                 positions.cos(),
                 positions.sin(),
@@ -78,16 +78,16 @@ final class LoraLayer implements Layer {
     }
 
     private DeviceTensor adapter(DeviceVectors vectors, int section) {
-        return vectors.adapter(section).orElse(empty);
+        return vectors.adapter(section).orElse(emptyAdapter);
     }
 
     @Override
-    public Trace trace(DeviceVectors weights, int section, DeviceTensor input, DecoderLayer.PositionInfo positions) {
+    public Trace forwardWithGrad(DeviceVectors weights, int section, DeviceTensor input, DecoderLayer.PositionInfo positions) {
         TensorScope scope = new TensorScope();
         try {
             scope.own(input);
-            DeviceTensor matmul = narrowing.cast(weights.matmul(section), scope);
-            List<DeviceTensor> results = forward(scope, weights, section, matmul, input, positions);
+            DeviceTensor matmulWeights = weightCast.cast(weights.matmul(section), scope);
+            List<DeviceTensor> results = forward(scope, weights, section, matmulWeights, input, positions);
             DeviceTensor out = scope.release(results.get(0));
             List<DeviceTensor> saved = new ArrayList<>(results.subList(1, results.size()));
             if (positions.segments() != null) {
@@ -100,21 +100,21 @@ final class LoraLayer implements Layer {
                 }
 
                 @Override
-                public DeviceTensor backward(DeviceTensor gradient, DeviceVectors sums, boolean accumulate) {
+                public DeviceTensor backward(DeviceTensor gradOutput, DeviceVectors parameterGradients, boolean accumulate) {
                     return library.kernel("lora_backward")
-                            .callWith(
+                            .callWithList(
                                     saved,
-                                    gradient,
+                                    gradOutput,
                                     input,
-                                    matmul,
+                                    matmulWeights,
                                     weights.fp32(section),
                                     adapter(weights, section),
-                                    sizes.get(section - 1),
+                                    adapterSizes.get(section - 1),
                                     scale,
                                     positions.cos(),
                                     positions.sin(),
-                                    adapter(sums, section),
-                                    library.mode(accumulate),
+                                    adapter(parameterGradients, section),
+                                    library.gradientMode(accumulate),
                                     dims);
                 }
 
@@ -130,26 +130,26 @@ final class LoraLayer implements Layer {
     }
 
     @Override
-    public DeviceTensor extend(
+    public DeviceTensor forwardWithCache(
             DeviceVectors weights,
             int section,
             DeviceTensor input,
             DecoderLayer.PositionInfo positions,
             List<DeviceTensor> caches,
-            DeviceTensor pasts) {
+            DeviceTensor pastPositions) {
         try (TensorScope scope = new TensorScope()) {
             return library.kernel("lora_cached")
-                    .callWith(
+                    .callWithList(
                             caches,
                             input,
-                            narrowing.cast(weights.matmul(section), scope),
+                            weightCast.cast(weights.matmul(section), scope),
                             weights.fp32(section),
                             adapter(weights, section),
-                            sizes.get(section - 1),
+                            adapterSizes.get(section - 1),
                             scale,
                             positions.cos(),
                             positions.sin(),
-                            pasts,
+                            pastPositions,
                             dims,
                             eps);
         }

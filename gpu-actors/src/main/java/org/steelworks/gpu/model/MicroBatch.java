@@ -17,14 +17,14 @@ import org.steelworks.core.tensor.DType;
  * @param batch the number of sequences
  * @param length the sequence length
  * @param layout the example boundaries and padding of each row
- * @param group the number of consecutive rows that answer the same prompt, or 0 if rows are unrelated
+ * @param groupSize the number of consecutive rows that answer the same prompt, or 0 if rows are unrelated
  */
-public record MicroBatch(ByteBuffer ids, ByteBuffer targets, int batch, int length, RowLayout layout, int group) {
+public record MicroBatch(ByteBuffer ids, ByteBuffer targets, int batch, int length, RowLayout layout, int groupSize) {
     /** The target of a position that is masked out of the loss. */
     public static final int IGNORE_INDEX = -100;
 
     /** An ignore index that matches no target. */
-    public static final int NONE = -1;
+    public static final int NO_IGNORE_INDEX = -1;
 
     private static final int LENGTH_MULTIPLE = 8;
 
@@ -38,7 +38,7 @@ public record MicroBatch(ByteBuffer ids, ByteBuffer targets, int batch, int leng
 
     /** Creates a batch without packing or padding. */
     MicroBatch(ByteBuffer ids, ByteBuffer targets, int batch, int length) {
-        this(ids, targets, batch, length, RowLayout.whole(batch, length), 0);
+        this(ids, targets, batch, length, RowLayout.unpadded(batch, length), 0);
     }
 
     /**
@@ -111,16 +111,16 @@ public record MicroBatch(ByteBuffer ids, ByteBuffer targets, int batch, int leng
      * @param ends the position at which each row's padding starts
      */
     public MicroBatch padded(int... ends) {
-        return new MicroBatch(ids, targets, batch, length, RowLayout.padded(length, ends), group);
+        return new MicroBatch(ids, targets, batch, length, RowLayout.padded(length, ends), groupSize);
     }
 
     /** Packs the examples into one row without padding. Each example still attends only to itself. */
-    public MicroBatch joined() {
-        int[] unpadded = IntStream.range(0, positions())
+    public MicroBatch packIntoOneRow() {
+        int[] unpadded = IntStream.range(0, tokenCount())
                 .filter(index ->
                         index % length < layout.rows().get(index / length).end())
                 .toArray();
-        if (unpadded.length == 0 || unpadded.length == positions()) {
+        if (unpadded.length == 0 || unpadded.length == tokenCount()) {
             return this;
         }
         IntStream.Builder starts = IntStream.builder();
@@ -146,7 +146,7 @@ public record MicroBatch(ByteBuffer ids, ByteBuffer targets, int batch, int leng
      * Returns a copy in which each group of {@code size} consecutive rows holds completions of one prompt. A pass with
      * a {@code TokenObjective} can then compute the shared prompt once.
      */
-    public MicroBatch inGroups(int size) {
+    public MicroBatch withGroupSize(int size) {
         if (size < 1 || batch % size != 0) {
             throw new IllegalArgumentException(batch + " rows cannot be split into groups of " + size);
         }
@@ -164,14 +164,14 @@ public record MicroBatch(ByteBuffer ids, ByteBuffer targets, int batch, int leng
     }
 
     /** The total number of positions. */
-    int positions() {
+    int tokenCount() {
         return batch * length;
     }
 
     /** Counts the targets other than {@code ignoreIndex}. Throws if an id or target is outside the vocabulary. */
-    long checkedTargets(int vocabSize, int ignoreIndex) {
+    long validateAndCountTargets(int vocabSize, int ignoreIndex) {
         long count = 0;
-        for (int i = 0; i < positions(); i++) {
+        for (int i = 0; i < tokenCount(); i++) {
             long target = target(i);
             check("token id", id(i), i, vocabSize);
             if (target != ignoreIndex) {

@@ -42,12 +42,12 @@ final class Network implements AutoCloseable {
         this.dims = constants.own(memory.integers(
                 KernelLayout.dims(table.base(), !DeviceFacts.hasNativeBf16(memory.placement()), arithmetic)));
         DeviceTensor eps = constants.own(memory.doubles(spec.rmsNormEps()));
-        WeightCast narrowing = new WeightCast(library, precision);
+        WeightCast weightCast = new WeightCast(library, precision);
         this.rotary = new RotaryTable(library, spec);
-        this.plainLayer = new DecoderLayer(library, narrowing, spec, dims, eps);
-        this.loraLayer = spec.hasLora() ? new LoraLayer(library, narrowing, table, dims, eps, constants) : null;
+        this.plainLayer = new DecoderLayer(library, weightCast, spec, dims, eps);
+        this.loraLayer = spec.hasLora() ? new LoraLayer(library, weightCast, table, dims, eps, constants) : null;
         this.head = new Head(
-                library, narrowing, spec, dims, eps, constants.own(memory.integers(narrowing.mixed() ? 1 : 0)));
+                library, weightCast, spec, dims, eps, constants.own(memory.integers(weightCast.isMixedPrecision() ? 1 : 0)));
         this.embeddingForward = library.kernel("embedding_forward");
         this.embeddingBackward = library.kernel("embedding_backward");
     }
@@ -73,11 +73,11 @@ final class Network implements AutoCloseable {
     }
 
     DeviceTensor ids(MicroBatch batch, TensorScope scope) {
-        return scope.own(library.input(batch.ids(), DType.I64, batch.batch(), batch.length()));
+        return scope.own(library.toDevice(batch.ids(), DType.I64, batch.batch(), batch.length()));
     }
 
     DeviceTensor targets(MicroBatch batch, TensorScope scope) {
-        return scope.own(library.input(batch.targets(), DType.I64, batch.batch(), batch.length()));
+        return scope.own(library.toDevice(batch.targets(), DType.I64, batch.batch(), batch.length()));
     }
 
     /** Builds the positional inputs for a contiguous range of positions. */
@@ -102,14 +102,14 @@ final class Network implements AutoCloseable {
      */
     DecoderLayer.PositionInfo positionInfo(MicroBatch batch, TensorScope scope) {
         RowLayout layout = batch.layout();
-        boolean mixes = mixesPositions();
+        boolean nonCausal = mixesPositions();
         DecoderLayer.PositionInfo plain = positionInfo(0, batch.length(), scope);
-        if (!layout.packed() && !(mixes && layout.padded())) {
+        if (!layout.isPacked() && !(nonCausal && layout.padded())) {
             return plain;
         }
-        DeviceTensor segments = scope.own(memory.integers(layout.segments(mixes)));
-        return layout.packed()
-                ? positionInfoAt(batch.batch(), layout.positions(), segments, scope)
+        DeviceTensor segments = scope.own(memory.integers(layout.segments(nonCausal)));
+        return layout.isPacked()
+                ? positionInfoAt(batch.batch(), layout.positionIds(), segments, scope)
                 : new DecoderLayer.PositionInfo(plain.cos(), plain.sin(), segments);
     }
 
@@ -125,20 +125,20 @@ final class Network implements AutoCloseable {
      * Lays out a batch so that each group's shared prompt is computed once. Prompts are not shared if the model is not
      * causal or the rows are packed.
      */
-    Arranged arrange(MicroBatch batch, TensorScope scope) {
-        long targets = batch.checkedTargets(spec.vocabSize(), MicroBatch.IGNORE_INDEX);
-        if (!arithmetic.sharesPrompts() || batch.group() == 0 || targets == 0) {
+    Arranged prepareBatch(MicroBatch batch, TensorScope scope) {
+        long targets = batch.validateAndCountTargets(spec.vocabSize(), MicroBatch.IGNORE_INDEX);
+        if (!arithmetic.sharesPrompts() || batch.groupSize() == 0 || targets == 0) {
             return new Arranged(batch, positionInfo(batch, scope), null);
         }
-        if (mixesPositions() || batch.layout().packed()) {
-            int[] all = IntStream.range(0, batch.positions()).toArray();
+        if (mixesPositions() || batch.layout().isPacked()) {
+            int[] all = IntStream.range(0, batch.tokenCount()).toArray();
             return new Arranged(batch, positionInfo(batch, scope), TargetTokens.of(batch, all));
         }
         SharedPrompts shared = SharedPrompts.of(batch);
         return new Arranged(
                 shared.row(batch),
-                positionInfoAt(1, shared.positions(batch), scope.own(memory.integers(shared.segments())), scope),
-                TargetTokens.of(batch, shared.origins()));
+                positionInfoAt(1, shared.positionIds(batch), scope.own(memory.integers(shared.segments())), scope),
+                TargetTokens.of(batch, shared.sourceIndices()));
     }
 
     boolean skipsMaskedLogits() {
@@ -154,22 +154,22 @@ final class Network implements AutoCloseable {
 
     DeviceTensor embed(DeviceTensor ids, DeviceVectors weights, TensorScope scope) {
         RowBlocks rows = weights.embedding();
-        return scope.own(embeddingForward.callWith(rows.more(), ids, rows.first(), dims));
+        return scope.own(embeddingForward.callWithList(rows.remainingBlocks(), ids, rows.first(), dims));
     }
 
-    void embedBackward(DeviceTensor ids, DeviceTensor gradient, DeviceVectors sums, boolean accumulate) {
-        RowBlocks rows = sums.embedding();
+    void embedBackward(DeviceTensor ids, DeviceTensor gradient, DeviceVectors parameterGradients, boolean accumulate) {
+        RowBlocks rows = parameterGradients.embedding();
         embeddingBackward
-                .callWith(rows.more(), ids, gradient, rows.first(), dims, library.mode(accumulate))
+                .callWithList(rows.remainingBlocks(), ids, gradient, rows.first(), dims, library.gradientMode(accumulate))
                 .close();
     }
 
     /** Returns the last layer's hidden states, without saving activations for backward. */
-    DeviceTensor hidden(MicroBatch batch, DeviceVectors weights, TensorScope scope, Cancellation cancellation) {
-        return hidden(batch, positionInfo(batch, scope), weights, scope, cancellation);
+    DeviceTensor hiddenStates(MicroBatch batch, DeviceVectors weights, TensorScope scope, Cancellation cancellation) {
+        return hiddenStates(batch, positionInfo(batch, scope), weights, scope, cancellation);
     }
 
-    DeviceTensor hidden(
+    DeviceTensor hiddenStates(
             MicroBatch batch,
             DecoderLayer.PositionInfo positionInfo,
             DeviceVectors weights,
@@ -178,7 +178,7 @@ final class Network implements AutoCloseable {
         DeviceTensor h = embed(ids(batch, scope), weights, scope);
         for (int section = 1; section <= spec.layers(); section++) {
             cancellation.check("layer " + (section - 1));
-            DeviceTensor next = scope.own(layer(weights).infer(weights, section, h, positionInfo));
+            DeviceTensor next = scope.own(layer(weights).forwardNoGrad(weights, section, h, positionInfo));
             h.close();
             h = next;
         }

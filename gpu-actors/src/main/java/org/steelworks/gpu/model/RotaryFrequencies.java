@@ -36,10 +36,10 @@ public final class RotaryFrequencies {
     /** The weight of the unscaled frequency: a ramp over the number of rotations within the original context length. */
     private static float llama3Weight(RopeSpec rope, float frequency) {
         float wavelength = (float) (2 * Math.PI) / frequency;
-        float turns = rope.originalPositions() / wavelength;
-        return turns <= rope.slowTurns()
+        float rotations = rope.originalPositions() / wavelength;
+        return rotations <= rope.slowTurns()
                 ? 0
-                : Math.min(1, (turns - (float) rope.slowTurns()) / (float) (rope.fastTurns() - rope.slowTurns()));
+                : Math.min(1, (rotations - (float) rope.slowTurns()) / (float) (rope.fastTurns() - rope.slowTurns()));
     }
 
     /** The weight of the unscaled frequency: a ramp over the pair index. */
@@ -53,9 +53,9 @@ public final class RotaryFrequencies {
     }
 
     /** The fractional index of the pair that makes this many rotations within the original context length. */
-    private static double pairIndex(double turns, RopeSpec rope, int headSize) {
+    private static double pairIndex(double rotations, RopeSpec rope, int headSize) {
         return headSize
-                * StrictMath.log(rope.originalPositions() / (turns * 2 * Math.PI))
+                * StrictMath.log(rope.originalPositions() / (rotations * 2 * Math.PI))
                 / (2 * StrictMath.log(rope.theta()));
     }
 }

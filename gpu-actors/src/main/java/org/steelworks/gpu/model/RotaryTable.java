@@ -16,7 +16,7 @@ import org.steelworks.gpu.tensor.DeviceTensor;
  * {@link StrictMath} makes the table identical on every machine.
  */
 final class RotaryTable {
-    private static final int GROWTH = 256;
+    private static final int GROWTH_STEP = 256;
 
     private final KernelLibrary library;
     private final int headSize;
@@ -26,7 +26,7 @@ final class RotaryTable {
     private final int maxPositions;
     private ByteBuffer cos = AlignedBuffers.allocate(0);
     private ByteBuffer sin = AlignedBuffers.allocate(0);
-    private int positions;
+    private int cachedPositions;
 
     RotaryTable(KernelLibrary library, ModelSpec spec) {
         this.library = library;
@@ -39,13 +39,13 @@ final class RotaryTable {
 
     /** Cosines of positions {@code [from, to)} on the device; the caller owns the tensor. */
     DeviceTensor cos(int from, int to) {
-        ensure(to);
+        ensureCapacity(to);
         return view(cos, from, to);
     }
 
     /** Sines of positions {@code [from, to)} on the device; the caller owns the tensor. */
     DeviceTensor sin(int from, int to) {
-        ensure(to);
+        ensureCapacity(to);
         return view(sin, from, to);
     }
 
@@ -54,7 +54,7 @@ final class RotaryTable {
      * tensor.
      */
     DeviceTensor cosAt(int rows, int... positionIds) {
-        return rowsOf(true, rows, positionIds);
+        return gather(true, rows, positionIds);
     }
 
     /**
@@ -62,35 +62,35 @@ final class RotaryTable {
      * tensor.
      */
     DeviceTensor sinAt(int rows, int... positionIds) {
-        return rowsOf(false, rows, positionIds);
+        return gather(false, rows, positionIds);
     }
 
-    private DeviceTensor rowsOf(boolean cosines, int count, int... positionIds) {
-        ensure(Arrays.stream(positionIds).max().orElse(0) + 1);
+    private DeviceTensor gather(boolean cosines, int count, int... positionIds) {
+        ensureCapacity(Arrays.stream(positionIds).max().orElse(0) + 1);
         ByteBuffer table = cosines ? cos : sin;
         int rowBytes = headSize * Float.BYTES;
         ByteBuffer rows = AlignedBuffers.allocate(DType.F32, (long) positionIds.length * headSize);
         for (int i = 0; i < positionIds.length; i++) {
             rows.put(i * rowBytes, table, positionIds[i] * rowBytes, rowBytes);
         }
-        return library.input(rows, DType.F32, count, positionIds.length / count, headSize);
+        return library.toDevice(rows, DType.F32, count, positionIds.length / count, headSize);
     }
 
     private DeviceTensor view(ByteBuffer table, int from, int to) {
         int rowBytes = headSize * Float.BYTES;
         ByteBuffer slice = table.slice(from * rowBytes, (to - from) * rowBytes).order(table.order());
-        return library.input(slice, DType.F32, to - from, headSize);
+        return library.toDevice(slice, DType.F32, to - from, headSize);
     }
 
-    private void ensure(int needed) {
+    private void ensureCapacity(int needed) {
         if (needed > maxPositions) {
             throw new IllegalArgumentException(
                     "a sequence of " + needed + " positions is longer than " + maxPositionsKey + " " + maxPositions);
         }
-        if (needed <= positions) {
+        if (needed <= cachedPositions) {
             return;
         }
-        int count = Math.min(maxPositions, (needed + GROWTH - 1) / GROWTH * GROWTH);
+        int count = Math.min(maxPositions, (needed + GROWTH_STEP - 1) / GROWTH_STEP * GROWTH_STEP);
         cos = AlignedBuffers.allocate(DType.F32, (long) count * headSize);
         sin = AlignedBuffers.allocate(DType.F32, (long) count * headSize);
         for (int k = 0; k < headSize / 2; k++) {
@@ -100,7 +100,7 @@ final class RotaryTable {
                 put(sin, position, k, (float) StrictMath.sin(angle) * attentionFactor);
             }
         }
-        positions = count;
+        cachedPositions = count;
     }
 
     private void put(ByteBuffer table, int position, int k, float value) {

@@ -15,14 +15,14 @@ record RowBlocks(List<DeviceTensor> blocks) {
     }
 
     /** Returns all blocks after the first, for a kernel's last argument. */
-    List<DeviceTensor> more() {
+    List<DeviceTensor> remainingBlocks() {
         return blocks.subList(1, blocks.size());
     }
 
     /**
      * Returns this matrix's blocks after the first, followed by those of its gradient, for a kernel's last argument.
      */
-    List<DeviceTensor> moreWith(RowBlocks gradient) {
-        return Stream.concat(more().stream(), gradient.more().stream()).toList();
+    List<DeviceTensor> remainingBlocksWith(RowBlocks gradient) {
+        return Stream.concat(remainingBlocks().stream(), gradient.remainingBlocks().stream()).toList();
     }
 }

@@ -23,7 +23,7 @@ public record RowLayout(int length, List<Row> rows) {
     private static final int[] SINGLE_EXAMPLE = {0};
 
     /** Creates a layout without packing or padding. */
-    static RowLayout whole(int rows, int length) {
+    static RowLayout unpadded(int rows, int length) {
         return padded(length, filled(rows, length));
     }
 
@@ -43,7 +43,7 @@ public record RowLayout(int length, List<Row> rows) {
     }
 
     /** Whether a row has more than one example. */
-    boolean packed() {
+    boolean isPacked() {
         return rows.stream().anyMatch(row -> row.starts.length > 1);
     }
 
@@ -53,17 +53,17 @@ public record RowLayout(int length, List<Row> rows) {
     }
 
     /** Returns the row-major position ids. They restart with each example and continue through the padding. */
-    int[] positions() {
-        int[] positions = new int[rows.size() * length];
+    int[] positionIds() {
+        int[] positionIds = new int[rows.size() * length];
         int index = 0;
         for (Row row : rows) {
-            int next = 0;
+            int nextExample = 0;
             for (int i = 0; i < length; i++) {
-                next += next < row.starts.length && row.starts[next] == i ? 1 : 0;
-                positions[index++] = i - row.starts[next - 1];
+                nextExample += nextExample < row.starts.length && row.starts[nextExample] == i ? 1 : 0;
+                positionIds[index++] = i - row.starts[nextExample - 1];
             }
         }
-        return positions;
+        return positionIds;
     }
 
     /**

@@ -45,7 +45,7 @@ final class SeparateCaches implements KvStore {
     }
 
     @Override
-    public boolean reclaims() {
+    public boolean reusesFreedPositions() {
         return false;
     }
 
@@ -54,17 +54,17 @@ final class SeparateCaches implements KvStore {
         List<DeviceTensor> sourceAndTarget = new ArrayList<>(tensors.get(from));
         sourceAndTarget.addAll(tensors.get(to));
         try (DeviceTensor range = library.memory().integers(first, end)) {
-            library.kernel("copy_positions").callWith(sourceAndTarget, range).close();
+            library.kernel("copy_positions").callWithList(sourceAndTarget, range).close();
         }
     }
 
     @Override
     public Arguments arguments(List<KvCache> caches, int rows, int tokens, TensorScope scope) {
-        long[] pasts = caches.stream().mapToLong(KvCache::length).toArray();
-        return new Arguments(scope.own(library.memory().integers(pasts)), layer -> ofLayer(caches, layer));
+        long[] pastLengths = caches.stream().mapToLong(KvCache::length).toArray();
+        return new Arguments(scope.own(library.memory().integers(pastLengths)), layer -> layerTensors(caches, layer));
     }
 
-    private List<DeviceTensor> ofLayer(List<KvCache> caches, int layer) {
+    private List<DeviceTensor> layerTensors(List<KvCache> caches, int layer) {
         return Stream.of(2 * layer, 2 * layer + 1)
                 .flatMap(
                         index -> caches.stream().map(cache -> tensors.get(cache).get(index)))

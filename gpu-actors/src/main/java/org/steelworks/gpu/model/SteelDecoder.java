@@ -36,7 +36,7 @@ public final class SteelDecoder implements AutoCloseable {
 
     private final Network network;
     private final DecodingPlan decoding;
-    private final KvStore store;
+    private final KvStore kvStore;
 
     /**
      * @param precision the matmul precision. Master weights, gradients and the residual stream are always fp32.
@@ -50,7 +50,7 @@ public final class SteelDecoder implements AutoCloseable {
     public SteelDecoder(
             KernelLibrary library, ParameterTable table, TrainSpec.Precision precision, Arithmetic arithmetic) {
         if (library.memory().placement() == Placement.CUDA) {
-            CudaSupportRule.refusal(table.spec().attention().headSize(), precision, CudaDriver.capability())
+            CudaSupportRule.unsupportedReason(table.spec().attention().headSize(), precision, CudaDriver.capability())
                     .ifPresent(reason -> {
                         throw new DeviceMissingException(reason);
                     });
@@ -58,7 +58,7 @@ public final class SteelDecoder implements AutoCloseable {
         this.network = new Network(library, table, precision, arithmetic);
         TrainSpec.Device device = placement() == Placement.CUDA ? TrainSpec.Device.CUDA : TrainSpec.Device.CPU;
         this.decoding = new DecodingPlan(table.spec(), device, precision);
-        this.store = decoding.pooled()
+        this.kvStore = decoding.usesKvPool()
                 ? new KvPool(library, decoding, network.head::dropCachedLmHead)
                 : new SeparateCaches(library, table.spec());
     }
@@ -73,16 +73,16 @@ public final class SteelDecoder implements AutoCloseable {
 
     /** Loads the current weights onto the device. The caller closes the result. */
     public DeviceVectors bind(FlatVectors weights) {
-        DeviceVectors bound = network.bind(weights);
-        bound.load();
-        return bound;
+        DeviceVectors deviceWeights = network.bind(weights);
+        deviceWeights.load();
+        return deviceWeights;
     }
 
     /**
      * Wraps host vectors without loading them. Weights are later loaded section by section. Gradients require a device
-     * that {@linkplain Placement#shared() shares host memory}. The caller closes the result.
+     * that {@linkplain Placement#sharesHostMemory() shares host memory}. The caller closes the result.
      */
-    public DeviceVectors mirror(FlatVectors host) {
+    public DeviceVectors bindWithoutLoading(FlatVectors host) {
         return network.bind(host);
     }
 
@@ -104,12 +104,12 @@ public final class SteelDecoder implements AutoCloseable {
             int recomputeLayers,
             SectionListener listener,
             BooleanSupplier cancelled) {
-        try (DeviceVectors bound = mirror(weights);
-                DeviceVectors sums = placement().shared() ? mirror(gradient) : deviceOnlyGradient()) {
-            SectionListener storing = new SectionListener() {
+        try (DeviceVectors deviceWeights = bindWithoutLoading(weights);
+                DeviceVectors deviceGradient = placement().sharesHostMemory() ? bindWithoutLoading(gradient) : deviceOnlyGradient()) {
+            SectionListener copyingListener = new SectionListener() {
                 @Override
                 public void onGradient(int section) {
-                    sums.store(section, gradient);
+                    deviceGradient.store(section, gradient);
                     listener.onGradient(section);
                 }
 
@@ -119,7 +119,7 @@ public final class SteelDecoder implements AutoCloseable {
                 }
             };
             return forwardBackward(
-                    batch, bound, loss, new GradientTarget(sums, false, 1), recomputeLayers, storing, cancelled);
+                    batch, deviceWeights, loss, new GradientTarget(deviceGradient, false, 1), recomputeLayers, copyingListener, cancelled);
         }
     }
 
@@ -172,32 +172,32 @@ public final class SteelDecoder implements AutoCloseable {
     /**
      * Computes the target log-probabilities without gradients.
      *
-     * @param entropies whether to compute the entropies too
+     * @param computeEntropies whether to compute the entropies too
      */
     public TokenObjective.TokenScores tokenScores(
-            MicroBatch batch, DeviceVectors weights, boolean entropies, BooleanSupplier cancelled) {
+            MicroBatch batch, DeviceVectors weights, boolean computeEntropies, BooleanSupplier cancelled) {
         Cancellation cancellation = new Cancellation(cancelled);
         try (TensorScope scope = new TensorScope()) {
-            Network.Arranged arranged = network.arrange(batch, scope);
-            DeviceTensor h = network.hidden(arranged.batch(), arranged.positionInfo(), weights, scope, cancellation);
+            Network.Arranged prepared = network.prepareBatch(batch, scope);
+            DeviceTensor h = network.hiddenStates(prepared.batch(), prepared.positionInfo(), weights, scope, cancellation);
             Head.Pass pass = new Head.Pass(
                     weights,
                     h,
-                    network.targets(arranged.batch(), scope),
+                    network.targets(prepared.batch(), scope),
                     CausalLmLoss.plain(MicroBatch.IGNORE_INDEX),
                     cancellation);
-            return arranged.targetTokens() == null
-                    ? network.head.tokenScores(pass, batch, entropies)
-                    : network.head.tokenScoresOnTargets(pass, arranged.targetTokens(), entropies);
+            return prepared.targetTokens() == null
+                    ? network.head.tokenScores(pass, batch, computeEntropies)
+                    : network.head.tokenScoresOnTargets(pass, prepared.targetTokens(), computeEntropies);
         }
     }
 
     /** Computes the cross-entropy of one micro-batch without gradients. Z-loss and label smoothing are not applied. */
     public MicroBatchLoss loss(MicroBatch batch, DeviceVectors weights, CausalLmLoss loss, BooleanSupplier cancelled) {
-        long targets = batch.checkedTargets(network.spec.vocabSize(), loss.ignoreIndex());
+        long targets = batch.validateAndCountTargets(network.spec.vocabSize(), loss.ignoreIndex());
         Cancellation cancellation = new Cancellation(cancelled);
         try (TensorScope scope = new TensorScope()) {
-            DeviceTensor h = network.hidden(batch, weights, scope, cancellation);
+            DeviceTensor h = network.hiddenStates(batch, weights, scope, cancellation);
             Head.Pass pass = new Head.Pass(weights, h, network.targets(batch, scope), loss, cancellation);
             boolean skipMasked = network.spec.hasLora() && loss.ignoreIndex() == MicroBatch.IGNORE_INDEX && targets > 0;
             double sum = skipMasked ? network.head.lossSumOnTargets(pass, batch) : network.head.lossSum(pass);
@@ -210,8 +210,8 @@ public final class SteelDecoder implements AutoCloseable {
         checkIds(batch);
         Cancellation cancellation = new Cancellation(cancelled);
         try (TensorScope scope = new TensorScope()) {
-            DeviceTensor h = network.hidden(batch, weights, scope, cancellation);
-            DeviceTensor logits = scope.own(network.memory.view(out, batch.positions(), network.spec.vocabSize()));
+            DeviceTensor h = network.hiddenStates(batch, weights, scope, cancellation);
+            DeviceTensor logits = scope.own(network.memory.view(out, batch.tokenCount(), network.spec.vocabSize()));
             network.head.logits(weights, h, logits, cancellation);
         }
     }
@@ -221,20 +221,20 @@ public final class SteelDecoder implements AutoCloseable {
         checkIds(batch);
         Cancellation cancellation = new Cancellation(cancelled);
         try (TensorScope scope = new TensorScope()) {
-            nextTokenLogits(network.hidden(batch, weights, scope, cancellation), weights, out, cancellation);
+            nextTokenLogits(network.hiddenStates(batch, weights, scope, cancellation), weights, out, cancellation);
         }
     }
 
     /** Writes the fp32 log-probability of each position's target, [batch, length], into {@code out}. */
     public void logProbs(MicroBatch batch, DeviceVectors weights, ByteBuffer out, BooleanSupplier cancelled) {
-        long ignored = batch.positions() - batch.checkedTargets(network.spec.vocabSize(), MicroBatch.NONE);
+        long ignored = batch.tokenCount() - batch.validateAndCountTargets(network.spec.vocabSize(), MicroBatch.NO_IGNORE_INDEX);
         if (ignored != 0) {
             throw new IllegalArgumentException(ignored + " targets are negative: each needs a token of the vocabulary");
         }
         Cancellation cancellation = new Cancellation(cancelled);
         try (TensorScope scope = new TensorScope()) {
-            DeviceTensor h = network.hidden(batch, weights, scope, cancellation);
-            DeviceTensor logProbs = scope.own(network.memory.view(out, batch.positions()));
+            DeviceTensor h = network.hiddenStates(batch, weights, scope, cancellation);
+            DeviceTensor logProbs = scope.own(network.memory.view(out, batch.tokenCount()));
             network.head.logProbs(weights, h, network.targets(batch, scope), logProbs, cancellation);
         }
     }
@@ -246,7 +246,7 @@ public final class SteelDecoder implements AutoCloseable {
 
     /** Allocates an empty KV cache for a sequence of at most {@code capacity} positions. The caller closes it. */
     public KvCache cache(int capacity) {
-        return store.open(capacity);
+        return kvStore.open(capacity);
     }
 
     /**
@@ -254,7 +254,7 @@ public final class SteelDecoder implements AutoCloseable {
      * allocates no spare capacity.
      */
     public void reserveCaches(long positions) {
-        store.reserve(positions);
+        kvStore.reserve(positions);
     }
 
     /** Copies the cached positions up to {@code end} from a sequence with the same prefix. */
@@ -264,20 +264,20 @@ public final class SteelDecoder implements AutoCloseable {
             throw new IllegalArgumentException("a KV cache of " + to.capacity() + " positions that holds " + first
                     + " cannot copy the positions before " + end + " from a cache that holds " + from.length());
         }
-        store.copy(from, to, first, end);
-        to.grow(end - first);
+        kvStore.copy(from, to, first, end);
+        to.advance(end - first);
     }
 
     /** Prefills tokens after the cached ones and returns the last layer's hidden states, which the caller owns. */
     public DeviceTensor read(int[] ids, DeviceVectors weights, KvCache cache, BooleanSupplier cancelled) {
-        int past = cache.length();
+        int pastLength = cache.length();
         checkCapacity(cache, ids.length);
         try (TensorScope scope = new TensorScope()) {
-            return extend(
+            return forwardWithCache(
                     ids,
                     weights,
                     List.of(cache),
-                    network.positionInfo(past, past + ids.length, scope),
+                    network.positionInfo(pastLength, pastLength + ids.length, scope),
                     1,
                     new Cancellation(cancelled));
         }
@@ -307,7 +307,7 @@ public final class SteelDecoder implements AutoCloseable {
         }
         Cancellation cancellation = new Cancellation(cancelled);
         try (TensorScope scope = new TensorScope();
-                DeviceTensor h = extend(
+                DeviceTensor h = forwardWithCache(
                         Arrays.copyOf(ids, rows),
                         weights,
                         caches,
@@ -318,7 +318,7 @@ public final class SteelDecoder implements AutoCloseable {
         }
     }
 
-    private DeviceTensor extend(
+    private DeviceTensor forwardWithCache(
             int[] ids,
             DeviceVectors weights,
             List<KvCache> caches,
@@ -328,22 +328,22 @@ public final class SteelDecoder implements AutoCloseable {
         long[] longs = Arrays.stream(ids).asLongStream().toArray();
         MicroBatch batch = MicroBatch.of(longs, longs, rows);
         checkIds(batch);
-        if (decoding.pooled() && network.spec.tied()) {
+        if (decoding.usesKvPool() && network.spec.tied()) {
             // cached until the last KV cache is closed, because the weights cannot change before then
             network.head.cacheLmHead(weights);
         }
         try (TensorScope scope = new TensorScope()) {
-            KvStore.Arguments cached = store.arguments(caches, rows, batch.length(), scope);
+            KvStore.Arguments cached = kvStore.arguments(caches, rows, batch.length(), scope);
             DeviceTensor h = network.embed(network.ids(batch, scope), weights, scope);
             for (int section = 1; section <= network.spec.layers(); section++) {
                 cancellation.check("layer " + (section - 1));
                 List<DeviceTensor> layerCaches = cached.caches().apply(section - 1);
                 DeviceTensor next = scope.own(
-                        network.layer(weights).extend(weights, section, h, positionInfo, layerCaches, cached.pasts()));
+                        network.layer(weights).forwardWithCache(weights, section, h, positionInfo, layerCaches, cached.pastPositions()));
                 h.close();
                 h = next;
             }
-            caches.forEach(cache -> cache.grow(batch.length()));
+            caches.forEach(cache -> cache.advance(batch.length()));
             return scope.release(h);
         }
     }
@@ -372,7 +372,7 @@ public final class SteelDecoder implements AutoCloseable {
      * Returns a dummy hidden state to precede the first token, whose log-probability is meaningless. The caller owns
      * it.
      */
-    public DeviceTensor beforeFirst() {
+    public DeviceTensor dummyHiddenState() {
         return network.memory.zeros(1, 1, network.spec.hiddenSize());
     }
 
@@ -382,14 +382,14 @@ public final class SteelDecoder implements AutoCloseable {
      *
      * @param previousHidden the hidden state of the token that precedes {@code ids}, [1, 1, width]
      * @param h the hidden states of {@code ids}
-     * @param count the number of top tokens
+     * @param topK the number of top tokens
      */
-    public float[][] alternatives(
-            DeviceTensor previousHidden, DeviceTensor h, int[] ids, DeviceVectors weights, int count) {
+    public float[][] topLogProbs(
+            DeviceTensor previousHidden, DeviceTensor h, int[] ids, DeviceVectors weights, int topK) {
         long[] longs = Arrays.stream(ids).asLongStream().toArray();
         try (TensorScope scope = new TensorScope()) {
             DeviceTensor targets = network.targets(MicroBatch.of(longs, longs, 1), scope);
-            float[] flat = network.head.alternatives(weights, previousHidden, h, targets, count);
+            float[] flat = network.head.alternatives(weights, previousHidden, h, targets, topK);
             int width = flat.length / ids.length;
             float[][] rows = new float[ids.length][];
             for (int i = 0; i < rows.length; i++) {
@@ -408,7 +408,7 @@ public final class SteelDecoder implements AutoCloseable {
 
     private void checkIds(MicroBatch batch) {
         new MicroBatch(batch.ids(), batch.ids(), batch.batch(), batch.length())
-                .checkedTargets(network.spec.vocabSize(), MicroBatch.NONE);
+                .validateAndCountTargets(network.spec.vocabSize(), MicroBatch.NO_IGNORE_INDEX);
     }
 
     @Override

@@ -17,20 +17,20 @@ import org.steelworks.gpu.tensor.TensorScope;
 public final class SumTransfer {
     private final KernelLibrary library;
     private final DType dtype;
-    private final BufferSource source;
+    private final BufferSource hostAllocator;
     private final long stagingBytes;
     /** A host buffer for one gradient vector while it is added on the host. Allocated on first use. */
     private ByteBuffer staging;
 
     /**
      * @param dtype the element type of the sums
-     * @param source allocates the host memory that the device copies to
+     * @param hostAllocator allocates the host memory that the device copies to
      */
-    public SumTransfer(KernelLibrary library, ParameterTable table, DType dtype, BufferSource source) {
+    public SumTransfer(KernelLibrary library, ParameterTable table, DType dtype, BufferSource hostAllocator) {
         this.library = library;
         this.dtype = dtype;
-        this.source = source;
-        this.stagingBytes = table.longestVector() * dtype.bytes();
+        this.hostAllocator = hostAllocator;
+        this.stagingBytes = table.maxVectorLength() * dtype.bytes();
     }
 
     /** Creates a sum in the given host memory, using no device memory. The caller closes it. */
@@ -38,9 +38,9 @@ public final class SumTransfer {
         return DeviceVectors.of(library, memory, true);
     }
 
-    /** Creates a bf16 gradient sum on the same device as {@code leaf}. The caller closes it. */
-    public DeviceVectors bf16SumLike(DeviceVectors leaf) {
-        return leaf.toBf16();
+    /** Creates a bf16 gradient sum on the same device as {@code leafGradient}. The caller closes it. */
+    public DeviceVectors bf16SumLike(DeviceVectors leafGradient) {
+        return leafGradient.toBf16();
     }
 
     /**
@@ -48,12 +48,12 @@ public final class SumTransfer {
      *
      * @param accumulate true to add to the sum, false to overwrite it
      */
-    public void move(DeviceVectors leaf, DeviceVectors sum, int section, boolean accumulate) {
-        for (FlatVector vector : leaf.vectors(section)) {
+    public void transfer(DeviceVectors leafGradient, DeviceVectors sum, int section, boolean accumulate) {
+        for (FlatVector vector : leafGradient.vectors(section)) {
             try (TensorScope scope = new TensorScope()) {
-                DeviceTensor values = leaf.tensor(vector);
+                DeviceTensor values = leafGradient.tensor(vector);
                 // On a GPU, cast to bf16 first to halve the PCIe traffic. On a CPU, the copy does the cast.
-                if (dtype == DType.BF16 && !library.memory().placement().shared()) {
+                if (dtype == DType.BF16 && !library.memory().placement().sharesHostMemory()) {
                     values = scope.own(library.kernel("narrow").call(values));
                 }
                 if (accumulate && sum.host() != null) {
@@ -68,7 +68,7 @@ public final class SumTransfer {
 
     private DeviceTensor staging(FlatVector vector) {
         if (staging == null) {
-            staging = source.allocate(stagingBytes);
+            staging = hostAllocator.allocate(stagingBytes);
         }
         int bytes = Math.toIntExact(vector.length() * dtype.bytes());
         return library.view(staging.slice(0, bytes).order(staging.order()), dtype, vector.length());

@@ -8,19 +8,19 @@ import org.steelworks.gpu.objective.TokenObjective;
  * The tokens of a micro-batch that have a target, gathered into one row for the head. An objective still receives them
  * at their original positions. Pure.
  *
- * @param rows the micro-batch
+ * @param batch the micro-batch
  * @param outputIndices the index of each token in the last layer's output
- * @param origins the index of each token in the micro-batch
+ * @param sourceIndices the index of each token in the micro-batch
  */
-record TargetTokens(MicroBatch rows, int[] outputIndices, int[] origins) {
+record TargetTokens(MicroBatch batch, int[] outputIndices, int[] sourceIndices) {
 
     /** @param batchIndices for each token that the layers compute, its index in the micro-batch */
-    static TargetTokens of(MicroBatch rows, int[] batchIndices) {
+    static TargetTokens of(MicroBatch batch, int[] batchIndices) {
         int[] outputIndices = IntStream.range(0, batchIndices.length)
-                .filter(i -> rows.target(batchIndices[i]) != MicroBatch.IGNORE_INDEX)
+                .filter(i -> batch.target(batchIndices[i]) != MicroBatch.IGNORE_INDEX)
                 .toArray();
         return new TargetTokens(
-                rows,
+                batch,
                 outputIndices,
                 Arrays.stream(outputIndices).map(i -> batchIndices[i]).toArray());
     }
@@ -29,25 +29,25 @@ record TargetTokens(MicroBatch rows, int[] outputIndices, int[] origins) {
     MicroBatch row() {
         return MicroBatch.of(
                 Arrays.stream(outputIndices).asLongStream().toArray(),
-                Arrays.stream(origins).mapToLong(rows::target).toArray(),
+                Arrays.stream(sourceIndices).mapToLong(batch::target).toArray(),
                 1);
     }
 
     /** Scatters the row's values back to their positions in the micro-batch. */
     TokenObjective.TokenScores scatter(TokenObjective.TokenScores row) {
-        boolean[] lossMask = new boolean[rows.positions()];
+        boolean[] lossMask = new boolean[batch.tokenCount()];
         float[] logProbs = new float[lossMask.length];
         float[] entropies = new float[lossMask.length];
-        for (int i = 0; i < origins.length; i++) {
-            lossMask[origins[i]] = true;
-            logProbs[origins[i]] = row.logProbs()[i];
-            entropies[origins[i]] = row.entropies()[i];
+        for (int i = 0; i < sourceIndices.length; i++) {
+            lossMask[sourceIndices[i]] = true;
+            logProbs[sourceIndices[i]] = row.logProbs()[i];
+            entropies[sourceIndices[i]] = row.entropies()[i];
         }
-        return new TokenObjective.TokenScores(rows.batch(), rows.length(), lossMask, logProbs, entropies);
+        return new TokenObjective.TokenScores(batch.batch(), batch.length(), lossMask, logProbs, entropies);
     }
 
     /** Adapts an objective on the micro-batch to the gathered row. */
-    TokenObjective onRow(TokenObjective objective) {
+    TokenObjective adaptToGatheredRow(TokenObjective objective) {
         return new TokenObjective() {
             @Override
             public LossGradients evaluate(TokenScores row) {
@@ -68,9 +68,9 @@ record TargetTokens(MicroBatch rows, int[] outputIndices, int[] origins) {
     }
 
     private float[] gather(float[] values) {
-        float[] row = new float[origins.length];
+        float[] row = new float[sourceIndices.length];
         for (int i = 0; i < row.length; i++) {
-            row[i] = values[origins[i]];
+            row[i] = values[sourceIndices[i]];
         }
         return row;
     }

@@ -9,7 +9,7 @@ import org.steelworks.core.spec.RunKind;
 
 /** Lists the kernels that a run's training and validation steps depend on. */
 public final class TrainingKernels {
-    private static final List<String> ALWAYS = List.of(
+    private static final List<String> COMMON_KERNELS = List.of(
             "adamw",
             "add_into",
             "added",
@@ -38,7 +38,7 @@ public final class TrainingKernels {
      * @param objective null for pretraining
      */
     public static List<String> of(ModelSpec model, ObjectiveSpec objective, Arithmetic arithmetic) {
-        List<String> kernels = new ArrayList<>(ALWAYS);
+        List<String> kernels = new ArrayList<>(COMMON_KERNELS);
         kernels.addAll(
                 DecoderLayer.dense(model)
                         ? List.of("dense_forward", "dense_backward")

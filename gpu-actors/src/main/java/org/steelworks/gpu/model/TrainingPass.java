@@ -13,25 +13,25 @@ import org.steelworks.gpu.tensor.TensorScope;
  */
 final class TrainingPass implements AutoCloseable {
     /** A layer's saved state for backward: only the input under activation checkpointing, otherwise all activations. */
-    private record SavedLayer(DeviceTensor input, Layer.Trace trace) {}
+    private record SavedLayer(DeviceTensor input, Layer.Trace activations) {}
 
     private final Network network;
     private final TensorScope scope = new TensorScope();
     private final Deque<SavedLayer> savedLayers = new ArrayDeque<>();
     private final int recomputeLayers;
-    private final GradientTarget target;
+    private final GradientTarget gradientTarget;
     private final Cancellation cancellation;
     private final DeviceVectors weights;
 
     TrainingPass(
             Network network,
             DeviceVectors weights,
-            GradientTarget target,
+            GradientTarget gradientTarget,
             int recomputeLayers,
             Cancellation cancellation) {
         this.network = network;
         this.recomputeLayers = recomputeLayers;
-        this.target = target;
+        this.gradientTarget = gradientTarget;
         this.cancellation = cancellation;
         this.weights = weights;
     }
@@ -45,15 +45,15 @@ final class TrainingPass implements AutoCloseable {
     private record HeadResult(MicroBatchLoss loss, DeviceTensor gradient) {}
 
     MicroBatchLoss run(MicroBatch batch, CausalLmLoss loss, SectionListener listener) {
-        long targets = batch.checkedTargets(network.spec.vocabSize(), loss.ignoreIndex());
+        long targets = batch.validateAndCountTargets(network.spec.vocabSize(), loss.ignoreIndex());
         return run(batch, network.positionInfo(batch, scope), listener, (h, targetIds) -> {
             Head.Pass pass = new Head.Pass(weights, h, targetIds, loss, cancellation);
-            double rowFactor = loss.rowFactor(targets, target.factor());
+            double tokenGradientScale = loss.tokenGradientScale(targets, gradientTarget.scale());
             boolean skipMasked =
                     loss.ignoreIndex() == MicroBatch.IGNORE_INDEX && targets > 0 && network.skipsMaskedLogits();
             Head.Result result = skipMasked
-                    ? network.head.forwardBackwardOnTargets(pass, batch, rowFactor, target.sums(), target.accumulate())
-                    : network.head.forwardBackward(pass, rowFactor, target.sums(), target.accumulate());
+                    ? network.head.forwardBackwardOnTargets(pass, batch, tokenGradientScale, gradientTarget.gradBuffers(), gradientTarget.accumulate())
+                    : network.head.forwardBackward(pass, tokenGradientScale, gradientTarget.gradBuffers(), gradientTarget.accumulate());
             double value = loss.value(result.lossSum(), targets);
             return new HeadResult(new MicroBatchLoss(value, result.lossSum(), targets), result.gradient());
         });
@@ -61,19 +61,19 @@ final class TrainingPass implements AutoCloseable {
 
     /** Runs the pass with a {@link TokenObjective}. */
     MicroBatchLoss run(MicroBatch batch, TokenObjective objective, SectionListener listener) {
-        Network.Arranged arranged = network.arrange(batch, scope);
-        return run(arranged.batch(), arranged.positionInfo(), listener, (h, targetIds) -> {
+        Network.Arranged prepared = network.prepareBatch(batch, scope);
+        return run(prepared.batch(), prepared.positionInfo(), listener, (h, targetIds) -> {
             Head.Pass pass =
                     new Head.Pass(weights, h, targetIds, CausalLmLoss.plain(MicroBatch.IGNORE_INDEX), cancellation);
-            Head.ObjectiveResult result = arranged.targetTokens() == null
-                    ? network.head.weighted(pass, batch, objective, target.factor(), target.sums(), target.accumulate())
-                    : network.head.weightedOnTargets(
+            Head.ObjectiveResult result = prepared.targetTokens() == null
+                    ? network.head.objectiveForwardBackward(pass, batch, objective, gradientTarget.scale(), gradientTarget.gradBuffers(), gradientTarget.accumulate())
+                    : network.head.objectiveForwardBackwardOnTargets(
                             pass,
-                            arranged.targetTokens(),
+                            prepared.targetTokens(),
                             objective,
-                            target.factor(),
-                            target.sums(),
-                            target.accumulate());
+                            gradientTarget.scale(),
+                            gradientTarget.gradBuffers(),
+                            gradientTarget.accumulate());
             TokenObjective.LossGradients objectiveResult = result.loss();
             return new HeadResult(
                     new MicroBatchLoss(
@@ -97,8 +97,8 @@ final class TrainingPass implements AutoCloseable {
         gradient = backward(gradient, positions, listener);
         cancellation.check("gradient of the embedding");
         if (network.firstTrainedSection() == 0) {
-            boolean headWrote = network.spec.tied();
-            network.embedBackward(ids, gradient, target.sums(), target.accumulate() || headWrote);
+            boolean tiedEmbeddings = network.spec.tied();
+            network.embedBackward(ids, gradient, gradientTarget.gradBuffers(), gradientTarget.accumulate() || tiedEmbeddings);
         }
         listener.onGradient(0);
         return headResult.loss();
@@ -112,15 +112,15 @@ final class TrainingPass implements AutoCloseable {
             loadSection(section, listener);
             if (section < network.firstTrainedSection()) {
                 try (DeviceTensor input = h) {
-                    h = scope.own(network.layer(weights).infer(weights, section, input, positions));
+                    h = scope.own(network.layer(weights).forwardNoGrad(weights, section, input, positions));
                 }
             } else if (section <= recomputeLayers) {
                 savedLayers.push(new SavedLayer(h, null));
-                h = scope.own(network.layer(weights).infer(weights, section, h, positions));
+                h = scope.own(network.layer(weights).forwardNoGrad(weights, section, h, positions));
             } else {
-                Layer.Trace trace = network.layer(weights).trace(weights, section, h, positions);
-                savedLayers.push(new SavedLayer(null, trace));
-                h = scope.own(trace.out());
+                Layer.Trace activations = network.layer(weights).forwardWithGrad(weights, section, h, positions);
+                savedLayers.push(new SavedLayer(null, activations));
+                h = scope.own(activations.out());
             }
         }
         return h;
@@ -142,14 +142,14 @@ final class TrainingPass implements AutoCloseable {
                 continue;
             }
             SavedLayer layer = savedLayers.pop();
-            Layer.Trace trace = layer.trace != null
-                    ? layer.trace
-                    : network.layer(weights).trace(weights, section, layer.input, positions);
-            try (trace) {
-                if (layer.trace == null) {
-                    trace.out().close();
+            Layer.Trace activations = layer.activations != null
+                    ? layer.activations
+                    : network.layer(weights).forwardWithGrad(weights, section, layer.input, positions);
+            try (activations) {
+                if (layer.activations == null) {
+                    activations.out().close();
                 }
-                DeviceTensor next = scope.own(trace.backward(gradient, target.sums(), target.accumulate()));
+                DeviceTensor next = scope.own(activations.backward(gradient, gradientTarget.gradBuffers(), gradientTarget.accumulate()));
                 gradient.close();
                 gradient = next;
             }
@@ -161,8 +161,8 @@ final class TrainingPass implements AutoCloseable {
     @Override
     public void close() {
         for (SavedLayer layer : savedLayers) {
-            if (layer.trace != null) {
-                layer.trace.close();
+            if (layer.activations != null) {
+                layer.activations.close();
             }
         }
         scope.close();

@@ -11,16 +11,16 @@ import org.steelworks.gpu.tensor.TensorScope;
  * copy's gradient is used as the weights' gradient and accumulated in fp32. Device thread only.
  */
 final class WeightCast {
-    private final boolean mixed;
-    private final Kernel copy;
+    private final boolean isMixedPrecision;
+    private final Kernel toBf16Kernel;
 
     WeightCast(KernelLibrary library, TrainSpec.Precision precision) {
-        this.mixed = precision == TrainSpec.Precision.BF16_MIXED;
-        this.copy = library.kernel("narrow");
+        this.isMixedPrecision = precision == TrainSpec.Precision.BF16_MIXED;
+        this.toBf16Kernel = library.kernel("narrow");
     }
 
-    boolean mixed() {
-        return mixed;
+    boolean isMixedPrecision() {
+        return isMixedPrecision;
     }
 
     /**
@@ -28,6 +28,6 @@ final class WeightCast {
      * copied.
      */
     DeviceTensor cast(DeviceTensor weights, TensorScope scope) {
-        return mixed ? scope.own(copy.call(weights)) : weights;
+        return isMixedPrecision ? scope.own(toBf16Kernel.call(weights)) : weights;
     }
 }

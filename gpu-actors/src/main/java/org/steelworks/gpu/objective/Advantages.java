@@ -9,13 +9,13 @@ public final class Advantages {
     /**
      * Computes the advantages from the rewards of one prompt's answers.
      *
-     * @param scaled whether to divide by the group's standard deviation
+     * @param normalizeByStd whether to divide by the group's standard deviation
      * @return exact zeros if all rewards are equal, except that a single answer's advantage is its reward
      */
-    public static double[] of(double[] rewards, boolean scaled) {
+    public static double[] of(double[] rewards, boolean normalizeByStd) {
         double[] advantages = new double[rewards.length];
         if (rewards.length == 1) {
-            advantages[0] = scaled ? rewards[0] / (1 + EPSILON) : rewards[0];
+            advantages[0] = normalizeByStd ? rewards[0] / (1 + EPSILON) : rewards[0];
             return advantages;
         }
         if (allEqual(rewards)) {
@@ -25,13 +25,13 @@ public final class Advantages {
         for (double reward : rewards) {
             mean += reward / rewards.length;
         }
-        double squares = 0;
+        double sumOfSquares = 0;
         for (double reward : rewards) {
-            squares += (reward - mean) * (reward - mean);
+            sumOfSquares += (reward - mean) * (reward - mean);
         }
-        double deviation = scaled ? StrictMath.sqrt(squares / (rewards.length - 1)) + EPSILON : 1;
+        double divisor = normalizeByStd ? StrictMath.sqrt(sumOfSquares / (rewards.length - 1)) + EPSILON : 1;
         for (int i = 0; i < rewards.length; i++) {
-            advantages[i] = (rewards[i] - mean) / deviation;
+            advantages[i] = (rewards[i] - mean) / divisor;
         }
         return advantages;
     }

@@ -45,25 +45,25 @@ public record CausalLmLoss(
     }
 
     /** Returns the scale of each token's gradient, given the number of targets and the caller's loss scale. */
-    public double rowFactor(long targets, double factor) {
-        if (targets == 0) {
+    public double tokenGradientScale(long targetCount, double lossScale) {
+        if (targetCount == 0) {
             return 0;
         }
-        return normalize == TrainSpec.Loss.Normalize.TOKEN ? factor : factor / targets;
+        return normalize == TrainSpec.Loss.Normalize.TOKEN ? lossScale : lossScale / targetCount;
     }
 
     /** Returns the scale of each micro-batch's gradient when a leaf accumulates {@code microBatches} of them. */
-    public double microBatchShare(int microBatches) {
+    public double microBatchScale(int microBatches) {
         return normalize == TrainSpec.Loss.Normalize.TOKEN ? 1 : 1.0 / microBatches;
     }
 
     /** Returns a leaf's loss, given the sum of its micro-batch losses. */
-    public double leafValue(double sum, int microBatches) {
+    public double leafLoss(double sum, int microBatches) {
         return normalize == TrainSpec.Loss.Normalize.TOKEN ? sum : sum / microBatches;
     }
 
     /** The micro-batch's loss, given the sum over its targets. */
-    public double value(double sum, long targets) {
-        return normalize == TrainSpec.Loss.Normalize.TOKEN ? sum : sum / targets;
+    public double value(double sum, long targetCount) {
+        return normalize == TrainSpec.Loss.Normalize.TOKEN ? sum : sum / targetCount;
     }
 }

@@ -5,13 +5,13 @@ import org.steelworks.core.spec.ObjectiveSpec;
 /**
  * The sigmoid DPO loss, summed over pairs. Rows alternate between the chosen and the rejected answer.
  *
- * @param reference the reference model's summed target log-probabilities for each row
- * @param rounded whether to round the policy's sums to fp32, to match stored reference sums
+ * @param referenceLogProbs the reference model's summed target log-probabilities for each row
+ * @param roundToFp32 whether to round the policy's sums to fp32, to match stored reference sums
  */
-public record DpoLoss(ObjectiveSpec.Dpo settings, double[] reference, boolean rounded) implements TokenObjective {
+public record DpoLoss(ObjectiveSpec.Dpo settings, double[] referenceLogProbs, boolean roundToFp32) implements TokenObjective {
 
-    public DpoLoss(ObjectiveSpec.Dpo settings, double[] reference) {
-        this(settings, reference, false);
+    public DpoLoss(ObjectiveSpec.Dpo settings, double[] referenceLogProbs) {
+        this(settings, referenceLogProbs, false);
     }
     /**
      * The indices into {@link LossGradients#metrics}. Each value is a sum over pairs. {@code ORDERED} counts the pairs
@@ -39,11 +39,11 @@ public record DpoLoss(ObjectiveSpec.Dpo settings, double[] reference, boolean ro
             double smoothing = settings.labelSmoothing();
             loss += (1 - smoothing) * softplus(-margin) + smoothing * softplus(margin);
             // the derivative of the loss with respect to the difference of the log-ratios
-            double slope = settings.beta() * (smoothing * sigmoid(margin) - (1 - smoothing) * sigmoid(-margin));
+            double derivative = settings.beta() * (smoothing * sigmoid(margin) - (1 - smoothing) * sigmoid(-margin));
             double sftWeight = settings.sftWeight() / Math.max(1, scores.unmasked(chosen));
             loss -= sftWeight * scores.sum(chosen);
-            fillRow(scores, chosen, slope / divisor(scores, chosen) - sftWeight, logProbGradients);
-            fillRow(scores, rejected, -slope / divisor(scores, rejected), logProbGradients);
+            fillRow(scores, chosen, derivative / divisor(scores, chosen) - sftWeight, logProbGradients);
+            fillRow(scores, rejected, -derivative / divisor(scores, rejected), logProbGradients);
             metrics[Metric.PAIRS.ordinal()]++;
             metrics[Metric.REWARD_CHOSEN.ordinal()] += settings.beta() * chosenLogRatio;
             metrics[Metric.REWARD_REJECTED.ordinal()] += settings.beta() * rejectedLogRatio;
@@ -57,8 +57,8 @@ public record DpoLoss(ObjectiveSpec.Dpo settings, double[] reference, boolean ro
 
     /** The log-ratio of an answer's probability under the policy and the reference. */
     private double logRatio(TokenScores scores, int row) {
-        double sum = rounded ? (float) scores.sum(row) : scores.sum(row);
-        return (sum - reference[row]) / divisor(scores, row);
+        double sum = roundToFp32 ? (float) scores.sum(row) : scores.sum(row);
+        return (sum - referenceLogProbs[row]) / divisor(scores, row);
     }
 
     private double divisor(TokenScores scores, int row) {

@@ -9,9 +9,9 @@ import org.steelworks.core.spec.ObjectiveSpec;
  * @param advantages the advantage of each row
  * @param oldLogProbs the old policy's log-probability at each position, or null for on-policy updates, in which every ratio
  *     is 1
- * @param reference the reference model's log-probability at each position, or null if the KL weight is 0
+ * @param referenceLogProbs the reference model's log-probability at each position, or null if the KL weight is 0
  */
-public record GrpoLoss(ObjectiveSpec.Grpo settings, double[] advantages, float[] oldLogProbs, float[] reference)
+public record GrpoLoss(ObjectiveSpec.Grpo settings, double[] advantages, float[] oldLogProbs, float[] referenceLogProbs)
         implements TokenObjective {
     /** A token's KL estimate is clamped to this value and has no gradient above it. */
     private static final double MAX_KL = 10;
@@ -80,16 +80,16 @@ public record GrpoLoss(ObjectiveSpec.Grpo settings, double[] advantages, float[]
         double clippedRatio = Math.min(Math.max(ratio, 1 - settings.clip()), 1 + settings.clip());
         boolean clipped = -advantage * clippedRatio > -advantage * ratio;
         double loss = -advantage * (clipped ? clippedRatio : ratio);
-        double slope = clipped ? 0 : -advantage * ratio;
-        if (reference != null) {
-            double logRatio = reference[i] - logProb;
+        double derivative = clipped ? 0 : -advantage * ratio;
+        if (referenceLogProbs != null) {
+            double logRatio = referenceLogProbs[i] - logProb;
             double referenceRatio = StrictMath.exp(logRatio);
             double kl = referenceRatio - logRatio - 1;
             loss += settings.kl() * Math.min(kl, MAX_KL);
-            slope += kl > MAX_KL ? 0 : settings.kl() * (1 - referenceRatio);
+            derivative += kl > MAX_KL ? 0 : settings.kl() * (1 - referenceRatio);
             metrics[Metric.KL.ordinal()] += Math.min(kl, MAX_KL);
         }
-        gradients[i] = (float) (weight * slope);
+        gradients[i] = (float) (weight * derivative);
         metrics[Metric.TOKENS.ordinal()]++;
         metrics[Metric.ENTROPY.ordinal()] += scores.entropies()[i];
         metrics[Metric.CLIPPED.ordinal()] += clipped ? 1 : 0;

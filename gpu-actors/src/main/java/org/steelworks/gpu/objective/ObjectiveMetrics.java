@@ -13,7 +13,7 @@ public final class ObjectiveMetrics {
     private ObjectiveMetrics() {}
 
     /** Returns the digest of a step's answers and rewards, or null if the run generates none. */
-    public static Digest128 answers(ObjectiveSpec objective, List<Double> sums) {
+    public static Digest128 answerDigest(ObjectiveSpec objective, List<Double> sums) {
         if (objective == null || objective.kind() != RunKind.GRPO || sums.isEmpty()) {
             return null;
         }
@@ -47,19 +47,19 @@ public final class ObjectiveMetrics {
             metrics.put("logp_rejected", sums.get(DpoLoss.Metric.LOGP_REJECTED.ordinal()) / pairs);
         }
         if (objective.kind() == RunKind.GRPO) {
-            double answers = sums.get(GrpoLoss.Metric.ANSWERS.ordinal());
+            double completionCount = sums.get(GrpoLoss.Metric.ANSWERS.ordinal());
             double prompts = sums.get(GrpoLoss.Metric.PROMPTS.ordinal());
             double tokens = sums.get(GrpoLoss.Metric.TOKENS.ordinal());
-            metrics.put("reward", sums.get(GrpoLoss.Metric.REWARD.ordinal()) / answers);
+            metrics.put("reward", sums.get(GrpoLoss.Metric.REWARD.ordinal()) / completionCount);
             metrics.put("reward_std", sums.get(GrpoLoss.Metric.REWARD_STD.ordinal()) / prompts);
             metrics.put("kl", sums.get(GrpoLoss.Metric.KL.ordinal()) / tokens);
             metrics.put("entropy", sums.get(GrpoLoss.Metric.ENTROPY.ordinal()) / tokens);
             metrics.put("clip_share", sums.get(GrpoLoss.Metric.CLIPPED.ordinal()) / tokens);
-            metrics.put("completion_tokens", tokens / answers);
-            metrics.put("right", sums.get(GrpoLoss.Metric.RIGHT.ordinal()) / answers);
-            metrics.put("wrong", sums.get(GrpoLoss.Metric.WRONG.ordinal()) / answers);
-            metrics.put("no_answer", sums.get(GrpoLoss.Metric.NO_ANSWER.ordinal()) / answers);
-            metrics.put("cut_off", sums.get(GrpoLoss.Metric.CUT_OFF.ordinal()) / answers);
+            metrics.put("completion_tokens", tokens / completionCount);
+            metrics.put("right", sums.get(GrpoLoss.Metric.RIGHT.ordinal()) / completionCount);
+            metrics.put("wrong", sums.get(GrpoLoss.Metric.WRONG.ordinal()) / completionCount);
+            metrics.put("no_answer", sums.get(GrpoLoss.Metric.NO_ANSWER.ordinal()) / completionCount);
+            metrics.put("cut_off", sums.get(GrpoLoss.Metric.CUT_OFF.ordinal()) / completionCount);
             metrics.put("equal_groups", sums.get(GrpoLoss.Metric.EQUAL_GROUPS.ordinal()) / prompts);
         }
         return metrics;

@@ -48,33 +48,33 @@ public final class AdamW {
     }
 
     /** Updates weights and moments of one bucket. */
-    public void apply(BucketState state, Step step, List<DecayPlan.Run> runs) {
+    public void apply(BucketState state, Step step, List<DecayPlan.Run> ranges) {
         // The kernel counts steps in fp32. Beyond 2^24 the bias correction is 1 in fp64 for any usable beta.
-        float count = Math.min(step.appliedSteps + 1, MAX_EXACT_STEP);
-        for (DecayPlan.Run run : runs) {
+        float stepCount = Math.min(step.appliedSteps + 1, MAX_EXACT_STEP);
+        for (DecayPlan.Run range : ranges) {
             try (TensorScope scope = new TensorScope();
-                    DeviceTensor counter = memory.floats(count);
-                    DeviceTensor settings = memory.doubles(
+                    DeviceTensor stepTensor = memory.floats(stepCount);
+                    DeviceTensor hyperparameters = memory.doubles(
                             step.learningRate,
                             optimizer.beta1(),
                             optimizer.beta2(),
-                            run.weightDecay(),
+                            range.weightDecay(),
                             optimizer.eps(),
                             step.clipFactor)) {
                 kernel.run(
-                        view(state.weight, run, scope),
-                        view(state.gradient, run, scope),
-                        view(state.firstMoment, run, scope),
-                        view(state.secondMoment, run, scope),
-                        counter,
-                        settings);
+                        view(state.weight, range, scope),
+                        view(state.gradient, range, scope),
+                        view(state.firstMoment, range, scope),
+                        view(state.secondMoment, range, scope),
+                        stepTensor,
+                        hyperparameters);
             }
         }
     }
 
-    private DeviceTensor view(ByteBuffer bytes, DecayPlan.Run run, TensorScope scope) {
-        ByteBuffer slice = bytes.slice(bytes.position() + run.from() * Float.BYTES, run.length() * Float.BYTES)
+    private DeviceTensor view(ByteBuffer bytes, DecayPlan.Run range, TensorScope scope) {
+        ByteBuffer slice = bytes.slice(bytes.position() + range.from() * Float.BYTES, range.length() * Float.BYTES)
                 .order(ByteOrder.LITTLE_ENDIAN);
-        return scope.own(memory.view(slice, run.length()));
+        return scope.own(memory.view(slice, range.length()));
     }
 }

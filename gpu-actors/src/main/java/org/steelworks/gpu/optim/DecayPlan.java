@@ -16,47 +16,47 @@ public final class DecayPlan {
     /** Elements {@code [from, from + length)} of a bucket, with one weight decay. */
     public record Run(int from, int length, double weightDecay) {}
 
-    private final List<List<Run>> runs;
+    private final List<List<Run>> ranges;
 
-    private DecayPlan(List<List<Run>> runs) {
-        this.runs = runs;
+    private DecayPlan(List<List<Run>> ranges) {
+        this.ranges = ranges;
     }
 
     /** @param noDecay globs over Hugging Face names; {@code *} is any text, {@code ?} any one character */
     public static DecayPlan of(ParameterTable table, BucketPlan buckets, double weightDecay, List<String> noDecay) {
         List<List<Run>> all = new ArrayList<>();
         for (Bucket bucket : buckets.buckets()) {
-            List<Run> runs = new ArrayList<>();
+            List<Run> ranges = new ArrayList<>();
             for (ParameterPiece piece : table.pieces()) {
                 if (piece.vector() == bucket.vector()) {
                     boolean decays = noDecay.stream()
                             .noneMatch(glob -> matches(glob, piece.parameter().name()));
-                    add(runs, bucket, piece, decays ? weightDecay : 0);
+                    add(ranges, bucket, piece, decays ? weightDecay : 0);
                 }
             }
-            all.add(List.copyOf(runs));
+            all.add(List.copyOf(ranges));
         }
         return new DecayPlan(List.copyOf(all));
     }
 
-    private static void add(List<Run> runs, Bucket bucket, ParameterPiece piece, double decay) {
+    private static void add(List<Run> ranges, Bucket bucket, ParameterPiece piece, double decay) {
         long from = Math.max(piece.offset(), bucket.offset()) - bucket.offset();
         long to = Math.min(piece.offset() + piece.length(), bucket.offset() + bucket.length()) - bucket.offset();
         if (from >= to) {
             return;
         }
-        int last = runs.size() - 1;
-        if (last >= 0 && runs.get(last).weightDecay == decay) {
-            Run previous = runs.get(last);
-            runs.set(last, new Run(previous.from, previous.length + (int) (to - from), decay));
+        int last = ranges.size() - 1;
+        if (last >= 0 && ranges.get(last).weightDecay == decay) {
+            Run previous = ranges.get(last);
+            ranges.set(last, new Run(previous.from, previous.length + (int) (to - from), decay));
         } else {
-            runs.add(new Run((int) from, (int) (to - from), decay));
+            ranges.add(new Run((int) from, (int) (to - from), decay));
         }
     }
 
     /** Returns the ranges that cover a bucket, in order. */
-    public List<Run> runs(int bucket) {
-        return runs.get(bucket);
+    public List<Run> ranges(int bucket) {
+        return ranges.get(bucket);
     }
 
     static boolean matches(String glob, String name) {

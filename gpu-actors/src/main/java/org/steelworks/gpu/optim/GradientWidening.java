@@ -11,26 +11,26 @@ import org.steelworks.gpu.tensor.DeviceTensor;
 public final class GradientWidening {
     private final KernelLibrary library;
     private final DType dtype;
-    private final ByteBuffer memory;
+    private final ByteBuffer scratch;
 
     /** @param dtype the element type of reduced buckets */
     public GradientWidening(KernelLibrary library, DType dtype) {
         this.library = library;
         this.dtype = dtype;
-        this.memory = AlignedBuffers.allocate(DType.F32, dtype == DType.F32 ? 0 : BucketPlan.MAX_ELEMENTS);
+        this.scratch = AlignedBuffers.allocate(DType.F32, dtype == DType.F32 ? 0 : BucketPlan.MAX_ELEMENTS);
     }
 
     /** Returns the bucket itself if it is fp32, or else an exact copy that is valid until the next call. */
-    public ByteBuffer widen(ByteBuffer bucket) {
+    public ByteBuffer toFp32(ByteBuffer bucket) {
         if (dtype == DType.F32) {
             return bucket;
         }
         int elements = bucket.remaining() / dtype.bytes();
-        ByteBuffer wide = memory.slice(0, elements * Float.BYTES).order(memory.order());
-        try (DeviceTensor to = library.view(wide, DType.F32, elements);
+        ByteBuffer fp32 = scratch.slice(0, elements * Float.BYTES).order(scratch.order());
+        try (DeviceTensor to = library.view(fp32, DType.F32, elements);
                 DeviceTensor from = library.view(bucket, dtype, elements)) {
             library.kernel("copy_into").run(to, from);
         }
-        return wide;
+        return fp32;
     }
 }

@@ -21,15 +21,15 @@ public final class LearningRateSchedule {
     public static final double STABLE_FRACTION = 0.9;
 
     private final TrainSpec.Schedule schedule;
-    private final double peak;
-    private final long warmup;
-    private final long end;
+    private final double peakLr;
+    private final long warmupMicroSteps;
+    private final long decayEndMicroStep;
 
     /**
-     * @param peak {@code optimizer.lr}
+     * @param peakLr {@code optimizer.lr}
      * @param runSteps the total number of steps, used if the schedule sets no decay steps
      */
-    public LearningRateSchedule(TrainSpec.Schedule schedule, double peak, long runSteps) {
+    public LearningRateSchedule(TrainSpec.Schedule schedule, double peakLr, long runSteps) {
         long steps = schedule.decaySteps() == 0 ? runSteps : schedule.decaySteps();
         if (schedule.microSteps() < 1 || schedule.warmupSteps() < 0 || steps < 1) {
             throw new IllegalArgumentException(
@@ -39,9 +39,9 @@ public final class LearningRateSchedule {
                             + ", steps " + steps);
         }
         this.schedule = schedule;
-        this.peak = peak;
-        this.warmup = Math.multiplyExact(schedule.warmupSteps(), (long) schedule.microSteps());
-        this.end = Math.multiplyExact(steps, (long) schedule.microSteps());
+        this.peakLr = peakLr;
+        this.warmupMicroSteps = Math.multiplyExact(schedule.warmupSteps(), (long) schedule.microSteps());
+        this.decayEndMicroStep = Math.multiplyExact(steps, (long) schedule.microSteps());
     }
 
     public static LearningRateSchedule of(TrainSpec train) {
@@ -55,17 +55,17 @@ public final class LearningRateSchedule {
 
     /** The rate at a micro-step. */
     double at(long microStep) {
-        if (microStep < warmup) {
-            return peak * microStep / warmup;
+        if (microStep < warmupMicroSteps) {
+            return peakLr * microStep / warmupMicroSteps;
         }
         if (schedule.name() == TrainSpec.Schedule.Shape.CONSTANT) {
-            return peak;
+            return peakLr;
         }
-        if (microStep > end) {
+        if (microStep > decayEndMicroStep) {
             return schedule.minLr();
         }
-        double progress = end == warmup ? 1 : (double) (microStep - warmup) / (end - warmup);
-        return schedule.minLr() + decayFactor(progress) * (peak - schedule.minLr());
+        double progress = decayEndMicroStep == warmupMicroSteps ? 1 : (double) (microStep - warmupMicroSteps) / (decayEndMicroStep - warmupMicroSteps);
+        return schedule.minLr() + decayFactor(progress) * (peakLr - schedule.minLr());
     }
 
     private double decayFactor(double progress) {

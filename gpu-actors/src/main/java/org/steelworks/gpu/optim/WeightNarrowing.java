@@ -9,11 +9,11 @@ import org.steelworks.gpu.tensor.DeviceTensor;
 /** Converts fp32 master weights to bf16 compute weights in host memory. Device thread only. */
 public final class WeightNarrowing {
     private final KernelLibrary library;
-    private final Kernel narrowInto;
+    private final Kernel copyKernel;
 
     public WeightNarrowing(KernelLibrary library) {
         this.library = library;
-        this.narrowInto = library.kernel("copy_into");
+        this.copyKernel = library.kernel("copy_into");
     }
 
     /**
@@ -23,11 +23,11 @@ public final class WeightNarrowing {
      * @param destination the bf16 output
      * @param source the fp32 input
      */
-    public void narrow(ByteBuffer destination, ByteBuffer source) {
+    public void toBf16(ByteBuffer destination, ByteBuffer source) {
         int elements = source.remaining() / Float.BYTES;
         try (DeviceTensor to = library.view(destination, DType.BF16, elements);
                 DeviceTensor from = library.memory().view(source, elements)) {
-            narrowInto.run(to, from);
+            copyKernel.run(to, from);
         }
     }
 }

@@ -22,7 +22,7 @@ final class ActivationPlan {
     private final PassShape shape;
     private final long tokens;
     private final int chunkRows;
-    private final boolean widened;
+    private final boolean upcastsMatmuls;
     /** The element size of the matmul dtype in bytes. */
     private final int matmulBytes;
 
@@ -31,68 +31,68 @@ final class ActivationPlan {
 
     /**
      * @param chunkRows the number of logit rows materialized at a time
-     * @param widened whether bf16 matmuls run on fp32 copies
+     * @param upcastsMatmuls whether bf16 matmuls run on fp32 copies
      */
-    ActivationPlan(ModelSpec spec, TrainSpec train, PassShape shape, int chunkRows, boolean widened) {
+    ActivationPlan(ModelSpec spec, TrainSpec train, PassShape shape, int chunkRows, boolean upcastsMatmuls) {
         boolean mixed = train.precision() == TrainSpec.Precision.BF16_MIXED;
         this.spec = spec;
         this.train = train;
         this.shape = shape;
         this.tokens = shape.tokens();
-        this.chunkRows = (int) Math.min(chunkRows, shape.logits());
-        this.widened = mixed && widened;
+        this.chunkRows = (int) Math.min(chunkRows, shape.logitRows());
+        this.upcastsMatmuls = mixed && upcastsMatmuls;
         this.matmulBytes = mixed ? BF16 : FP32;
         this.d = spec.hiddenSize();
         this.w = (long) spec.feedForward().experts() * spec.feedForward().innerSize();
     }
 
     /** The peak in bytes. */
-    long peak() {
-        long inputs = tokens * d * FP32 * train.recomputeLayers();
-        long saved = savedPerLayer() * (spec.layers() - train.recomputeLayers());
-        long last = savedPerLayer();
-        long lastLayer = inputs + (saved > 0 ? saved : last) + layerBackward();
-        return Math.max(inputs + saved + head(), lastLayer);
+    long peakBytes() {
+        long checkpointedInputBytes = tokens * d * FP32 * train.recomputeLayers();
+        long savedBytes = savedBytesPerLayer() * (spec.layers() - train.recomputeLayers());
+        long recomputedLayerBytes = savedBytesPerLayer();
+        long lastLayerPeakBytes = checkpointedInputBytes + (savedBytes > 0 ? savedBytes : recomputedLayerBytes) + layerBackwardBytes();
+        return Math.max(checkpointedInputBytes + savedBytes + lmHeadBytes(), lastLayerPeakBytes);
     }
 
     /**
      * The bytes saved per layer: input, h1, qkv, attention output, log-sum-exp, two norms and the feed-forward
      * activations.
      */
-    private long savedPerLayer() {
-        AttentionSpec heads = spec.attention();
-        long attention = FP32 * (2 * d + heads.heads() + 2) + matmulBytes * 2L * (heads.queryWidth() + heads.kvWidth());
-        if (heads.qkNorm()) {
+    private long savedBytesPerLayer() {
+        AttentionSpec attentionSpec = spec.attention();
+        long attentionBytesPerToken = FP32 * (2 * d + attentionSpec.heads() + 2) + matmulBytes * 2L * (attentionSpec.queryWidth() + attentionSpec.kvWidth());
+        if (attentionSpec.qkNorm()) {
             // QK norm also saves the unnormalized query and key, and one scale factor per head.
-            attention += matmulBytes * (heads.queryWidth() + heads.kvWidth())
-                    + FP32 * (long) (heads.heads() + heads.kvHeads());
+            attentionBytesPerToken += matmulBytes * (attentionSpec.queryWidth() + attentionSpec.kvWidth())
+                    + FP32 * (long) (attentionSpec.heads() + attentionSpec.kvHeads());
         }
         if (spec.hasLora()) {
             // LoRA saves the rank-r output of each A matrix.
-            attention += (long) matmulBytes
+            attentionBytesPerToken += (long) matmulBytes
                     * spec.lora().rank()
                     * spec.lora().inEveryLayer().targets().size();
         }
-        long plain = spec.feedForward().mlp() == MlpKind.RAW ? 0 : 1;
-        boolean dense = plain == 0
+        long senetFlag = spec.feedForward().mlp() == MlpKind.RAW ? 0 : 1;
+        boolean dense = senetFlag == 0
                 && (spec.feedForward().kind() == FeedForwardKind.RAW
                         || spec.feedForward().kind() == FeedForwardKind.SOFTMOE_V1);
         return dense
                 ? tokens
-                        * (attention
+                        * (attentionBytesPerToken
                                 + matmulBytes * 2L * w
                                 + FP32 * (long) spec.feedForward().experts())
-                : tokens * (attention + FP32 * d + matmulBytes * d) + graph();
+                : tokens * (attentionBytesPerToken + FP32 * d + matmulBytes * d) + autogradBytes();
     }
 
     /**
      * The bytes that autograd saves for an MoE or SENet block: matmul operands and the intermediates needed for
      * backward.
      */
-    private long graph() {
-        long narrowed = matmulBytes == FP32 ? 0 : matmulBytes * d * tokens;
+    private long autogradBytes() {
+        long bf16InputBytes = matmulBytes == FP32 ? 0 : matmulBytes * d * tokens;
         boolean senet = spec.feedForward().mlp() == MlpKind.SENET;
-        return narrowed
+        return bf16InputBytes
                 + switch (spec.feedForward().kind()) {
                     // gate and up projections, silu and their product, plus four hidden-size tensors per expert for its
                     // SENet gate and output
@@ -101,16 +101,16 @@ final class ActivationPlan {
                         tokens
                                 * matmulBytes
                                 * (4 * w + 4 * d * spec.feedForward().experts());
-                    case SOFTMOE_V2, SOFTMOE_V3 -> slots(senet);
+                    case SOFTMOE_V2, SOFTMOE_V3 -> softMoeSlotBytes(senet);
                 };
     }
 
     /** The bytes for the slot logits, their two softmaxes and the experts' activations on their slots. */
-    private long slots(boolean senet) {
+    private long softMoeSlotBytes(boolean senet) {
         long q = (long) spec.feedForward().experts() * spec.feedForward().slotsPerExpert();
         long perSlot = 4L * spec.feedForward().innerSize() + (senet ? 4 : 1) * d + 3 * d;
-        long unit = spec.feedForward().kind() == FeedForwardKind.SOFTMOE_V3 ? FP32 * d * tokens : 0;
-        return tokens * q * (3L * FP32) + shape.rows() * q * perSlot * matmulBytes + unit;
+        long normalizedInputBytes = spec.feedForward().kind() == FeedForwardKind.SOFTMOE_V3 ? FP32 * d * tokens : 0;
+        return tokens * q * (3L * FP32) + shape.rows() * q * perSlot * matmulBytes + normalizedInputBytes;
     }
 
     /**
@@ -118,15 +118,15 @@ final class ActivationPlan {
      * feed-forward part holds the recomputed SwiGLU values, their gradients, any expert gates, the residual gradient,
      * and y with its gradient. Attention holds twelve hidden-size tensors. Autograd frees its tensors as it goes.
      */
-    private long layerBackward() {
+    private long layerBackwardBytes() {
         long gates = spec.feedForward().kind() == FeedForwardKind.SOFTMOE_V1 ? 2 * w : 0;
-        long slotted = spec.feedForward().kind() == FeedForwardKind.SOFTMOE_V2
+        long mlpElements = spec.feedForward().kind() == FeedForwardKind.SOFTMOE_V2
                         || spec.feedForward().kind() == FeedForwardKind.SOFTMOE_V3
                 ? 0
                 : 6 * w + gates;
         return tokens
                         * Math.max(
-                                FP32 * 3 * d + matmulBytes * (slotted + 3 * d),
+                                FP32 * 3 * d + matmulBytes * (mlpElements + 3 * d),
                                 FP32 * 4 * d
                                         + matmulBytes * 8L * spec.attention().queryWidth())
                 + fp32CopyBytes(3 * d * w);
@@ -136,15 +136,15 @@ final class ActivationPlan {
      * The head's bytes: its input, norm and gradient, a chunk of logits with its copies, and any fp32 copy of the LM
      * head.
      */
-    private long head() {
+    private long lmHeadBytes() {
         long logits = (long) chunkRows * spec.vocabSize();
         return tokens * d * FP32 * 3
-                + logits * FP32 * (shape.entropies() ? 2 : 1)
+                + logits * FP32 * (shape.usesEntropy() ? 2 : 1)
                 + (matmulBytes == BF16 ? logits * BF16 : 0)
                 + fp32CopyBytes(d * spec.vocabSize());
     }
 
     private long fp32CopyBytes(long elements) {
-        return widened ? elements * FP32 : 0;
+        return upcastsMatmuls ? elements * FP32 : 0;
     }
 }

@@ -18,7 +18,7 @@ public record DevicePlan(long weights, long gradients, long activations, boolean
      * Partial sums stay on the device if the total fits this fraction of its memory. The rest covers libraries,
      * fragmentation and estimation error.
      */
-    private static final double MAX_SHARE = 0.8;
+    private static final double MAX_MEMORY_FRACTION = 0.8;
 
     /**
      * @param leaves the number of leaves that this worker computes per step
@@ -36,16 +36,16 @@ public record DevicePlan(long weights, long gradients, long activations, boolean
             int headChunkRows,
             long memory) {
         PassShape shape = PassShape.of(table.spec(), train, objective, length);
-        long weights = PassShape.computeWeights(table, train.precision()) + shape.referenceBytes(table, train);
+        long weights = PassShape.computeWeightBytes(table, train.precision()) + shape.referenceBytes(table, train);
         long activations = Math.max(
-                new ActivationPlan(table.spec(), train, shape, headChunkRows, false).peak(),
+                new ActivationPlan(table.spec(), train, shape, headChunkRows, false).peakBytes(),
                 shape.rolloutBytes(table.spec(), train));
-        int element = train.reduceDtype().dtype().bytes();
+        int elementBytes = train.reduceDtype().dtype().bytes();
         // Casting a leaf's gradient to bf16 on the device needs a buffer for one flat vector.
-        long leaf = table.elements() * FP32 + (element < FP32 ? table.longestVector() * element : 0);
-        long sums = table.elements() * element * MemoryPlan.partialSums(leaves);
-        boolean onHost = leaves == 1 || weights + leaf + sums + activations > MAX_SHARE * memory;
-        return new DevicePlan(weights, onHost ? leaf : leaf + sums, activations, onHost);
+        long leafGradientBytes = table.elements() * FP32 + (elementBytes < FP32 ? table.maxVectorLength() * elementBytes : 0);
+        long partialSumBytes = table.elements() * elementBytes * MemoryPlan.partialSums(leaves);
+        boolean onHost = leaves == 1 || weights + leafGradientBytes + partialSumBytes + activations > MAX_MEMORY_FRACTION * memory;
+        return new DevicePlan(weights, onHost ? leafGradientBytes : leafGradientBytes + partialSumBytes, activations, onHost);
     }
 
     public long total() {

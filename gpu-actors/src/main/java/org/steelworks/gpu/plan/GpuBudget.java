@@ -12,7 +12,7 @@ import org.steelworks.core.spec.TrainSpec;
  */
 public record GpuBudget(int capability, long totalBytes, long freeBytes) {
     /** The minimum compute capability for bf16 (Ampere). */
-    public static final int FIRST_WITH_BF16 = 80;
+    public static final int MIN_BF16_CAPABILITY = 80;
 
     private static final long GIB = 1L << 30;
 
@@ -22,11 +22,11 @@ public record GpuBudget(int capability, long totalBytes, long freeBytes) {
     private static final int RESERVE_DIVISOR = 16;
 
     /** The assumed size of a process's CUDA context. */
-    private static final long MAX_CONTEXT = GIB / 2;
+    private static final long MAX_CUDA_CONTEXT_BYTES = GIB / 2;
 
     /** An idle GPU of the given size, assumed to support bf16. */
     public static GpuBudget ofSize(long bytes) {
-        return new GpuBudget(FIRST_WITH_BF16, bytes, bytes);
+        return new GpuBudget(MIN_BF16_CAPABILITY, bytes, bytes);
     }
 
     /** The same GPU without other programs. */
@@ -36,12 +36,12 @@ public record GpuBudget(int capability, long totalBytes, long freeBytes) {
 
     /** The budget of each of {@code count} future processes, after subtracting its CUDA context. */
     public GpuBudget forWorkers(int count) {
-        long context = Math.min(MAX_CONTEXT, totalBytes / RESERVE_DIVISOR);
+        long context = Math.min(MAX_CUDA_CONTEXT_BYTES, totalBytes / RESERVE_DIVISOR);
         return new GpuBudget(capability, totalBytes, Math.max(0, freeBytes / count - context));
     }
 
     public boolean hasBf16() {
-        return capability >= FIRST_WITH_BF16;
+        return capability >= MIN_BF16_CAPABILITY;
     }
 
     /** Returns the free memory available for tensors, after subtracting the reserve. */
@@ -57,20 +57,20 @@ public record GpuBudget(int capability, long totalBytes, long freeBytes) {
     /**
      * Completes a message that starts with "X needs" with the required size, the available size and a remedy.
      *
-     * @param setting a setting change that makes the work fit, or null if there is none
+     * @param suggestion a setting change that makes the work fit, or null if there is none
      */
-    String shortage(long needed, String setting) {
-        String available = freeBytes < totalBytes ? size(freeBytes) + " free of " + size(totalBytes) : size(totalBytes);
+    String shortageMessage(long needed, String suggestion) {
+        String available = freeBytes < totalBytes ? formatSize(freeBytes) + " free of " + formatSize(totalBytes) : formatSize(totalBytes);
         String stopAdvice = freeBytes < totalBytes && needed <= idle().usableBytes()
                 ? "stop the other programs on the GPU (nvidia-smi lists them), or "
                 : "";
         String fallbackAdvice = "use a smaller model or a larger GPU" + (hasBf16() ? "" : " (this one has no bf16)");
-        return size(needed) + " of GPU memory, the GPU has " + available + ": " + stopAdvice
-                + (setting == null ? fallbackAdvice : setting);
+        return formatSize(needed) + " of GPU memory, the GPU has " + available + ": " + stopAdvice
+                + (suggestion == null ? fallbackAdvice : suggestion);
     }
 
     /** Formats a size in GiB or MiB for messages. */
-    public static String size(long bytes) {
+    public static String formatSize(long bytes) {
         return bytes >= GIB
                 ? String.format(Locale.ROOT, "%.2f GiB", bytes / (double) GIB)
                 : String.format(Locale.ROOT, "%.2f MiB", bytes / (double) (1 << 20));

@@ -9,27 +9,27 @@ import org.steelworks.core.spec.TrainSpec;
 public final class InferenceFit {
     private final DecodingPlan decoding;
     private final long weights;
-    private final int rows;
+    private final int batchSize;
 
     /**
      * @param model the model. An adapter takes no memory, because it is merged into its base.
-     * @param rows the batch size of a decoding step
+     * @param batchSize the batch size of a decoding step
      */
-    public InferenceFit(ModelSpec model, TrainSpec.Precision precision, int rows) {
+    public InferenceFit(ModelSpec model, TrainSpec.Precision precision, int batchSize) {
         this.decoding = new DecodingPlan(model.base(), TrainSpec.Device.CUDA, precision);
         this.weights = weightBytes(model, precision);
-        this.rows = rows;
+        this.batchSize = batchSize;
     }
 
     /** Returns the size of the weights in libtorch, on any device. */
     public static long weightBytes(ModelSpec model, TrainSpec.Precision precision) {
-        return PassShape.computeWeights(ParameterTable.of(model.base()), precision);
+        return PassShape.computeWeightBytes(ParameterTable.of(model.base()), precision);
     }
 
     /** The estimated peak memory with {@code cacheBytes} bytes of KV caches. */
-    public long bytes(long cacheBytes) {
+    public long peakBytes(long cacheBytes) {
         int context = (int) Math.min(decoding.model().maxPositions(), cacheBytes / decoding.cacheBytes(1));
-        return weights + cacheBytes + decoding.workingBytes(rows, context, cacheBytes);
+        return weights + cacheBytes + decoding.workingBytes(batchSize, context, cacheBytes);
     }
 
     /** The maximum total KV cache size, including the prefix cache, with which the model fits {@code memory}. */
@@ -39,7 +39,7 @@ public final class InferenceFit {
         long high = Math.min(memory, Long.MAX_VALUE / 4) - weights;
         while (low < high) {
             long middle = high - (high - low) / 2;
-            if (bytes(middle) <= memory) {
+            if (peakBytes(middle) <= memory) {
                 low = middle;
             } else {
                 high = middle - 1;
@@ -52,41 +52,41 @@ public final class InferenceFit {
      * Returns a message with the sizes and a remedy if the model and one sequence of this length do not fit. It starts
      * with "needs".
      */
-    public Optional<String> refusal(GpuBudget gpu, int positions) {
-        long needed = withSequence(positions);
+    public Optional<String> rejectionReason(GpuBudget gpu, int positions) {
+        long needed = bytesWithSequence(positions);
         return needed <= gpu.freeBytes()
                 ? Optional.empty()
-                : Optional.of("needs " + gpu.shortage(needed, remedy(gpu, positions)));
+                : Optional.of("needs " + gpu.shortageMessage(needed, remedy(gpu, positions)));
     }
 
     /**
-     * Like {@link #refusal}, for a loaded model. It uses only exact sizes, so it never rejects a sequence that could
+     * Like {@link #rejectionReason}, for a loaded model. It uses only exact sizes, so it never rejects a sequence that could
      * fit.
      */
-    public Optional<String> sequenceRefusal(GpuBudget gpu, int positions) {
+    public Optional<String> sequenceRejectionReason(GpuBudget gpu, int positions) {
         if (weights + decoding.cacheBytes(positions) <= gpu.freeBytes()) {
             return Optional.empty();
         }
         long maxTokens = cacheBudget(gpu.usableBytes()) / decoding.cacheBytes(1);
-        String setting = remedy(gpu, positions);
-        if (setting == null && maxTokens > 0) {
-            setting = "limit the prompt and the new tokens to " + maxTokens + " tokens together";
+        String suggestion = remedy(gpu, positions);
+        if (suggestion == null && maxTokens > 0) {
+            suggestion = "limit the prompt and the new tokens to " + maxTokens + " tokens together";
         }
-        return Optional.of("needs " + gpu.shortage(withSequence(positions), setting));
+        return Optional.of("needs " + gpu.shortageMessage(bytesWithSequence(positions), suggestion));
     }
 
-    private long withSequence(int positions) {
-        return bytes(decoding.cacheBytes(Math.min(positions, decoding.model().maxPositions())));
+    private long bytesWithSequence(int positions) {
+        return peakBytes(decoding.cacheBytes(Math.min(positions, decoding.model().maxPositions())));
     }
 
     /** Suggests an option that makes the model fit, or returns null if there is none. */
     private String remedy(GpuBudget gpu, int positions) {
         if (gpu.canSwitchToBf16(decoding.precision())
-                && new InferenceFit(decoding.model(), TrainSpec.Precision.BF16_MIXED, rows).withSequence(positions)
+                && new InferenceFit(decoding.model(), TrainSpec.Precision.BF16_MIXED, batchSize).bytesWithSequence(positions)
                         <= gpu.freeBytes()) {
             return "use --precision bf16-mixed";
         }
-        long singleRowBytes = new InferenceFit(decoding.model(), decoding.precision(), 1).withSequence(positions);
+        long singleRowBytes = new InferenceFit(decoding.model(), decoding.precision(), 1).bytesWithSequence(positions);
         return singleRowBytes <= gpu.freeBytes() ? "use fewer --slots" : null;
     }
 }

@@ -16,7 +16,7 @@ import org.steelworks.core.spec.TrainSpec;
  * @param computeWeights the weights used by forward and backward, excluding those that are also master weights
  * @param gradients the current leaf, the partial sums of the leaf tree (only the roots if a device holds the sums), and
  *     the reduced buckets that other members read
- * @param inbox the gradients received from other members: roots for the buckets that this worker is primary of, and
+ * @param receivedGradients the gradients received from other members: roots for the buckets that this worker is primary of, and
  *     reduced gradients for the others. Within a machine this is shared memory, which counts as resident in both
  *     processes but exists once.
  * @param reference the reference model or LoRA's frozen base, or 0 if it is on a device
@@ -24,20 +24,20 @@ import org.steelworks.core.spec.TrainSpec;
  * @param snapshots the bucket copies that let training continue while a checkpoint is written
  * @param activations the peak activations of one micro-batch or the KV caches of the rollouts, whichever is larger. 0
  *     if they are on a device.
- * @param fragments the memory lost to allocator fragmentation
- * @param process the JVM, libtorch and their code
+ * @param fragmentation the memory lost to allocator fragmentation
+ * @param processOverhead the JVM, libtorch and their code
  */
 public record MemoryPlan(
         long masterWeights,
         long computeWeights,
         long gradients,
-        long inbox,
+        long receivedGradients,
         long reference,
         long moments,
         long snapshots,
         long activations,
-        long fragments,
-        long process) {
+        long fragmentation,
+        long processOverhead) {
     /** A worker's baseline resident memory, measured with a model of a thousand parameters. */
     static final long PROCESS_BYTES = 270L << 20;
     /**
@@ -46,7 +46,7 @@ public record MemoryPlan(
      */
     static final double FRAGMENTATION = 0.5;
     /** The fraction of buckets that a snapshot may copy. It matches {@code RunDevice}. */
-    private static final double SNAPSHOT_POOL = 0.05;
+    private static final double SNAPSHOT_POOL_FRACTION = 0.05;
 
     private static final int FP32 = 4;
 
@@ -56,7 +56,7 @@ public record MemoryPlan(
      * @param length the sequence length
      * @param objective null for pretraining
      * @param headChunkRows the number of logit rows materialized at a time
-     * @param widened whether bf16 matmuls run on fp32 copies
+     * @param upcastsMatmuls whether bf16 matmuls run on fp32 copies
      */
     public static MemoryPlan of(
             ParameterTable table,
@@ -66,47 +66,47 @@ public record MemoryPlan(
             int length,
             ObjectiveSpec objective,
             int headChunkRows,
-            boolean widened) {
+            boolean upcastsMatmuls) {
         if (workers < 1 || replicas < 1 || replicas > workers) {
             throw new IllegalArgumentException(
                     replicas + " replicas over " + workers + " workers: there must be 1 .. workers replicas");
         }
         long elements = table.elements();
-        long held = (elements * replicas + workers - 1) / workers;
+        long heldElements = (elements * replicas + workers - 1) / workers;
         PassShape shape = PassShape.of(table.spec(), train, objective, length);
         boolean mixed = train.precision() == TrainSpec.Precision.BF16_MIXED;
         long leaves = (train.leaves() + (long) workers - 1) / workers;
         // In fp32 the master weights serve as compute weights, so only the buckets that are not held need extra memory.
-        long computeBytes = mixed ? PassShape.computeWeights(table, train.precision()) : (elements - held) * FP32;
+        long computeBytes = mixed ? PassShape.computeWeightBytes(table, train.precision()) : (elements - heldElements) * FP32;
         // two or more workers read a bucket's new weights from a copy in shared memory
-        computeBytes += workers - replicas > 1 ? PassShape.computeWeights(table, train.precision()) / workers : 0;
-        if (shape.generated() > 0 && RolloutRule.usesCpuDecoder(table.spec(), train)) {
+        computeBytes += workers - replicas > 1 ? PassShape.computeWeightBytes(table, train.precision()) / workers : 0;
+        if (shape.rolloutBatchSize() > 0 && RolloutRule.usesCpuDecoder(table.spec(), train)) {
             // The CPU decoder keeps its own copy of the weights.
-            computeBytes += PassShape.computeWeights(table.base(), train.precision());
+            computeBytes += PassShape.computeWeightBytes(table.base(), train.precision());
         }
-        boolean host = train.device() == TrainSpec.Device.CPU;
-        long activations = host
+        boolean isCpu = train.device() == TrainSpec.Device.CPU;
+        long activations = isCpu
                 ? Math.max(
-                        new ActivationPlan(table.spec(), train, shape, headChunkRows, widened).peak(),
+                        new ActivationPlan(table.spec(), train, shape, headChunkRows, upcastsMatmuls).peakBytes(),
                         shape.rolloutBytes(table.spec(), train))
                 : 0;
         int elementBytes = train.reduceDtype().dtype().bytes();
         long gradients;
-        if (!host) {
+        if (!isCpu) {
             gradients = elements * elementBytes * maxRoots(train.leaves(), workers);
         } else if (elementBytes == FP32) {
             gradients = elements * FP32 * (1 + partialSums(leaves));
         } else {
-            gradients = elements * FP32 + hostSums(table, train, workers);
+            gradients = elements * FP32 + hostSumBytes(table, train, workers);
         }
         long readByOthers = replicas > 1 ? elements / workers : 0;
         return new MemoryPlan(
-                held * FP32,
+                heldElements * FP32,
                 computeBytes,
                 gradients + readByOthers * elementBytes,
                 elements / workers * (workers - 1 + replicas - 1) * elementBytes,
-                host ? shape.referenceBytes(table, train) : 0,
-                held * FP32 * 2,
+                isCpu ? shape.referenceBytes(table, train) : 0,
+                heldElements * FP32 * 2,
                 snapshots(table),
                 activations,
                 (long) (activations * FRAGMENTATION),
@@ -119,21 +119,21 @@ public record MemoryPlan(
         return new MemoryPlan(
                 masterWeights,
                 computeWeights,
-                gradients - roots + hostSums(table, train, workers),
-                inbox,
+                gradients - roots + hostSumBytes(table, train, workers),
+                receivedGradients,
                 reference,
                 moments,
                 snapshots,
                 activations,
-                fragments,
-                process);
+                fragmentation,
+                processOverhead);
     }
 
     /**
      * Returns the peak host bytes for gradient sums: completed subtree sums, the partial sums of the current subtree,
      * and one staging vector.
      */
-    private static long hostSums(ParameterTable table, TrainSpec train, int workers) {
+    private static long hostSumBytes(ParameterTable table, TrainSpec train, int workers) {
         LeafTree tree = new LeafTree(train.leaves());
         int maxLive = 0;
         for (LeafRange range :
@@ -144,7 +144,7 @@ public record MemoryPlan(
                 finished++;
             }
         }
-        long staging = workers < train.leaves() ? table.longestVector() : 0;
+        long staging = workers < train.leaves() ? table.maxVectorLength() : 0;
         return (table.elements() * maxLive + staging)
                 * train.reduceDtype().dtype().bytes();
     }
@@ -161,20 +161,20 @@ public record MemoryPlan(
     private static long snapshots(ParameterTable table) {
         int buckets = BucketPlan.of(table).size();
         long bucket = Math.min(table.elements(), BucketPlan.MAX_ELEMENTS);
-        return (long) Math.max(1, (int) (buckets * SNAPSHOT_POOL)) * bucket * 3 * FP32;
+        return (long) Math.max(1, (int) (buckets * SNAPSHOT_POOL_FRACTION)) * bucket * 3 * FP32;
     }
 
     public long total() {
         return masterWeights
                 + computeWeights
                 + gradients
-                + inbox
+                + receivedGradients
                 + reference
                 + moments
                 + snapshots
                 + activations
-                + fragments
-                + process;
+                + fragmentation
+                + processOverhead;
     }
 
     /**

@@ -24,7 +24,7 @@ public final class MemoryRule {
      * @param headChunkRows the number of logit rows materialized at a time
      * @param memory the machine's memory in bytes
      */
-    public static Reason refusal(
+    public static Reason rejectionReason(
             ParameterTable table,
             TrainSpec train,
             int length,
@@ -32,8 +32,8 @@ public final class MemoryRule {
             int headChunkRows,
             long memory) {
         long minBytes = Math.min(
-                needed(MemoryPlan.of(table, train, 1, 1, length, objective, headChunkRows, false)),
-                needed(MemoryPlan.of(table, train, train.leaves(), 1, length, objective, headChunkRows, false)));
+                minimumBytes(MemoryPlan.of(table, train, 1, 1, length, objective, headChunkRows, false)),
+                minimumBytes(MemoryPlan.of(table, train, train.leaves(), 1, length, objective, headChunkRows, false)));
         return minBytes <= memory ? Reason.NONE : ReasonCode.MEMORY_TOO_SMALL.of(gib(memory), gib(minBytes));
     }
 
@@ -42,7 +42,7 @@ public final class MemoryRule {
     }
 
     /** Excludes the inbox, which may be another worker's memory, and fragmentation, which may not occur. */
-    private static long needed(MemoryPlan plan) {
-        return plan.total() - plan.inbox() - plan.fragments();
+    private static long minimumBytes(MemoryPlan plan) {
+        return plan.total() - plan.receivedGradients() - plan.fragmentation();
     }
 }

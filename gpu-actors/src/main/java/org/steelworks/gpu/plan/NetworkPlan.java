@@ -9,17 +9,17 @@ package org.steelworks.gpu.plan;
  */
 public record NetworkPlan(double linkBytesPerSecond, double cpuSecondsPerByte, int threads) {
     /** An Ethernet frame of 1,514 bytes carries 1,448 bytes of a TCP stream. */
-    private static final double PAYLOAD = 1448.0 / 1514;
+    private static final double PAYLOAD_FRACTION = 1448.0 / 1514;
 
     /** The fraction of the last micro-batch that overlaps with gradient transfers: about half of its backward pass. */
-    private static final double OVERLAP = 1.0 / 3;
+    private static final double OVERLAP_FRACTION = 1.0 / 3;
 
     /**
      * The ratio of a transfer's CPU cost during training to its cost in isolation. Transfers and kernels evict each
      * other's data from the CPU caches. In measurements, the transfer threads account for half of the cost and slower
      * kernels for the rest.
      */
-    private static final double CONTENTION = 2.5;
+    private static final double CONTENTION_FACTOR = 2.5;
 
     /** The rate at which a machine's threads copy and encrypt. */
     public double dataPlaneBytesPerSecond() {
@@ -28,7 +28,7 @@ public record NetworkPlan(double linkBytesPerSecond, double cpuSecondsPerByte, i
 
     /** Duration of a step's transfers, at the link's rate or the data plane's, whichever is lower. */
     public double seconds(TrafficPlan traffic) {
-        return traffic.seconds(Math.min(linkBytesPerSecond * PAYLOAD, dataPlaneBytesPerSecond()));
+        return traffic.seconds(Math.min(linkBytesPerSecond * PAYLOAD_FRACTION, dataPlaneBytesPerSecond()));
     }
 
     /**
@@ -42,8 +42,8 @@ public record NetworkPlan(double linkBytesPerSecond, double cpuSecondsPerByte, i
     public double addedSeconds(
             TrafficPlan traffic, double stepSeconds, long microBatches, double busyCores, double cores) {
         double seconds = seconds(traffic);
-        double delay = seconds - Math.min(seconds / 2, stepSeconds / microBatches * OVERLAP);
-        double cpuSeconds = (traffic.gradients() + traffic.results()) * cpuSecondsPerByte * CONTENTION;
+        double delay = seconds - Math.min(seconds / 2, stepSeconds / microBatches * OVERLAP_FRACTION);
+        double cpuSeconds = (traffic.reduceBytes() + traffic.broadcastBytes()) * cpuSecondsPerByte * CONTENTION_FACTOR;
         double idleCpuSeconds = stepSeconds * Math.max(0, cores - busyCores);
         return Math.max(delay, (cpuSeconds - idleCpuSeconds) / cores);
     }

@@ -18,7 +18,7 @@ import org.steelworks.core.tensor.DType;
  */
 public record PacePlan(double stepSeconds, double tokensPerSecond, double validationSeconds, double totalSeconds) {
     /** The forward pass's fraction of the combined forward and backward time. */
-    private static final double FORWARD = 1.0 / 3;
+    private static final double FORWARD_FRACTION = 1.0 / 3;
 
     /** The assumed PCIe bandwidth. Each step copies bf16 weights to the GPU and gradients back. */
     private static final double PCIE_BYTES_PER_SECOND = 25e9;
@@ -44,11 +44,11 @@ public record PacePlan(double stepSeconds, double tokensPerSecond, double valida
             if (train.device() == TrainSpec.Device.CUDA) {
                 return new Shape(train.microBatch(), length, Math.max(1, model.vocabSize() / 4), model.vocabSize());
             }
-            int shorter = Math.min(length, MAX_LENGTH);
+            int cappedLength = Math.min(length, MAX_LENGTH);
             int large = Math.min(model.vocabSize(), MAX_VOCAB);
             return new Shape(
-                    Math.max(1, Math.min(train.microBatch(), MAX_TOKENS / shorter)),
-                    shorter,
+                    Math.max(1, Math.min(train.microBatch(), MAX_TOKENS / cappedLength)),
+                    cappedLength,
                     Math.max(1, large / 4),
                     large);
         }
@@ -108,28 +108,28 @@ public record PacePlan(double stepSeconds, double tokensPerSecond, double valida
         double vocabularySeconds = withoutUpdate(
                 times.largeVocab() - times.baseline(),
                 secondsPerParameter * (parameters(model, 1, shape.largeVocab()) - baselineParameters));
-        int difference = Math.max(1, shape.largeVocab() - shape.smallVocab());
-        double secondsPerVocabRow = vocabularySeconds / difference;
-        double base = Math.max(0, leafSeconds - layerSeconds - secondsPerVocabRow * shape.smallVocab());
+        int vocabDifference = Math.max(1, shape.largeVocab() - shape.smallVocab());
+        double secondsPerVocabRow = vocabularySeconds / vocabDifference;
+        double fixedSeconds = Math.max(0, leafSeconds - layerSeconds - secondsPerVocabRow * shape.smallVocab());
 
-        double tokens = (double) train.microBatch() * length / (shape.sequences() * (double) shape.length());
-        double layerScale = tokens * computed.layers() * flops(model, length) / flops(model, shape.length());
-        double forward = tokens * (computed.layers() * base + computed.head() * secondsPerVocabRow * model.vocabSize())
+        double tokenScale = (double) train.microBatch() * length / (shape.sequences() * (double) shape.length());
+        double layerScale = tokenScale * computed.layers() * flops(model, length) / flops(model, shape.length());
+        double forwardBackwardSeconds = tokenScale * (computed.layers() * fixedSeconds + computed.head() * secondsPerVocabRow * model.vocabSize())
                 + layerScale * layerSeconds * model.layers();
         double recomputeSeconds =
-                layerScale * layerSeconds * Math.min(train.recomputeLayers(), model.layers()) * FORWARD;
-        double microBatch = forward + recomputeSeconds;
+                layerScale * layerSeconds * Math.min(train.recomputeLayers(), model.layers()) * FORWARD_FRACTION;
+        double microBatchSeconds = forwardBackwardSeconds + recomputeSeconds;
         long leaves = (train.leaves() + (long) workers - 1) / workers;
-        double held = (1.0 + replicas) / (2.0 * workers);
+        double updateFraction = (1.0 + replicas) / (2.0 * workers);
         // a worker also copies the buckets that it does not update to and from its GPU
         int bytes = DType.BF16.bytes() + train.reduceDtype().dtype().bytes();
-        double copied = train.device() == TrainSpec.Device.CUDA ? (1 - held) * bytes / PCIE_BYTES_PER_SECOND : 0;
-        double update = (secondsPerParameter * held + copied) * parameters(model, model.layers(), model.vocabSize());
-        double step = (leaves * train.accumulate() * microBatch + update) / coreFraction;
+        double copySecondsPerParameter = train.device() == TrainSpec.Device.CUDA ? (1 - updateFraction) * bytes / PCIE_BYTES_PER_SECOND : 0;
+        double updateSeconds = (secondsPerParameter * updateFraction + copySecondsPerParameter) * parameters(model, model.layers(), model.vocabSize());
+        double step = (leaves * train.accumulate() * microBatchSeconds + updateSeconds) / coreFraction;
 
         long batches = (validationSize.batches() + (long) workers - 1) / workers;
         double validation =
-                validations(train) * batches * forward * FORWARD * validationSize.length() / length / coreFraction;
+                validations(train) * batches * forwardBackwardSeconds * FORWARD_FRACTION * validationSize.length() / length / coreFraction;
         double tokensPerStep = (double) train.globalBatch() * length;
         return new PacePlan(step, tokensPerStep / step, validation, train.steps() * step + validation);
     }
@@ -143,20 +143,20 @@ public record PacePlan(double stepSeconds, double tokensPerSecond, double valida
 
     /** Returns a plan in which each step adds a forward pass of a reference model. */
     public PacePlan withReferencePass(long steps) {
-        return withExtraStepTime(stepSeconds * FORWARD, steps);
+        return withExtraStepTime(stepSeconds * FORWARD_FRACTION, steps);
     }
 
-    private static double withoutUpdate(double seconds, double update) {
-        return Math.max(0, seconds - update);
+    private static double withoutUpdate(double seconds, double updateSeconds) {
+        return Math.max(0, seconds - updateSeconds);
     }
 
     /** Counts the validations: one before the first step, one per interval and one after the last step. */
     private static long validations(TrainSpec train) {
-        long every = train.validateEvery();
-        if (every == 0) {
+        long interval = train.validateEvery();
+        if (interval == 0) {
             return 0;
         }
-        return 1 + train.steps() / every + (train.steps() % every == 0 ? 0 : 1);
+        return 1 + train.steps() / interval + (train.steps() % interval == 0 ? 0 : 1);
     }
 
     /** A layer's FLOPs per token, up to a factor that does not depend on the length. */

@@ -14,13 +14,13 @@ import org.steelworks.core.spec.TrainSpec;
  * @param rows the number of rows computed at once
  * @param length the length of each row
  * @param tokens the tokens computed by the layers, which are fewer than rows x length if prompts are shared
- * @param logits the tokens computed by the head
- * @param entropies whether the loss uses entropies, which need a second logit-sized chunk
+ * @param logitRows the tokens computed by the head
+ * @param usesEntropy whether the loss uses entropies, which need a second logit-sized chunk
  * @param hasReference whether each worker also holds the initial weights as a reference model
- * @param generated the number of answers generated in one batch, or 0 without rollouts
+ * @param rolloutBatchSize the number of answers generated in one batch, or 0 without rollouts
  */
 record PassShape(
-        int rows, int length, long tokens, long logits, boolean entropies, boolean hasReference, long generated) {
+        int rows, int length, long tokens, long logitRows, boolean usesEntropy, boolean hasReference, long rolloutBatchSize) {
     private static final int FP32 = 4;
     private static final int BF16 = 2;
 
@@ -29,15 +29,15 @@ record PassShape(
      * @param length the sequence length
      */
     static PassShape of(ModelSpec model, TrainSpec train, ObjectiveSpec objective, int length) {
-        boolean hasReference = objective != null && objective.needsStartingWeights();
+        boolean hasReference = objective != null && objective.needsReferenceModel();
         if (objective != null && objective.kind() == RunKind.GRPO) {
             ObjectiveSpec.Grpo grpo = objective.grpo();
             int rows = grpo.completions();
             long answerTokens = (long) rows * grpo.newTokens();
             long tokens =
                     model.feedForward().mixesPositions() ? (long) rows * length : grpo.promptTokens() + answerTokens;
-            long generated = (long) rows * RolloutRule.groups(model, train, grpo, train.microBatch());
-            return new PassShape(rows, length, tokens, answerTokens, grpo.entropy() != 0, hasReference, generated);
+            long rolloutBatchSize = (long) rows * RolloutRule.groupsPerBatch(model, train, grpo, train.microBatch());
+            return new PassShape(rows, length, tokens, answerTokens, grpo.entropy() != 0, hasReference, rolloutBatchSize);
         }
         // With precomputed reference log-probabilities, each pass has one pair. Assume no saving from its shared
         // prompt, which may be short.
@@ -49,21 +49,21 @@ record PassShape(
 
     /** The bytes of the reference model or LoRA's frozen base, in the compute dtype. */
     long referenceBytes(ParameterTable table, TrainSpec train) {
-        return hasReference || table.spec().hasLora() ? computeWeights(table.base(), train.precision()) : 0;
+        return hasReference || table.spec().hasLora() ? computeWeightBytes(table.base(), train.precision()) : 0;
     }
 
     /** The bytes of all weights in the compute dtype. */
-    static long computeWeights(ParameterTable table, TrainSpec.Precision precision) {
-        int matmul = precision == TrainSpec.Precision.BF16_MIXED ? BF16 : FP32;
+    static long computeWeightBytes(ParameterTable table, TrainSpec.Precision precision) {
+        int matmulElementBytes = precision == TrainSpec.Precision.BF16_MIXED ? BF16 : FP32;
         long bytes = 0;
         for (FlatVector vector : table.vectors()) {
-            bytes += vector.length() * (vector.kind() == VectorKind.MATMUL ? matmul : FP32);
+            bytes += vector.length() * (vector.kind() == VectorKind.MATMUL ? matmulElementBytes : FP32);
         }
         return bytes;
     }
 
     /** Bytes of the KV caches and logits of the answers that are generated together. */
     long rolloutBytes(ModelSpec model, TrainSpec train) {
-        return RolloutRule.bytes(model, train, generated, length);
+        return RolloutRule.bytes(model, train, rolloutBatchSize, length);
     }
 }

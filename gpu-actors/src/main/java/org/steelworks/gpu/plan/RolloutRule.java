@@ -20,26 +20,26 @@ public final class RolloutRule {
     }
 
     /** @param prompts the number of prompts in a micro-batch */
-    public static int groups(ModelSpec model, TrainSpec train, ObjectiveSpec.Grpo grpo, int prompts) {
-        int onHost = train.device() == TrainSpec.Device.CUDA ? 0 : grpo.promptTokens() + grpo.newTokens();
-        long group = grpo.completions() * answerBytes(plan(model, train), onHost);
-        return (int) Math.max(1, Math.min(prompts, BATCH_BYTES / group));
+    public static int groupsPerBatch(ModelSpec model, TrainSpec train, ObjectiveSpec.Grpo grpo, int prompts) {
+        int hostCachePositions = train.device() == TrainSpec.Device.CUDA ? 0 : grpo.promptTokens() + grpo.newTokens();
+        long bytesPerGroup = grpo.completions() * bytesPerCompletion(plan(model, train), hostCachePositions);
+        return (int) Math.max(1, Math.min(prompts, BATCH_BYTES / bytesPerGroup));
     }
 
     /**
-     * The device memory needed to generate {@code answers} sequences of {@code positions} tokens each, including the
+     * The device memory needed to generate {@code completions} sequences of {@code positions} tokens each, including the
      * prompt.
      */
-    static long bytes(ModelSpec model, TrainSpec train, long answers, int positions) {
+    static long bytes(ModelSpec model, TrainSpec train, long completions, int positions) {
         DecodingPlan plan = plan(model, train);
-        return train.device() == TrainSpec.Device.CUDA && answers > 0
-                ? plan.cacheBytes(answers * positions)
-                        + plan.passBytes(Math.max(answers, positions), answers, positions)
-                : answers * answerBytes(plan, positions);
+        return train.device() == TrainSpec.Device.CUDA && completions > 0
+                ? plan.cacheBytes(completions * positions)
+                        + plan.passBytes(Math.max(completions, positions), completions, positions)
+                : completions * bytesPerCompletion(plan, positions);
     }
 
     /** The KV cache and the logits of one answer. */
-    private static long answerBytes(DecodingPlan plan, int positions) {
+    private static long bytesPerCompletion(DecodingPlan plan, int positions) {
         return plan.cacheBytes(positions) + (long) plan.model().vocabSize() * Float.BYTES;
     }
 

@@ -23,11 +23,11 @@ import org.steelworks.core.spec.TrainSpec;
  * The bytes that one step sends between machines, computed from the actual exchange plan. First, gradients go to the
  * primaries. Then reduced gradients go to the other holders, and new weights go to machines without a holder.
  *
- * @param gradients the maximum bytes that any machine sends or receives in the first phase
- * @param results the same for the second phase
- * @param all the total bytes that cross the network
+ * @param reduceBytes the maximum bytes that any machine sends or receives in the first phase
+ * @param broadcastBytes the same for the second phase
+ * @param totalBytes the total bytes that cross the network
  */
-public record TrafficPlan(long gradients, long results, long all) {
+public record TrafficPlan(long reduceBytes, long broadcastBytes, long totalBytes) {
     private static final int FP32 = 4;
     private static final int BF16 = 2;
 
@@ -40,25 +40,25 @@ public record TrafficPlan(long gradients, long results, long all) {
         List<Bucket> buckets = BucketPlan.of(table).buckets();
         Generation generation = generation(buckets, train.leaves(), machines, replicas);
         ExchangePlan exchange = new ExchangePlan(generation, new LeafTree(train.leaves()));
-        long[][] gradients = new long[2][machines.count()];
-        long[][] results = new long[2][machines.count()];
+        long[][] reduceBytes = new long[2][machines.count()];
+        long[][] broadcastBytes = new long[2][machines.count()];
         boolean mixed = train.precision() == TrainSpec.Precision.BF16_MIXED;
         for (Bucket bucket : buckets) {
             int b = bucket.ordinal();
             int primary = generation.primary(b);
-            long fp32 = (long) bucket.length() * FP32;
-            long sum = (long) bucket.length() * train.reduceDtype().dtype().bytes();
-            boolean narrowed = mixed && table.vectors().get(bucket.vector()).kind() == VectorKind.MATMUL;
-            exchange.gathered(b).forEach(root -> count(gradients, machines, root.from(), primary, sum));
-            exchange.reducedReceivers(primary, b).forEach(to -> count(results, machines, primary, to, sum));
+            long fp32Bytes = (long) bucket.length() * FP32;
+            long gradientBytes = (long) bucket.length() * train.reduceDtype().dtype().bytes();
+            boolean isBf16 = mixed && table.vectors().get(bucket.vector()).kind() == VectorKind.MATMUL;
+            exchange.primaryInputs(b).forEach(root -> addTransfer(reduceBytes, machines, root.from(), primary, gradientBytes));
+            exchange.reducedGradientReceivers(primary, b).forEach(to -> addTransfer(broadcastBytes, machines, primary, to, gradientBytes));
             exchange.weightsReceivers(primary, b)
                     .forEach(to ->
-                            count(results, machines, primary, to, narrowed ? (long) bucket.length() * BF16 : fp32));
+                            addTransfer(broadcastBytes, machines, primary, to, isBf16 ? (long) bucket.length() * BF16 : fp32Bytes));
         }
         return new TrafficPlan(
-                maxBytes(gradients),
-                maxBytes(results),
-                Arrays.stream(gradients[0]).sum() + Arrays.stream(results[0]).sum());
+                maxBytes(reduceBytes),
+                maxBytes(broadcastBytes),
+                Arrays.stream(reduceBytes[0]).sum() + Arrays.stream(broadcastBytes[0]).sum());
     }
 
     private static Generation generation(List<Bucket> buckets, int leaves, Machines machines, int replicas) {
@@ -79,7 +79,7 @@ public record TrafficPlan(long gradients, long results, long all) {
      *
      * @param bytes the per-machine totals: sent at index 0 and received at index 1
      */
-    private static void count(long[][] bytes, Machines machines, int from, int to, long size) {
+    private static void addTransfer(long[][] bytes, Machines machines, int from, int to, long size) {
         if (machines.of(from) != machines.of(to)) {
             bytes[0][machines.of(from)] += size;
             bytes[1][machines.of(to)] += size;
@@ -94,6 +94,6 @@ public record TrafficPlan(long gradients, long results, long all) {
 
     /** Duration of the busiest machine's transfers, at this rate in each direction. */
     public double seconds(double bytesPerSecond) {
-        return (gradients + results) / bytesPerSecond;
+        return (reduceBytes + broadcastBytes) / bytesPerSecond;
     }
 }

@@ -18,7 +18,7 @@ import org.steelworks.core.spec.TrainSpec;
 public record TrainingFit(
         ParameterTable table, TrainSpec train, int length, ObjectiveSpec objective, int headChunkRows) {
     /** The assumed maximum relative error of the activation estimate. */
-    private static final double ERROR = 0.25;
+    private static final double MAX_RELATIVE_ERROR = 0.25;
 
     /** The estimated peak. It excludes partial sums, which move to the host if they do not fit. */
     public long bytes() {
@@ -27,44 +27,44 @@ public record TrainingFit(
 
     /** Whether the worker fits with a safety margin for estimation error. Use this when choosing settings. */
     public boolean fits(GpuBudget gpu) {
-        return plannedBytes() <= gpu.usableBytes();
+        return bytesWithMargin() <= gpu.usableBytes();
     }
 
     /** The peak with a margin for the estimate's error. */
-    public long plannedBytes() {
+    public long bytesWithMargin() {
         DevicePlan plan = plan(length, headChunkRows);
-        return plan.total() + (long) (ERROR * plan.activations());
+        return plan.total() + (long) (MAX_RELATIVE_ERROR * plan.activations());
     }
 
     /** Returns a message with the sizes and a remedy if the estimate exceeds the free memory. */
-    public Optional<String> shortage(GpuBudget gpu) {
+    public Optional<String> shortageMessage(GpuBudget gpu) {
         return bytes() <= gpu.freeBytes()
                 ? Optional.empty()
-                : Optional.of("a worker needs about " + gpu.shortage(bytes(), remedy(gpu)));
+                : Optional.of("a worker needs about " + gpu.shortageMessage(bytes(), remedy(gpu)));
     }
 
     /**
-     * Returns the {@link #shortage} message only if the run exceeds the free memory even under the most optimistic
+     * Returns the {@link #shortageMessage} message only if the run exceeds the free memory even under the most optimistic
      * estimate.
      *
      * @param knownLength a sequence length that the fine-tuning data is known to reach, or 0
      */
-    public Optional<String> refusal(GpuBudget gpu, int knownLength) {
+    public Optional<String> rejectionReason(GpuBudget gpu, int knownLength) {
         // The LM head may skip prompt tokens.
         DevicePlan plan = objective == null ? plan(length, headChunkRows) : plan(knownLength, 1);
-        double minBytes = plan.weights() + plan.gradients() + (1 - ERROR) * certainShare() * plan.activations();
-        return minBytes > gpu.freeBytes() ? shortage(gpu) : Optional.empty();
+        double minBytes = plan.weights() + plan.gradients() + (1 - MAX_RELATIVE_ERROR) * minActivationFraction() * plan.activations();
+        return minBytes > gpu.freeBytes() ? shortageMessage(gpu) : Optional.empty();
     }
 
     /**
      * The fraction of the activations that is certainly needed. GRPO answers may end at once, and the rows of a DPO
      * pair may share nearly all tokens.
      */
-    private double certainShare() {
+    private double minActivationFraction() {
         if (objective == null) {
             return 1;
         }
-        return objective.kind() == RunKind.GRPO ? 0 : 1.0 / objective.rows();
+        return objective.kind() == RunKind.GRPO ? 0 : 1.0 / objective.sequencesPerSample();
     }
 
     private DevicePlan plan(int positions, int logitRows) {
@@ -73,61 +73,61 @@ public record TrainingFit(
 
     /** Suggests settings that make the run fit, or returns null if there are none. */
     private String remedy(GpuBudget gpu) {
-        TrainSpec.Precision narrowest =
+        TrainSpec.Precision lowestPrecision =
                 gpu.canSwitchToBf16(train.precision()) ? TrainSpec.Precision.BF16_MIXED : train.precision();
-        for (TrainSpec.Precision precision : List.of(train.precision(), narrowest)) {
-            for (int recomputed : List.of(train.recomputeLayers(), table.spec().layers())) {
-                for (int micro = train.microBatch(); micro > 0; micro--) {
-                    if (train.leafSequences() % micro == 0) {
-                        TrainSpec other = train.withPass(precision, micro, recomputed);
-                        if (with(other, length).fits(gpu)) {
-                            return "set " + String.join(", ", changes(other));
+        for (TrainSpec.Precision precision : List.of(train.precision(), lowestPrecision)) {
+            for (int recomputeLayers : List.of(train.recomputeLayers(), table.spec().layers())) {
+                for (int microBatch = train.microBatch(); microBatch > 0; microBatch--) {
+                    if (train.leafSequences() % microBatch == 0) {
+                        TrainSpec candidate = train.withMicroBatching(precision, microBatch, recomputeLayers);
+                        if (with(candidate, length).fits(gpu)) {
+                            return "set " + String.join(", ", changes(candidate));
                         }
                     }
                 }
             }
         }
-        return smallerWork(gpu, train.withPass(narrowest, 1, table.spec().layers()));
+        return suggestSmallerWorkload(gpu, train.withMicroBatching(lowestPrecision, 1, table.spec().layers()));
     }
 
     /**
      * Suggests a smaller workload if even the most memory-saving settings do not fit. Returns null if nothing helps.
      */
-    private String smallerWork(GpuBudget gpu, TrainSpec leanest) {
-        List<String> changes = changes(leanest);
-        String also = changes.isEmpty() ? "" : ", and set " + String.join(", ", changes);
-        DevicePlan plan = with(leanest, length).plan(length, headChunkRows);
+    private String suggestSmallerWorkload(GpuBudget gpu, TrainSpec minMemorySpec) {
+        List<String> changes = changes(minMemorySpec);
+        String extraAdvice = changes.isEmpty() ? "" : ", and set " + String.join(", ", changes);
+        DevicePlan plan = with(minMemorySpec, length).plan(length, headChunkRows);
         if (plan.weights() + plan.gradients() < gpu.usableBytes()
                 && objective != null
                 && objective.kind() == RunKind.GRPO) {
-            return "lower grpo.completions or grpo.new_tokens" + also;
+            return "lower grpo.completions or grpo.new_tokens" + extraAdvice;
         }
         for (int shorter = length / 2; shorter > 0; shorter /= 2) {
-            if (with(leanest, shorter).fits(gpu)) {
-                return "lower data.sequence_length to " + shorter + also;
+            if (with(minMemorySpec, shorter).fits(gpu)) {
+                return "lower data.sequence_length to " + shorter + extraAdvice;
             }
         }
         boolean loraHelps = objective != null
                 && !table.spec().hasLora()
-                && PassShape.computeWeights(table, leanest.precision()) < gpu.usableBytes();
-        return loraHelps ? "train a LoRA adapter with lora.rank=16" + also : null;
+                && PassShape.computeWeightBytes(table, minMemorySpec.precision()) < gpu.usableBytes();
+        return loraHelps ? "train a LoRA adapter with lora.rank=16" + extraAdvice : null;
     }
 
-    private TrainingFit with(TrainSpec other, int positions) {
-        return new TrainingFit(table, other, positions, objective, headChunkRows);
+    private TrainingFit with(TrainSpec candidate, int positions) {
+        return new TrainingFit(table, candidate, positions, objective, headChunkRows);
     }
 
-    private List<String> changes(TrainSpec other) {
+    private List<String> changes(TrainSpec candidate) {
         List<String> changes = new ArrayList<>();
-        if (other.precision() != train.precision()) {
-            changes.add("train.precision=" + other.precision().key());
+        if (candidate.precision() != train.precision()) {
+            changes.add("train.precision=" + candidate.precision().key());
         }
-        if (other.microBatch() != train.microBatch()) {
-            changes.add("train.micro_batch=" + other.microBatch());
-            changes.add("train.accumulate=" + other.accumulate());
+        if (candidate.microBatch() != train.microBatch()) {
+            changes.add("train.micro_batch=" + candidate.microBatch());
+            changes.add("train.accumulate=" + candidate.accumulate());
         }
-        if (other.recomputeLayers() != train.recomputeLayers()) {
-            changes.add("train.recompute_layers=" + other.recomputeLayers());
+        if (candidate.recomputeLayers() != train.recomputeLayers()) {
+            changes.add("train.recompute_layers=" + candidate.recomputeLayers());
         }
         return changes;
     }

@@ -18,9 +18,9 @@ final class Bfloat16Block {
     static final int BYTES = 4096;
 
     private static final int PAIRS = BYTES / Integer.BYTES;
-    private static final int UPPER = 0xffff0000;
-    private static final long INTS = UnsafeApi.arrayBaseOffset(int[].class);
-    private static final long FLOATS = UnsafeApi.arrayBaseOffset(float[].class);
+    private static final int HIGH_HALF_MASK = 0xffff0000;
+    private static final long INT_ARRAY_OFFSET = UnsafeApi.arrayBaseOffset(int[].class);
+    private static final long FLOAT_ARRAY_OFFSET = UnsafeApi.arrayBaseOffset(float[].class);
 
     /** The fp32 bits of the elements with an even index. */
     private final int[] even = new int[PAIRS];
@@ -54,14 +54,14 @@ final class Bfloat16Block {
     void store(ByteBuffer range, int from) {
         pack(even, odd);
         try {
-            UnsafeApi.copyMemory(odd, INTS, null, address(range, from), length(range, from));
+            UnsafeApi.copyMemory(odd, INT_ARRAY_OFFSET, null, address(range, from), length(range, from));
         } finally {
             Reference.reachabilityFence(range);
         }
     }
 
     /** The sum of the squares in fp64, in which each square is exact. */
-    double squares() {
+    double sumOfSquares() {
         double s0 = 0;
         double s1 = 0;
         double s2 = 0;
@@ -85,7 +85,7 @@ final class Bfloat16Block {
             Arrays.fill(odd, 0);
         }
         try {
-            UnsafeApi.copyMemory(null, address(range, from), odd, INTS, length);
+            UnsafeApi.copyMemory(null, address(range, from), odd, INT_ARRAY_OFFSET, length);
         } finally {
             Reference.reachabilityFence(range);
         }
@@ -97,7 +97,7 @@ final class Bfloat16Block {
             even[i] = odd[i] << 16;
         }
         for (int i = 0; i < odd.length; i++) {
-            odd[i] &= UPPER;
+            odd[i] &= HIGH_HALF_MASK;
         }
     }
 
@@ -127,16 +127,16 @@ final class Bfloat16Block {
      * so it stays a NaN.
      */
     private static void round(float[] values, int[] bits) {
-        UnsafeApi.copyMemory(values, FLOATS, bits, INTS, BYTES);
+        UnsafeApi.copyMemory(values, FLOAT_ARRAY_OFFSET, bits, INT_ARRAY_OFFSET, BYTES);
         for (int i = 0; i < bits.length; i++) {
             int exact = bits[i];
-            bits[i] = (exact + 0x7fff + ((exact >>> 16) & 1)) & UPPER;
+            bits[i] = (exact + 0x7fff + ((exact >>> 16) & 1)) & HIGH_HALF_MASK;
         }
         asFloats(bits, values);
     }
 
     private static void asFloats(int[] bits, float[] values) {
-        UnsafeApi.copyMemory(bits, INTS, values, FLOATS, BYTES);
+        UnsafeApi.copyMemory(bits, INT_ARRAY_OFFSET, values, FLOAT_ARRAY_OFFSET, BYTES);
     }
 
     private static long address(ByteBuffer range, int from) {

@@ -30,13 +30,13 @@ final class Bfloat16Mean implements SumArithmetic {
     }
 
     @Override
-    public double meanInto(ByteBuffer destination, ByteBuffer x, ByteBuffer addend, double squares) {
+    public double meanInto(ByteBuffer destination, ByteBuffer x, ByteBuffer addend, double priorSumOfSquares) {
         GradientMean.requireSameLength(destination, x);
         if (addend.hasRemaining()) {
             GradientMean.requireSameLength(destination, addend);
         }
         Bfloat16Block block = BLOCKS.get();
-        double sum = squares;
+        double sum = priorSumOfSquares;
         for (int from = 0; from < destination.remaining(); from += Bfloat16Block.BYTES) {
             block.load(x, from);
             if (addend.hasRemaining()) {
@@ -44,10 +44,10 @@ final class Bfloat16Mean implements SumArithmetic {
             }
             block.divide(divisor);
             block.store(destination, from);
-            sum += block.squares();
+            sum += block.sumOfSquares();
         }
         if (Double.isNaN(sum)) {
-            unifyNaNs(destination);
+            canonicalizeNaNs(destination);
             return Double.NaN;
         }
         return sum;
@@ -56,7 +56,7 @@ final class Bfloat16Mean implements SumArithmetic {
     /**
      * Canonicalizes NaNs. Java, libtorch and CUDA produce different NaN bit patterns, which must not affect the digest.
      */
-    private static void unifyNaNs(ByteBuffer range) {
+    private static void canonicalizeNaNs(ByteBuffer range) {
         for (int offset = range.position(); offset < range.limit(); offset += Short.BYTES) {
             if (Float.isNaN(Bfloat16.value(range.getShort(offset)))) {
                 range.putShort(offset, Bfloat16.of(Float.NaN));

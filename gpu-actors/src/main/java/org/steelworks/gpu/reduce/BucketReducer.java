@@ -37,7 +37,7 @@ public final class BucketReducer implements AutoCloseable {
     private final int partBytes;
     private final ReduceThreads pool;
     /** Per-thread scratch buffers for partial sums. A thread's working set fits its L2 cache. */
-    private final ThreadLocal<Deque<ByteBuffer>> spareSums = ThreadLocal.withInitial(ArrayDeque::new);
+    private final ThreadLocal<Deque<ByteBuffer>> scratchBuffers = ThreadLocal.withInitial(ArrayDeque::new);
 
     /**
      * @param reduced the destination of the results
@@ -49,7 +49,7 @@ public final class BucketReducer implements AutoCloseable {
         this.reduced = reduced;
         this.arithmetic =
                 roots.dtype() == DType.BF16 ? new Bfloat16Mean(tree.leaves()) : new GradientMean(tree.leaves());
-        this.partBytes = GradientMean.PART * roots.dtype().bytes();
+        this.partBytes = GradientMean.PART_ELEMENTS * roots.dtype().bytes();
         this.pool = new ReduceThreads(threads);
     }
 
@@ -57,12 +57,12 @@ public final class BucketReducer implements AutoCloseable {
      * Reduces a bucket into {@link ReducedMemory}.
      *
      * @param gathered roots that together cover all leaves
-     * @param self this member's index
+     * @param selfIndex this member's index
      * @return empty if another member's root became invalid before it was added. This member's roots of the bucket may
      *     then be corrupted.
      */
-    public Optional<Reduced> reduce(int bucket, List<ExchangePlan.Root> gathered, int self) {
-        return withRoots(bucket, gathered, self, values -> reduce(values, reduced.reductionBuffer(bucket)));
+    public Optional<Reduced> reduce(int bucket, List<ExchangePlan.Root> gathered, int selfIndex) {
+        return withRoots(bucket, gathered, selfIndex, rootBuffers -> reduce(rootBuffers, reduced.reductionBuffer(bucket)));
     }
 
     /**
@@ -70,25 +70,25 @@ public final class BucketReducer implements AutoCloseable {
      *
      * @return false if another member's root became invalid before it was added
      */
-    public boolean sum(int bucket, ExchangePlan.Sum sum, int self) {
-        return withRoots(bucket, sum.parts(), self, values -> {
+    public boolean sum(int bucket, ExchangePlan.Sum sum, int selfIndex) {
+        return withRoots(bucket, sum.parts(), selfIndex, rootBuffers -> {
                     ByteBuffer out = roots.sumBuffer(bucket, sum.node());
-                    pool.run(parts(out), part -> sumPart(sum.node(), values, out, part), part -> {});
+                    pool.run(parts(out), part -> sumPart(sum.node(), rootBuffers, out, part), part -> {});
                     return sum;
                 })
                 .isPresent();
     }
 
     private <T> Optional<T> withRoots(
-            int bucket, List<ExchangePlan.Root> gathered, int self, Function<Map<LeafTree.Node, ByteBuffer>, T> work) {
-        Map<LeafTree.Node, ByteBuffer> values = new HashMap<>();
+            int bucket, List<ExchangePlan.Root> gathered, int selfIndex, Function<Map<LeafTree.Node, ByteBuffer>, T> work) {
+        Map<LeafTree.Node, ByteBuffer> rootBuffers = new HashMap<>();
         List<RemoteItem.View> views = new ArrayList<>();
         try {
             for (ExchangePlan.Root root : gathered) {
                 LeafTree.Node node = root.node();
-                RemoteItem remote = root.from() == self ? null : roots.remote(bucket, node);
+                RemoteItem remote = root.from() == selfIndex ? null : roots.remote(bucket, node);
                 if (remote == null) {
-                    values.put(node, root.from() == self ? roots.local(bucket, node) : roots.inbox(bucket, node));
+                    rootBuffers.put(node, root.from() == selfIndex ? roots.local(bucket, node) : roots.inbox(bucket, node));
                     continue;
                 }
                 RemoteItem.View view = remote.open();
@@ -96,23 +96,23 @@ public final class BucketReducer implements AutoCloseable {
                     return Optional.empty();
                 }
                 views.add(view);
-                values.put(node, view.bytes());
+                rootBuffers.put(node, view.bytes());
             }
-            T result = work.apply(values);
+            T result = work.apply(rootBuffers);
             return views.stream().allMatch(RemoteItem.View::intact) ? Optional.of(result) : Optional.empty();
         } finally {
             views.forEach(RemoteItem.View::close);
         }
     }
 
-    private Reduced reduce(Map<LeafTree.Node, ByteBuffer> values, ByteBuffer out) {
+    private Reduced reduce(Map<LeafTree.Node, ByteBuffer> rootBuffers, ByteBuffer out) {
         int parts = parts(out);
-        double[] squares = new double[parts];
+        double[] sumOfSquaresByPart = new double[parts];
         DigestStream digest = new DigestStream();
-        pool.run(parts, part -> squares[part] = reducePart(values, out, part), part -> digest.put(part(out, part)));
+        pool.run(parts, part -> sumOfSquaresByPart[part] = reducePart(rootBuffers, out, part), part -> digest.put(part(out, part)));
         double sumOfSquares = 0;
-        for (double partSquares : squares) {
-            sumOfSquares += partSquares;
+        for (double partSumOfSquares : sumOfSquaresByPart) {
+            sumOfSquares += partSumOfSquares;
         }
         return new Reduced(sumOfSquares, digest.digest());
     }
@@ -121,13 +121,13 @@ public final class BucketReducer implements AutoCloseable {
         return (bucket.capacity() + partBytes - 1) / partBytes;
     }
 
-    private double reducePart(Map<LeafTree.Node, ByteBuffer> values, ByteBuffer out, int part) {
-        return addPart(tree.root(), values, part, (sum, last) -> arithmetic.meanInto(part(out, part), sum, last, 0));
+    private double reducePart(Map<LeafTree.Node, ByteBuffer> rootBuffers, ByteBuffer out, int part) {
+        return addPart(tree.root(), rootBuffers, part, (sum, lastAddend) -> arithmetic.meanInto(part(out, part), sum, lastAddend, 0));
     }
 
-    private void sumPart(LeafTree.Node node, Map<LeafTree.Node, ByteBuffer> values, ByteBuffer out, int part) {
-        addPart(node, values, part, (sum, last) -> {
-            arithmetic.add(part(out, part), sum, last);
+    private void sumPart(LeafTree.Node node, Map<LeafTree.Node, ByteBuffer> rootBuffers, ByteBuffer out, int part) {
+        addPart(node, rootBuffers, part, (sum, lastAddend) -> {
+            arithmetic.add(part(out, part), sum, lastAddend);
             return out;
         });
     }
@@ -135,15 +135,15 @@ public final class BucketReducer implements AutoCloseable {
     /** @param lastAddition performs the last addition, of the sums of the two children of {@code node} */
     private <T> T addPart(
             LeafTree.Node node,
-            Map<LeafTree.Node, ByteBuffer> values,
+            Map<LeafTree.Node, ByteBuffer> rootBuffers,
             int part,
             BiFunction<ByteBuffer, ByteBuffer, T> lastAddition) {
         Map<LeafTree.Node, ByteBuffer> parts = new HashMap<>();
-        values.forEach((root, value) -> parts.put(root, part(value, part)));
-        Additions additions = new Additions(parts.size() - 1, spareSums.get());
+        rootBuffers.forEach((root, value) -> parts.put(root, part(value, part)));
+        Additions additions = new Additions(parts.size() - 1, scratchBuffers.get());
         try {
             ByteBuffer sum = tree.sum(node, parts, additions::add);
-            return lastAddition.apply(sum, additions.last);
+            return lastAddition.apply(sum, additions.lastAddend);
         } finally {
             additions.releaseAll();
         }
@@ -162,23 +162,23 @@ public final class BucketReducer implements AutoCloseable {
     /** Performs all additions of a part except the last, which is fused with the division. */
     private final class Additions {
         /** Free scratch buffers. */
-        private final Deque<ByteBuffer> spare;
+        private final Deque<ByteBuffer> freeBuffers;
         /** Maps each live sum to its scratch buffer, by identity. */
         private final Map<ByteBuffer, ByteBuffer> sums = new IdentityHashMap<>();
 
         private int remaining;
         /** Right side of the last addition. */
-        private ByteBuffer last = GradientMean.NO_ADDEND;
+        private ByteBuffer lastAddend = GradientMean.NO_ADDEND;
 
-        Additions(int count, Deque<ByteBuffer> spare) {
+        Additions(int count, Deque<ByteBuffer> freeBuffers) {
             this.remaining = count;
-            this.spare = spare;
+            this.freeBuffers = freeBuffers;
         }
 
         ByteBuffer add(ByteBuffer value, ByteBuffer addend) {
             remaining--;
             if (remaining == 0) {
-                last = addend;
+                lastAddend = addend;
                 return value;
             }
             ByteBuffer sum = sums.containsKey(value) ? value : acquire(value.remaining());
@@ -188,7 +188,7 @@ public final class BucketReducer implements AutoCloseable {
         }
 
         private ByteBuffer acquire(int bytes) {
-            ByteBuffer memory = spare.isEmpty() ? AlignedBuffers.allocate(partBytes) : spare.pop();
+            ByteBuffer memory = freeBuffers.isEmpty() ? AlignedBuffers.allocate(partBytes) : freeBuffers.pop();
             ByteBuffer sum = memory.slice(0, bytes).order(memory.order());
             sums.put(sum, memory);
             return sum;
@@ -197,12 +197,12 @@ public final class BucketReducer implements AutoCloseable {
         private void release(ByteBuffer sum) {
             ByteBuffer memory = sums.remove(sum);
             if (memory != null) {
-                spare.push(memory);
+                freeBuffers.push(memory);
             }
         }
 
         void releaseAll() {
-            sums.values().forEach(spare::push);
+            sums.values().forEach(freeBuffers::push);
         }
     }
 }

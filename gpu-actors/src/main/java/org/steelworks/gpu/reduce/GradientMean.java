@@ -21,7 +21,7 @@ public final class GradientMean implements SumArithmetic {
     /**
      * The number of elements whose squares are summed together. The operands and result of one part fit the L2 cache.
      */
-    public static final int PART = 65_536;
+    public static final int PART_ELEMENTS = 65_536;
 
     /** An empty buffer, which means no addend. */
     public static final ByteBuffer NO_ADDEND = ByteBuffer.allocateDirect(0);
@@ -31,7 +31,7 @@ public final class GradientMean implements SumArithmetic {
      * Identifies the summation order of squares in the fingerprint. Update it if the order changes, since all members
      * must agree.
      */
-    public static final String SQUARES_ORDER = LANES + " sums of fp64 in parts of " + PART;
+    public static final String SQUARES_ORDER = LANES + " sums of fp64 in parts of " + PART_ELEMENTS;
 
     /**
      * Whether the CPU has FMA. The JVM's emulation is thousands of times slower. Both paths give the same bits, because
@@ -77,12 +77,12 @@ public final class GradientMean implements SumArithmetic {
      * division. The destination may alias an operand.
      *
      * @param addend the second operand, or an empty buffer for none
-     * @param squares the sum of squares of the preceding ranges. Splitting a bucket does not change the result if every
-     *     range except the last is a multiple of {@link #PART} long.
-     * @return {@code squares} plus the destination's sum of squares, which is non-finite if and only if an element is
+     * @param priorSumOfSquares the sum of squares of the preceding ranges. Splitting a bucket does not change the result if every
+     *     range except the last is a multiple of {@link #PART_ELEMENTS} long.
+     * @return {@code priorSumOfSquares} plus the destination's sum of squares, which is non-finite if and only if an element is
      */
     @Override
-    public double meanInto(ByteBuffer destination, ByteBuffer x, ByteBuffer addend, double squares) {
+    public double meanInto(ByteBuffer destination, ByteBuffer x, ByteBuffer addend, double priorSumOfSquares) {
         requireSameLength(destination, x);
         boolean noAddend = !addend.hasRemaining();
         if (!noAddend) {
@@ -92,12 +92,12 @@ public final class GradientMean implements SumArithmetic {
         long first = address(x);
         long second = address(addend);
         int bytes = destination.remaining();
-        double sum = squares;
-        for (int from = 0; from < bytes; from += PART * Float.BYTES) {
-            int elements = Math.min(PART, (bytes - from) / Float.BYTES);
+        double sum = priorSumOfSquares;
+        for (int from = 0; from < bytes; from += PART_ELEMENTS * Float.BYTES) {
+            int elements = Math.min(PART_ELEMENTS, (bytes - from) / Float.BYTES);
             sum += noAddend
-                    ? part(to + from, first + from, elements)
-                    : part(to + from, first + from, second + from, elements);
+                    ? meanOfPart(to + from, first + from, elements)
+                    : meanOfPart(to + from, first + from, second + from, elements);
         }
         keepReachable(destination, x, addend);
         return sum;
@@ -123,7 +123,7 @@ public final class GradientMean implements SumArithmetic {
         return BufferUtil.address(range) + range.position();
     }
 
-    private double part(long to, long x, long addend, int elements) {
+    private double meanOfPart(long to, long x, long addend, int elements) {
         double s0 = 0;
         double s1 = 0;
         double s2 = 0;
@@ -151,7 +151,7 @@ public final class GradientMean implements SumArithmetic {
     }
 
     /** The variant without an addend. A separate loop avoids a branch per element. */
-    private double part(long to, long x, int elements) {
+    private double meanOfPart(long to, long x, int elements) {
         double s0 = 0;
         double s1 = 0;
         double s2 = 0;

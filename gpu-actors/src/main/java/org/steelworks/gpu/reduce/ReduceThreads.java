@@ -14,17 +14,17 @@ import java.util.function.IntConsumer;
  * one thread may call it at a time.
  */
 final class ReduceThreads implements AutoCloseable {
-    private final int helpers;
+    private final int workerCount;
     /** Null if only the calling thread is used. */
     private final ExecutorService threads;
 
     /** @param threads the number of threads, including the caller */
     ReduceThreads(int threads) {
-        this.helpers = threads - 1;
+        this.workerCount = threads - 1;
         AtomicInteger number = new AtomicInteger();
-        this.threads = helpers == 0
+        this.threads = workerCount == 0
                 ? null
-                : Executors.newFixedThreadPool(helpers, body -> {
+                : Executors.newFixedThreadPool(workerCount, body -> {
                     Thread thread = new Thread(body, "steel-reduce-" + number.incrementAndGet());
                     thread.setDaemon(true);
                     return thread;
@@ -32,9 +32,9 @@ final class ReduceThreads implements AutoCloseable {
     }
 
     /** Tracks the claimed and completed parts of one call. */
-    private record Round(int parts, IntConsumer work, AtomicInteger taken, AtomicIntegerArray done) {
-        boolean takeOne() {
-            int part = taken.getAndIncrement();
+    private record Round(int parts, IntConsumer work, AtomicInteger nextPart, AtomicIntegerArray done) {
+        boolean processNext() {
+            int part = nextPart.getAndIncrement();
             if (part >= parts) {
                 return false;
             }
@@ -43,10 +43,10 @@ final class ReduceThreads implements AutoCloseable {
             return true;
         }
 
-        void takeAll() {
+        void processRemaining() {
             boolean more = true;
             while (more) {
-                more = takeOne();
+                more = processNext();
             }
         }
     }
@@ -60,19 +60,19 @@ final class ReduceThreads implements AutoCloseable {
     void run(int parts, IntConsumer work, IntConsumer inOrder) {
         Round round = new Round(parts, work, new AtomicInteger(), new AtomicIntegerArray(parts));
         List<CompletableFuture<Void>> futures = new ArrayList<>();
-        for (int i = 0; i < Math.min(helpers, parts - 1); i++) {
-            futures.add(CompletableFuture.runAsync(round::takeAll, threads));
+        for (int i = 0; i < Math.min(workerCount, parts - 1); i++) {
+            futures.add(CompletableFuture.runAsync(round::processRemaining, threads));
         }
         int next = 0;
         try {
-            while (round.takeOne()) {
+            while (round.processNext()) {
                 while (next < parts && round.done.get(next) == 1) {
                     inOrder.accept(next++);
                 }
             }
         } finally {
             // wait even after a failure, because the memory must not be released while other threads use it
-            round.taken.set(parts);
+            round.nextPart.set(parts);
             futures.forEach(future -> future.exceptionally(error -> null).join());
         }
         futures.forEach(CompletableFuture::join);

@@ -28,14 +28,14 @@ public final class ReducedMemory implements AutoCloseable {
     private final RootMemory roots;
     private final BufferSource source;
     /** The dedicated buffers, only for buckets that others read or have read from this member. */
-    private final Map<Integer, ByteBuffer> shared = new HashMap<>();
+    private final Map<Integer, ByteBuffer> dedicatedBuffers = new HashMap<>();
     /** Views of buckets in their primaries' memory. */
     private final Map<Integer, RemoteItem.View> remoteViews = new HashMap<>();
     /** The buckets that other members read. */
     private BitSet readByOthers = new BitSet();
     /** Whether shared memory can hold all buffers that are not allocated yet, or null until checked. */
     private Boolean hasCapacity;
-    /** The buckets currently stored in {@link #shared}. */
+    /** The buckets currently stored in {@link #dedicatedBuffers}. */
     private final BitSet inSharedBuffer = new BitSet();
 
     /**
@@ -69,7 +69,7 @@ public final class ReducedMemory implements AutoCloseable {
         if (!dedicated) {
             return localRoot;
         }
-        ByteBuffer memory = shared.computeIfAbsent(
+        ByteBuffer memory = dedicatedBuffers.computeIfAbsent(
                 bucket, b -> hasCapacity() ? source.allocate(bytesOf(b)) : AlignedBuffers.allocate(bytesOf(b)));
         source.invalidate(memory);
         return memory.duplicate().order(memory.order());
@@ -79,7 +79,7 @@ public final class ReducedMemory implements AutoCloseable {
     private boolean hasCapacity() {
         if (hasCapacity == null) {
             hasCapacity = source.hasSharedCapacity(readByOthers.stream()
-                    .filter(bucket -> !shared.containsKey(bucket))
+                    .filter(bucket -> !dedicatedBuffers.containsKey(bucket))
                     .mapToLong(this::bytesOf)
                     .sum());
         }
@@ -92,7 +92,7 @@ public final class ReducedMemory implements AutoCloseable {
 
     /** Returns the receive buffer for a bucket from its primary, or null before this worker's first step. */
     public synchronized ByteBuffer receiveBuffer(int bucket) {
-        forget(bucket);
+        releaseBucket(bucket);
         return reductionBuffer(bucket);
     }
 
@@ -110,12 +110,12 @@ public final class ReducedMemory implements AutoCloseable {
             view.close();
             return false;
         }
-        forget(bucket);
+        releaseBucket(bucket);
         remoteViews.put(bucket, view);
         return true;
     }
 
-    private void forget(int bucket) {
+    private void releaseBucket(int bucket) {
         inSharedBuffer.clear(bucket);
         RemoteItem.View previous = remoteViews.remove(bucket);
         if (previous != null) {
@@ -129,7 +129,7 @@ public final class ReducedMemory implements AutoCloseable {
         if (remote != null) {
             return remote.bytes();
         }
-        ByteBuffer memory = inSharedBuffer.get(bucket) ? shared.get(bucket) : roots.firstLocal(bucket);
+        ByteBuffer memory = inSharedBuffer.get(bucket) ? dedicatedBuffers.get(bucket) : roots.firstLocal(bucket);
         return memory.duplicate().order(memory.order());
     }
 
@@ -137,21 +137,21 @@ public final class ReducedMemory implements AutoCloseable {
      * Whether everything read from the bucket so far was valid. If not, its primary has entered a generation without
      * this member.
      */
-    public synchronized boolean intact(int bucket) {
+    public synchronized boolean isValid(int bucket) {
         RemoteItem.View remote = remoteViews.get(bucket);
         return remote == null || remote.intact();
     }
 
     /** Releases all reduced buckets after they were applied or abandoned. Device thread only. */
-    public synchronized void drop() {
+    public synchronized void releaseAll() {
         remoteViews.values().forEach(RemoteItem.View::close);
         remoteViews.clear();
         inSharedBuffer.clear();
-        shared.keySet().removeIf(bucket -> !readByOthers.get(bucket));
+        dedicatedBuffers.keySet().removeIf(bucket -> !readByOthers.get(bucket));
     }
 
     @Override
     public void close() {
-        drop();
+        releaseAll();
     }
 }

@@ -38,9 +38,9 @@ public final class RootMemory {
     private final Map<Key, ByteBuffer> inbox = new HashMap<>();
     private final Map<Key, RemoteItem> remote = new HashMap<>();
     /** The roots that this member summed for its machine. */
-    private final Map<Key, ByteBuffer> sums = new HashMap<>();
+    private final Map<Key, ByteBuffer> machineSums = new HashMap<>();
 
-    private volatile FlatVectors first;
+    private volatile FlatVectors firstLocalRoot;
 
     /**
      * @param dtype the element type of roots and reduced buckets
@@ -64,28 +64,28 @@ public final class RootMemory {
 
     /** Allocates a zeroed gradient that may become a local root. */
     public FlatVectors newGradient(ParameterTable table) {
-        return FlatVectors.uniform(table, dtype, source);
+        return FlatVectors.zerosOfType(table, dtype, source);
     }
 
     /** Stores a local root. */
     public void putLocal(LeafTree.Node node, FlatVectors gradient) {
         if (local.isEmpty()) {
-            first = gradient;
+            firstLocalRoot = gradient;
         }
         local.put(node, gradient);
         // drop stale sums of this node from an older generation, which may have finished after this one began
         synchronized (this) {
-            sums.keySet().removeIf(key -> key.node.equals(node));
+            machineSums.keySet().removeIf(key -> key.node.equals(node));
         }
     }
 
     /** Drops the local roots before their memory is overwritten. */
     public void dropLocal() {
-        renewLocal();
+        invalidateLocal();
         local.clear();
     }
 
-    private void renewLocal() {
+    private void invalidateLocal() {
         local.values().forEach(root -> root.buffers().forEach(source::invalidate));
     }
 
@@ -94,7 +94,7 @@ public final class RootMemory {
      * root until a new one is stored.
      */
     ByteBuffer firstLocal(int bucket) {
-        FlatVectors memory = first;
+        FlatVectors memory = firstLocalRoot;
         return memory == null ? null : memory.bytes(buckets.bucket(bucket));
     }
 
@@ -107,7 +107,7 @@ public final class RootMemory {
     public ByteBuffer outgoing(int bucket, LeafTree.Node node) {
         ByteBuffer sum;
         synchronized (this) {
-            sum = sums.get(new Key(bucket, node));
+            sum = machineSums.get(new Key(bucket, node));
         }
         return sum == null ? local(bucket, node) : view(sum);
     }
@@ -117,7 +117,7 @@ public final class RootMemory {
      * delivered by then.
      */
     synchronized ByteBuffer sumBuffer(int bucket, LeafTree.Node node) {
-        return view(sums.computeIfAbsent(new Key(bucket, node), this::allocate));
+        return view(machineSums.computeIfAbsent(new Key(bucket, node), this::allocate));
     }
 
     private static ByteBuffer view(ByteBuffer memory) {
@@ -164,12 +164,12 @@ public final class RootMemory {
      * @param nodes the roots of all members of the new generation
      */
     public synchronized void enterGeneration(Set<LeafTree.Node> nodes) {
-        renewLocal();
+        invalidateLocal();
         inbox.keySet()
                 .retainAll(inbox.keySet().stream()
                         .filter(key -> nodes.contains(key.node))
                         .collect(Collectors.toSet()));
         remote.keySet().removeIf(key -> !nodes.contains(key.node));
-        sums.clear();
+        machineSums.clear();
     }
 }

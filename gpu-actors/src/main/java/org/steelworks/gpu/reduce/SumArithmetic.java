@@ -15,7 +15,7 @@ interface SumArithmetic {
      * division.
      *
      * @param addend the second operand, or an empty buffer for none
-     * @return {@code squares} plus the destination's sum of squares, which is non-finite if and only if an element is
+     * @return {@code priorSumOfSquares} plus the destination's sum of squares, which is non-finite if and only if an element is
      */
-    double meanInto(ByteBuffer destination, ByteBuffer x, ByteBuffer addend, double squares);
+    double meanInto(ByteBuffer destination, ByteBuffer x, ByteBuffer addend, double priorSumOfSquares);
 }

@@ -35,7 +35,7 @@ public final class SelfTest {
      *
      * @throws DeviceMissingException if the device fails the test
      */
-    public static Digest128 require(KernelLibrary cpu, KernelLibrary device, SelfTestCase test) {
+    public static Digest128 requirePass(KernelLibrary cpu, KernelLibrary device, SelfTestCase test) {
         SelfTestRule.Verdict verdict = run(cpu, device, test);
         Optional<String> failure = verdict.failure();
         if (failure.isPresent()

@@ -44,16 +44,16 @@ public record SelfTestCase(
      * The sequence length. It spans four flash attention blocks of 128 keys, the last one partial, so that the
      * summation order matters.
      */
-    static final int LENGTH = 392;
+    static final int SEQUENCE_LENGTH = 392;
 
-    static final int VOCABULARY = 200;
+    static final int VOCAB_SIZE = 200;
 
-    private static final int WIDTH = 64;
+    private static final int HIDDEN_SIZE = 64;
     private static final int LORA_RANK = 8;
     /** Large enough that attention is far from uniform, and that its errors show in the gradients. */
     private static final double INITIALIZER_RANGE = 0.1;
     /** Splits the embedding and the LM head into three blocks, as is done for tensors above 2 GiB. */
-    private static final long CUT_ELEMENTS = VOCABULARY * WIDTH * 3L / 4;
+    private static final long SPLIT_THRESHOLD_ELEMENTS = VOCAB_SIZE * HIDDEN_SIZE * 3L / 4;
 
     /**
      * Creates a scaled-down version of a run's model, with the same head size and layer type, and the passes that the
@@ -70,11 +70,11 @@ public record SelfTestCase(
                     case GRPO -> EnumSet.of(Pass.WEIGHTED, Pass.GENERATION);
                     default -> EnumSet.of(Pass.EXAMPLES);
                 };
-        return new SelfTestCase(model.family(), ParameterTable.of(shrunk(model)), precision, passes);
+        return new SelfTestCase(model.family(), ParameterTable.of(scaledDown(model)), precision, passes);
     }
 
     /** Adapts a case from {@link #ofRun} to the run's arithmetic version. */
-    public SelfTestCase with(Arithmetic runArithmetic) {
+    public SelfTestCase withArithmetic(Arithmetic runArithmetic) {
         Set<Pass> all = EnumSet.copyOf(passes);
         if (passes.contains(Pass.WEIGHTED) && runArithmetic.sharesPrompts()) {
             all.add(Pass.GROUPS);
@@ -82,15 +82,15 @@ public record SelfTestCase(
         return new SelfTestCase(name, table, precision, all, runArithmetic);
     }
 
-    private static ModelSpec shrunk(ModelSpec model) {
+    private static ModelSpec scaledDown(ModelSpec model) {
         AttentionSpec attention = model.attention();
         FeedForwardSpec mlp = model.feedForward();
         int kvHeads = Math.min(2, attention.kvHeads());
         return model.toBuilder()
-                .vocabSize(VOCABULARY)
-                .hiddenSize(WIDTH)
+                .vocabSize(VOCAB_SIZE)
+                .hiddenSize(HIDDEN_SIZE)
                 .layers(1)
-                .maxPositions(LENGTH)
+                .maxPositions(SEQUENCE_LENGTH)
                 .window(0)
                 .lora(
                         model.hasLora()
@@ -105,7 +105,7 @@ public record SelfTestCase(
                 .feedForward(new FeedForwardSpec(
                         mlp.kind(),
                         mlp.mlp(),
-                        WIDTH,
+                        HIDDEN_SIZE,
                         1,
                         Math.min(6, mlp.experts()),
                         Math.min(2, mlp.slotsPerExpert()),
@@ -121,12 +121,12 @@ public record SelfTestCase(
                 small(64).family("llama").attentionBias(AttentionSpec.Bias.NONE).build();
         models.put(
                 "llama, mistral", ParameterTable.of(llama.toBuilder().tied(true).build()));
-        models.put("llama, cut embedding", ParameterTable.of(llama, CUT_ELEMENTS));
+        models.put("llama, cut embedding", ParameterTable.of(llama, SPLIT_THRESHOLD_ELEMENTS));
         models.put(
                 "llama, biases",
                 ParameterTable.of(llama.toBuilder()
                         .attentionBias(AttentionSpec.Bias.ALL)
-                        .feedForward(FeedForwardSpec.swiGlu(WIDTH, true))
+                        .feedForward(FeedForwardSpec.swiGlu(HIDDEN_SIZE, true))
                         .build()));
         models.put(
                 "qwen3",
@@ -135,11 +135,11 @@ public record SelfTestCase(
                         .headSize(128)
                         .qkNorm(true)
                         .build()));
-        models.put("llama, LoRA", ParameterTable.of(llama.withLora(LoraSpec.onAll(llama, LORA_RANK, LORA_RANK))));
+        models.put("llama, LoRA", ParameterTable.of(llama.withLora(LoraSpec.allLinear(llama, LORA_RANK, LORA_RANK))));
         for (FeedForwardKind kind : FeedForwardKind.values()) {
             for (MlpKind mlp : MlpKind.values()) {
                 FeedForwardSpec steel =
-                        FeedForwardSpec.steel(kind, mlp, WIDTH, 1, kind == FeedForwardKind.RAW ? 1 : 6, 1);
+                        FeedForwardSpec.steel(kind, mlp, HIDDEN_SIZE, 1, kind == FeedForwardKind.RAW ? 1 : 6, 1);
                 if (!steel.isSwiGlu()) {
                     models.put(
                             kind.key() + ", " + mlp.key(),
@@ -155,13 +155,13 @@ public record SelfTestCase(
 
     private static ModelSpec.Builder small(int headSize) {
         return ModelSpec.builder()
-                .vocabSize(VOCABULARY)
-                .hiddenSize(WIDTH)
+                .vocabSize(VOCAB_SIZE)
+                .hiddenSize(HIDDEN_SIZE)
                 .layers(1)
-                .maxPositions(LENGTH)
+                .maxPositions(SEQUENCE_LENGTH)
                 .initializerRange(INITIALIZER_RANGE)
                 .heads(2, 1)
                 .headSize(headSize)
-                .feedForward(FeedForwardSpec.swiGlu(WIDTH));
+                .feedForward(FeedForwardSpec.swiGlu(HIDDEN_SIZE));
     }
 }

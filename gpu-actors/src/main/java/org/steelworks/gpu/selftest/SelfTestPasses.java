@@ -1,7 +1,7 @@
 package org.steelworks.gpu.selftest;
 
-import static org.steelworks.gpu.selftest.SelfTestCase.LENGTH;
-import static org.steelworks.gpu.selftest.SelfTestCase.VOCABULARY;
+import static org.steelworks.gpu.selftest.SelfTestCase.SEQUENCE_LENGTH;
+import static org.steelworks.gpu.selftest.SelfTestCase.VOCAB_SIZE;
 
 import java.nio.ByteBuffer;
 import java.nio.FloatBuffer;
@@ -38,23 +38,23 @@ import org.steelworks.gpu.tensor.FlatVectors;
 final class SelfTestPasses {
     private static final long SEED = 1;
     private static final int ROWS = 2;
-    private static final int PROMPT = 40;
+    private static final int PROMPT_LENGTH = 40;
     /**
      * A gradient with fewer elements may be nearly zero, which makes its relative error meaningless. It is compared
      * together with the final norm weight's gradient.
      */
-    private static final int FEW_ELEMENTS = 64;
+    private static final int MIN_GRADIENT_ELEMENTS = 64;
 
     /** A sentinel far larger than any real gradient value. */
-    private static final float OLD_GRADIENT = 1e6f;
+    private static final float STALE_GRADIENT = 1e6f;
 
-    private static final String FINAL_GAIN = "model.norm.weight";
+    private static final String FINAL_NORM_WEIGHT = "model.norm.weight";
 
     private final SteelDecoder decoder;
     private final DeviceVectors weights;
     private final Random random = new Random(SEED);
     private final Map<String, float[]> results = new LinkedHashMap<>();
-    private String pass;
+    private String passName;
 
     private SelfTestPasses(SteelDecoder decoder, DeviceVectors weights) {
         this.decoder = decoder;
@@ -67,7 +67,7 @@ final class SelfTestPasses {
                 DeviceVectors base = decoder.bind(weights(test.table().base()));
                 DeviceVectors adapter = test.table().spec().hasLora() ? decoder.bind(adapter(test.table())) : null) {
             if (adapter != null) {
-                adapter.adapt(base);
+                adapter.attachToBase(base);
             }
             SelfTestPasses passes = new SelfTestPasses(decoder, adapter == null ? base : adapter);
             test.passes().stream().sorted().forEach(passes::run);
@@ -94,35 +94,35 @@ final class SelfTestPasses {
     private static FlatVectors weights(ParameterTable table) {
         FlatVectors weights = FlatVectors.initial(table, SEED);
         if (table.spec().feedForward().kind() == FeedForwardKind.SOFTMOE_V2) {
-            FloatBuffer gain = weights.bytes(table.find("model.layers.0.post_attention_layernorm.weight"))
+            FloatBuffer normWeight = weights.bytes(table.find("model.layers.0.post_attention_layernorm.weight"))
                     .asFloatBuffer();
-            while (gain.hasRemaining()) {
-                gain.put(1f / 16);
+            while (normWeight.hasRemaining()) {
+                normWeight.put(1f / 16);
             }
         }
         return weights;
     }
 
     private void run(SelfTestCase.Pass next) {
-        pass = next.name().toLowerCase(Locale.ROOT);
+        passName = next.name().toLowerCase(Locale.ROOT);
         switch (next) {
-            case TEXT -> text();
-            case EXAMPLES -> examples();
-            case WEIGHTED -> weighted(packedRows());
-            case GROUPS -> weighted(groups());
+            case TEXT -> runPretraining();
+            case EXAMPLES -> runPackedSft();
+            case WEIGHTED -> runTokenWeighted(packedRows());
+            case GROUPS -> runTokenWeighted(sharedPromptBatch());
             case GENERATION -> {
-                generation();
-                neighbours();
+                runGeneration();
+                runBatchInvariance();
             }
-            case SCORING -> scoring();
+            case SCORING -> runScoring();
         }
     }
 
     /** Tests pretraining: accumulates two micro-batches into one gradient, then adds a separately computed gradient. */
-    private void text() {
+    private void runPretraining() {
         CausalLmLoss loss = new CausalLmLoss(0, TrainSpec.Loss.Normalize.MICRO_BATCH, 1e-4, 0.1, 0.9);
-        MicroBatch longBatch = blocks(LENGTH);
-        MicroBatch shortBatch = blocks(PROMPT);
+        MicroBatch longBatch = randomBatch(SEQUENCE_LENGTH);
+        MicroBatch shortBatch = randomBatch(PROMPT_LENGTH);
         try (DeviceVectors leaf = dirtyGradient();
                 DeviceVectors other = dirtyGradient()) {
             train(shortBatch, loss, new GradientTarget(leaf, false, 0.1));
@@ -137,10 +137,10 @@ final class SelfTestPasses {
                 decoder.loss(shortBatch, weights, loss, () -> false).value());
     }
 
-    private void examples() {
-        try (DeviceVectors sums = dirtyGradient()) {
-            train(packedRows(), CausalLmLoss.plain(MicroBatch.IGNORE_INDEX), new GradientTarget(sums, false, 1));
-            addResult(sums);
+    private void runPackedSft() {
+        try (DeviceVectors gradient = dirtyGradient()) {
+            train(packedRows(), CausalLmLoss.plain(MicroBatch.IGNORE_INDEX), new GradientTarget(gradient, false, 1));
+            addResult(gradient);
         }
     }
 
@@ -152,7 +152,7 @@ final class SelfTestPasses {
         FlatVectors old = FlatVectors.zeros(decoder.table());
         for (ByteBuffer vector : old.buffers()) {
             while (vector.hasRemaining()) {
-                vector.putFloat(OLD_GRADIENT);
+                vector.putFloat(STALE_GRADIENT);
             }
         }
         return decoder.bind(old);
@@ -164,7 +164,7 @@ final class SelfTestPasses {
         addResult("loss", (float) value);
     }
 
-    private void weighted(MicroBatch rows) {
+    private void runTokenWeighted(MicroBatch rows) {
         TokenObjective objective = new TokenObjective() {
             @Override
             public LossGradients evaluate(TokenScores scores) {
@@ -172,8 +172,8 @@ final class SelfTestPasses {
                 for (int i = 0; i < tokenWeights.length; i++) {
                     tokenWeights[i] = scores.unmasked()[i] ? random.nextFloat() : 0;
                 }
-                addResult("log-probabilities", times(scores.logProbs(), tokenWeights));
-                addResult("entropies", times(scores.entropies(), tokenWeights));
+                addResult("log-probabilities", multiply(scores.logProbs(), tokenWeights));
+                addResult("entropies", multiply(scores.entropies(), tokenWeights));
                 return new LossGradients(0, 1, tokenWeights, tokenWeights, new double[0]);
             }
 
@@ -182,15 +182,15 @@ final class SelfTestPasses {
                 return true;
             }
         };
-        try (DeviceVectors sums = dirtyGradient()) {
-            GradientTarget target = new GradientTarget(sums, false, 1);
+        try (DeviceVectors gradient = dirtyGradient()) {
+            GradientTarget target = new GradientTarget(gradient, false, 1);
             decoder.forwardBackward(rows, weights, objective, target, 0, SectionListener.NONE, () -> false);
-            addResult(sums);
+            addResult(gradient);
         }
     }
 
     /** Multiplies elementwise. This masks the undefined values at padding positions, whose weight is 0. */
-    private static float[] times(float[] values, float[] factors) {
+    private static float[] multiply(float[] values, float[] factors) {
         float[] products = new float[values.length];
         for (int i = 0; i < products.length; i++) {
             products[i] = values[i] * factors[i];
@@ -199,34 +199,34 @@ final class SelfTestPasses {
     }
 
     /** Prefills two prompts with a shared prefix, then decodes one token for each in a batch with an idle row. */
-    private void generation() {
-        ByteBuffer logits = AlignedBuffers.allocate(DType.F32, 3L * VOCABULARY);
-        try (KvCache first = decoder.cache(2 * PROMPT);
-                KvCache other = decoder.cache(2 * PROMPT)) {
-            decoder.read(tokens(PROMPT), weights, first, () -> false).close();
-            decoder.copy(first, other, PROMPT / 2);
-            decoder.read(tokens(PROMPT), weights, other, () -> false).close();
+    private void runGeneration() {
+        ByteBuffer logits = AlignedBuffers.allocate(DType.F32, 3L * VOCAB_SIZE);
+        try (KvCache first = decoder.cache(2 * PROMPT_LENGTH);
+                KvCache other = decoder.cache(2 * PROMPT_LENGTH)) {
+            decoder.read(tokens(PROMPT_LENGTH), weights, first, () -> false).close();
+            decoder.copy(first, other, PROMPT_LENGTH / 2);
+            decoder.read(tokens(PROMPT_LENGTH), weights, other, () -> false).close();
             decoder.step(tokens(2), weights, List.of(first, other), 3, logits, () -> false);
         }
-        addResult("logits", logits.asFloatBuffer().limit(2 * VOCABULARY));
+        addResult("logits", logits.asFloatBuffer().limit(2 * VOCAB_SIZE));
     }
 
     /**
      * Tests batch invariance: decodes one sequence alone, then again at a different row and KV cache offset in a batch
      * with a longer and a shorter sequence.
      */
-    private void neighbours() {
+    private void runBatchInvariance() {
         // Long enough to span more than one attention key block.
-        int[] prompt = tokens(4 * PROMPT);
-        results.put(SelfTestRule.ALONE, logitsOfLast(List.of(prompt)));
-        results.put(SelfTestRule.AMONG_OTHERS, logitsOfLast(List.of(tokens(LENGTH - 1), tokens(1), prompt)));
+        int[] prompt = tokens(4 * PROMPT_LENGTH);
+        results.put(SelfTestRule.UNBATCHED_LOGITS, logitsOfLast(List.of(prompt)));
+        results.put(SelfTestRule.BATCHED_LOGITS, logitsOfLast(List.of(tokens(SEQUENCE_LENGTH - 1), tokens(1), prompt)));
     }
 
     /**
      * Prefills the prompts, feeds each its own first token in a three-row step, and returns the last prompt's logits.
      */
     private float[] logitsOfLast(List<int[]> prompts) {
-        ByteBuffer logits = AlignedBuffers.allocate(DType.F32, 3L * VOCABULARY);
+        ByteBuffer logits = AlignedBuffers.allocate(DType.F32, 3L * VOCAB_SIZE);
         List<KvCache> caches = new ArrayList<>();
         try {
             for (int[] prompt : prompts) {
@@ -239,20 +239,20 @@ final class SelfTestPasses {
         } finally {
             caches.forEach(KvCache::close);
         }
-        float[] last = new float[VOCABULARY];
-        logits.asFloatBuffer().get((prompts.size() - 1) * VOCABULARY, last);
+        float[] last = new float[VOCAB_SIZE];
+        logits.asFloatBuffer().get((prompts.size() - 1) * VOCAB_SIZE, last);
         return last;
     }
 
-    private void scoring() {
-        ByteBuffer logProbs = AlignedBuffers.allocate(DType.F32, (long) ROWS * PROMPT);
-        decoder.logProbs(blocks(PROMPT), weights, logProbs, () -> false);
+    private void runScoring() {
+        ByteBuffer logProbs = AlignedBuffers.allocate(DType.F32, (long) ROWS * PROMPT_LENGTH);
+        decoder.logProbs(randomBatch(PROMPT_LENGTH), weights, logProbs, () -> false);
         addResult("log-probabilities", logProbs.asFloatBuffer());
-        int[] prompt = tokens(PROMPT);
-        try (KvCache cache = decoder.cache(PROMPT);
-                DeviceTensor before = decoder.beforeFirst();
-                DeviceTensor h = decoder.read(prompt, weights, cache, () -> false)) {
-            for (float[] row : decoder.alternatives(before, h, prompt, weights, 2)) {
+        int[] prompt = tokens(PROMPT_LENGTH);
+        try (KvCache cache = decoder.cache(PROMPT_LENGTH);
+                DeviceTensor previousHidden = decoder.dummyHiddenState();
+                DeviceTensor hiddenStates = decoder.read(prompt, weights, cache, () -> false)) {
+            for (float[] row : decoder.topLogProbs(previousHidden, hiddenStates, prompt, weights, 2)) {
                 // Omit the top-k token IDs, whose order depends on rounding.
                 addResult("alternatives", Arrays.copyOf(row, 3));
             }
@@ -261,24 +261,24 @@ final class SelfTestPasses {
 
     private int[] tokens(int count) {
         int[] tokens = new int[count];
-        Arrays.setAll(tokens, i -> random.nextInt(VOCABULARY));
+        Arrays.setAll(tokens, i -> random.nextInt(VOCAB_SIZE));
         return tokens;
     }
 
-    private MicroBatch blocks(int length) {
+    private MicroBatch randomBatch(int length) {
         return MicroBatch.ofBlocks(tokens(ROWS * (length + 1)), ROWS, length);
     }
 
     /** Builds a packed batch: a full row with a short and a long example, and a padded row with two short examples. */
     private MicroBatch packedRows() {
-        int[] rows = tokens(ROWS * LENGTH);
+        int[] rows = tokens(ROWS * SEQUENCE_LENGTH);
         for (int i = 0; i < rows.length; i++) {
-            boolean begins = i % LENGTH == 0 || i % LENGTH == 7;
-            rows[i] = i >= LENGTH + 3 * PROMPT
+            boolean isExampleStart = i % SEQUENCE_LENGTH == 0 || i % SEQUENCE_LENGTH == 7;
+            rows[i] = i >= SEQUENCE_LENGTH + 3 * PROMPT_LENGTH
                     ? MarkedToken.padding(0)
-                    : begins
+                    : isExampleStart
                             ? MarkedToken.withExampleStart(rows[i])
-                            : i % 5 == 0 ? MarkedToken.read(rows[i]) : MarkedToken.target(rows[i]);
+                            : i % 5 == 0 ? MarkedToken.context(rows[i]) : MarkedToken.target(rows[i]);
         }
         return MicroBatch.ofRows(rows, ROWS);
     }
@@ -287,22 +287,22 @@ final class SelfTestPasses {
      * Builds two pairs of rows that each share a prompt. The first prompt spans several attention key blocks. The
      * second pair has a single-token answer and a long answer.
      */
-    private MicroBatch groups() {
-        int[] prompts = {LENGTH - PROMPT, 7};
-        int[] answers = {PROMPT, 9, 1, 4 * PROMPT};
-        int[] rows = new int[answers.length * LENGTH];
+    private MicroBatch sharedPromptBatch() {
+        int[] promptLengths = {SEQUENCE_LENGTH - PROMPT_LENGTH, 7};
+        int[] answerLengths = {PROMPT_LENGTH, 9, 1, 4 * PROMPT_LENGTH};
+        int[] rows = new int[answerLengths.length * SEQUENCE_LENGTH];
         Arrays.fill(rows, MarkedToken.padding(0));
-        for (int pair = 0; pair < prompts.length; pair++) {
-            int[] prompt = tokens(prompts[pair]);
+        for (int pair = 0; pair < promptLengths.length; pair++) {
+            int[] prompt = tokens(promptLengths[pair]);
             for (int row = 2 * pair; row < 2 * pair + 2; row++) {
-                int[] answer = Arrays.stream(tokens(answers[row]))
+                int[] answer = Arrays.stream(tokens(answerLengths[row]))
                         .map(MarkedToken::target)
                         .toArray();
-                System.arraycopy(prompt, 0, rows, row * LENGTH, prompt.length);
-                System.arraycopy(answer, 0, rows, row * LENGTH + prompt.length, answer.length);
+                System.arraycopy(prompt, 0, rows, row * SEQUENCE_LENGTH, prompt.length);
+                System.arraycopy(answer, 0, rows, row * SEQUENCE_LENGTH + prompt.length, answer.length);
             }
         }
-        return MicroBatch.ofRows(rows, answers.length).inGroups(2);
+        return MicroBatch.ofRows(rows, answerLengths.length).withGroupSize(2);
     }
 
     private void addResult(DeviceVectors gradient) {
@@ -312,8 +312,8 @@ final class SelfTestPasses {
         }
         for (ParameterPiece piece : decoder.table().pieces()) {
             String name = piece.parameter().name().replaceFirst("experts\\.\\d+", "experts.*");
-            if (piece.length() < FEW_ELEMENTS || name.equals(FINAL_GAIN)) {
-                name = FINAL_GAIN + " and smaller parameters";
+            if (piece.length() < MIN_GRADIENT_ELEMENTS || name.equals(FINAL_NORM_WEIGHT)) {
+                name = FINAL_NORM_WEIGHT + " and smaller parameters";
             }
             addResult("gradient of " + name, host.bytes(piece).asFloatBuffer());
         }
@@ -327,7 +327,7 @@ final class SelfTestPasses {
 
     /** Appends to the values of that name. */
     private void addResult(String name, float... values) {
-        results.merge(pass + ": " + name, values, (first, more) -> {
+        results.merge(passName + ": " + name, values, (first, more) -> {
             float[] all = Arrays.copyOf(first, first.length + more.length);
             System.arraycopy(more, 0, all, first.length, more.length);
             return all;

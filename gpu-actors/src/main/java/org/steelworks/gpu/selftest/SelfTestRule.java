@@ -27,12 +27,12 @@ public final class SelfTestRule {
     static final double NORM_TOLERANCE = 0.075;
 
     /**
-     * The name of the result that must be bit-identical to {@link #AMONG_OTHERS}. A case without generation has
+     * The name of the result that must be bit-identical to {@link #BATCHED_LOGITS}. A case without generation has
      * neither.
      */
-    static final String ALONE = "generation: logits of a sequence alone";
+    static final String UNBATCHED_LOGITS = "generation: logits of a sequence alone";
 
-    static final String AMONG_OTHERS = "generation: logits of a sequence among others";
+    static final String BATCHED_LOGITS = "generation: logits of a sequence among others";
 
     /** The largest relative deviation from the CPU, and the name of the result that has it. NaN counts as infinite. */
     public record Deviation(double size, String result) {}
@@ -63,11 +63,11 @@ public final class SelfTestRule {
             if (!independent) {
                 return Optional.of("the bits of a generated sequence depend on the other sequences of its batch");
             }
-            return excess('"' + furthest + '"', difference, tolerance)
-                    .or(() -> excess("the norm of \"" + norm.result + '"', norm.size, NORM_TOLERANCE));
+            return toleranceViolation('"' + furthest + '"', difference, tolerance)
+                    .or(() -> toleranceViolation("the norm of \"" + norm.result + '"', norm.size, NORM_TOLERANCE));
         }
 
-        private static Optional<String> excess(String subject, double actual, double allowed) {
+        private static Optional<String> toleranceViolation(String subject, double actual, double allowed) {
             return actual <= allowed
                     ? Optional.empty()
                     : Optional.of(String.format(
@@ -90,35 +90,35 @@ public final class SelfTestRule {
             Map<String, float[]> second,
             Map<String, float[]> cpu,
             TrainSpec.Precision precision) {
-        Deviation distance = largest(first, cpu, SelfTestRule::distance);
-        Deviation norm = largest(first, cpu, (actual, expected) -> Math.abs(norm(actual) - norm(expected)));
+        Deviation distance = maxDeviation(first, cpu, SelfTestRule::distance);
+        Deviation norm = maxDeviation(first, cpu, (actual, expected) -> Math.abs(norm(actual) - norm(expected)));
         Digest128 digest = digest(first);
         double tolerance = precision == TrainSpec.Precision.FP32 ? FP32_TOLERANCE : BF16_TOLERANCE;
-        boolean independent = Arrays.equals(first.get(ALONE), first.get(AMONG_OTHERS));
+        boolean batchInvariant = Arrays.equals(first.get(UNBATCHED_LOGITS), first.get(BATCHED_LOGITS));
         return new Verdict(
-                digest, digest.equals(digest(second)), independent, distance.size, distance.result, tolerance, norm);
+                digest, digest.equals(digest(second)), batchInvariant, distance.size, distance.result, tolerance, norm);
     }
 
-    private static Deviation largest(
+    private static Deviation maxDeviation(
             Map<String, float[]> device, Map<String, float[]> cpu, ToDoubleBiFunction<float[], float[]> measure) {
-        Deviation largest = new Deviation(-1, "");
+        Deviation maxDeviation = new Deviation(-1, "");
         for (Map.Entry<String, float[]> expected : cpu.entrySet()) {
             double absolute = measure.applyAsDouble(device.get(expected.getKey()), expected.getValue());
             double relative = absolute == 0 ? 0 : absolute / norm(expected.getValue());
-            double size = Double.isNaN(relative) ? Double.POSITIVE_INFINITY : relative;
-            if (size > largest.size) {
-                largest = new Deviation(size, expected.getKey());
+            double relativeError = Double.isNaN(relative) ? Double.POSITIVE_INFINITY : relative;
+            if (relativeError > maxDeviation.size) {
+                maxDeviation = new Deviation(relativeError, expected.getKey());
             }
         }
-        return largest;
+        return maxDeviation;
     }
 
     private static double distance(float[] actual, float[] expected) {
-        double squares = 0;
+        double sumOfSquares = 0;
         for (int i = 0; i < expected.length; i++) {
-            squares += Math.pow((double) actual[i] - expected[i], 2);
+            sumOfSquares += Math.pow((double) actual[i] - expected[i], 2);
         }
-        return Math.sqrt(squares);
+        return Math.sqrt(sumOfSquares);
     }
 
     private static double norm(float[] values) {

@@ -72,23 +72,23 @@ public final class TrainingRate {
                 .ints(rows * (length + 1L), 0, weights.table().spec().vocabSize())
                 .toArray();
         MicroBatch batch = MicroBatch.ofBlocks(tokens, rows, length);
-        CausalLmLoss loss = CausalLmLoss.plain(MicroBatch.NONE);
+        CausalLmLoss loss = CausalLmLoss.plain(MicroBatch.NO_IGNORE_INDEX);
         Arithmetic pretraining = Arithmetic.NEWEST.forRun(weights.table().spec(), null);
         try (SteelDecoder decoder = new SteelDecoder(library, weights.table(), precision, pretraining);
-                DeviceVectors bound = decoder.mirror(weights);
-                DeviceVectors sums = decoder.deviceOnlyGradient()) {
+                DeviceVectors deviceWeights = decoder.bindWithoutLoading(weights);
+                DeviceVectors gradient = decoder.deviceOnlyGradient()) {
             // Each pass waits for its loss, so the time between two losses is one whole pass. The first one warms up.
-            long[] lossNs = new long[TIMED_PASSES + 2];
-            for (int pass = 0; pass < lossNs.length; pass++) {
-                int number = pass;
+            long[] lossTimestampsNs = new long[TIMED_PASSES + 2];
+            for (int pass = 0; pass < lossTimestampsNs.length; pass++) {
+                int passIndex = pass;
                 SectionListener timer = section -> {
                     if (section == weights.table().sections() - 1) {
-                        lossNs[number] = nanoTime.getAsLong();
+                        lossTimestampsNs[passIndex] = nanoTime.getAsLong();
                     }
                 };
-                decoder.forwardBackward(batch, bound, loss, new GradientTarget(sums, true, 1), 0, timer, () -> false);
+                decoder.forwardBackward(batch, deviceWeights, loss, new GradientTarget(gradient, true, 1), 0, timer, () -> false);
             }
-            return 1e9 * TIMED_PASSES * rows * length / (lossNs[TIMED_PASSES + 1] - lossNs[1]);
+            return 1e9 * TIMED_PASSES * rows * length / (lossTimestampsNs[TIMED_PASSES + 1] - lossTimestampsNs[1]);
         }
     }
 }

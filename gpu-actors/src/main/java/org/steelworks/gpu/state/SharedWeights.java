@@ -16,7 +16,7 @@ public final class SharedWeights {
     private final RunMemory memory;
     private final BufferSource source;
     private final Map<Integer, Copy> copies = new HashMap<>();
-    private BitSet shared = new BitSet();
+    private BitSet sharedBuckets = new BitSet();
 
     public SharedWeights(RunMemory memory, BufferSource source) {
         this.memory = memory;
@@ -28,11 +28,11 @@ public final class SharedWeights {
         copies.keySet().removeIf(bucket -> !buckets.get(bucket));
         // Mark the copies as stale, because the same step may have different weights after a rollback.
         copies.replaceAll((bucket, copy) -> new Copy(copy.bytes, -1));
-        long missing = buckets.stream()
+        long bytesToAllocate = buckets.stream()
                 .filter(bucket -> !copies.containsKey(bucket))
                 .mapToLong(bucket -> memory.computeWeight(bucket).remaining())
                 .sum();
-        shared = missing == 0 || source.hasSharedCapacity(missing) ? (BitSet) buckets.clone() : new BitSet();
+        sharedBuckets = bytesToAllocate == 0 || source.hasSharedCapacity(bytesToAllocate) ? (BitSet) buckets.clone() : new BitSet();
     }
 
     /**
@@ -41,7 +41,7 @@ public final class SharedWeights {
      */
     public ByteBuffer of(int bucket, long step) {
         ByteBuffer weights = memory.computeWeight(bucket);
-        if (!shared.get(bucket)) {
+        if (!sharedBuckets.get(bucket)) {
             return weights;
         }
         Copy copy = copies.get(bucket);

@@ -29,11 +29,11 @@ public final class SnapshotPins implements SnapshotSink.Lender {
     private final RunMemory memory;
     private final int poolBuckets;
     private final Map<Integer, Pin> pins = new HashMap<>();
-    private final Deque<ByteBuffer> free = new ArrayDeque<>();
+    private final Deque<ByteBuffer> freeBuffers = new ArrayDeque<>();
     private final int bucketBytes;
     private int allocated;
     private boolean abandoned;
-    private long waits;
+    private long waitCount;
     private volatile boolean waiting;
 
     /** @param poolFraction the pool size as a fraction of the state, such as 0.05. The pool holds at least one bucket. */
@@ -68,7 +68,7 @@ public final class SnapshotPins implements SnapshotSink.Lender {
             if (pin.stage == Stage.LIVE && tryCopy(pin, bucket)) {
                 return;
             }
-            waits++;
+            waitCount++;
             waiting = true;
             try {
                 wait();
@@ -80,7 +80,7 @@ public final class SnapshotPins implements SnapshotSink.Lender {
     }
 
     private boolean tryCopy(Pin pin, int bucket) {
-        ByteBuffer copy = free.poll();
+        ByteBuffer copy = freeBuffers.poll();
         if (copy == null) {
             if (allocated == poolBuckets) {
                 return false;
@@ -117,7 +117,7 @@ public final class SnapshotPins implements SnapshotSink.Lender {
     public synchronized void release() {
         for (Pin pin : pins.values()) {
             if (pin.copy != null) {
-                free.add(pin.copy);
+                freeBuffers.add(pin.copy);
             }
         }
         pins.clear();
@@ -130,12 +130,12 @@ public final class SnapshotPins implements SnapshotSink.Lender {
     }
 
     /** The number of times that an update had to wait. */
-    public synchronized long waits() {
-        return waits;
+    public synchronized long waitCount() {
+        return waitCount;
     }
 
     @Override
-    public void lend(Bucket bucket, SnapshotSink.BucketConsumer consumer) throws IOException {
+    public void withBucket(Bucket bucket, SnapshotSink.BucketConsumer consumer) throws IOException {
         Pin pin;
         synchronized (this) {
             pin = pins.get(bucket.ordinal());
@@ -146,16 +146,16 @@ public final class SnapshotPins implements SnapshotSink.Lender {
         }
         if (pin.stage == Stage.COPIED) {
             int bytes = bucket.length() * Float.BYTES;
-            consumer.with(part(pin.copy, 0, bytes), part(pin.copy, 1, bytes), part(pin.copy, 2, bytes));
+            consumer.accept(part(pin.copy, 0, bytes), part(pin.copy, 1, bytes), part(pin.copy, 2, bytes));
         } else {
             int ordinal = bucket.ordinal();
-            consumer.with(memory.weight(ordinal), memory.firstMoment(ordinal), memory.secondMoment(ordinal));
+            consumer.accept(memory.weight(ordinal), memory.firstMoment(ordinal), memory.secondMoment(ordinal));
         }
         synchronized (this) {
             requirePinned(pin, bucket);
             pins.remove(bucket.ordinal());
             if (pin.copy != null) {
-                free.add(pin.copy);
+                freeBuffers.add(pin.copy);
             }
             notifyAll();
         }

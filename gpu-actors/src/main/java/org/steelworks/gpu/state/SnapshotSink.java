@@ -10,17 +10,17 @@ import org.steelworks.core.bucket.SavedBucket;
 public interface SnapshotSink {
     /** Provides a bucket's state and keeps it pinned during the callback. */
     interface Lender {
-        void lend(Bucket bucket, BucketConsumer consumer) throws IOException;
+        void withBucket(Bucket bucket, BucketConsumer consumer) throws IOException;
     }
 
     /** A callback that reads a pinned bucket. */
     interface BucketConsumer {
-        void with(ByteBuffer weights, ByteBuffer firstMoment, ByteBuffer secondMoment) throws IOException;
+        void accept(ByteBuffer weights, ByteBuffer firstMoment, ByteBuffer secondMoment) throws IOException;
     }
 
     /** A written checkpoint file and its buckets. */
     record Part(String file, long bytes, List<SavedBucket> buckets) {}
 
     /** Writes the buckets of {@code step} durably; they are not published yet. */
-    Part write(long step, List<Bucket> buckets, Lender lender) throws IOException;
+    Part write(long step, List<Bucket> buckets, Lender provider) throws IOException;
 }

@@ -30,7 +30,7 @@ public interface StateSource {
     }
 
     /** Returns the source of the frozen base model's weights in a LoRA run. */
-    default StateSource frozen() throws IOException {
+    default StateSource frozenBaseSource() throws IOException {
         throw new IOException("the run has no base model");
     }
 }

@@ -28,12 +28,12 @@ public final class UnusedPages {
         }
         try {
             NativeLibrary libc = NativeLibrary.getInstance(Platform.C_LIBRARY_NAME);
-            long page = libc.getFunction("getpagesize").invokeInt(new Object[0]);
+            long pageSize = libc.getFunction("getpagesize").invokeInt(new Object[0]);
             for (ByteBuffer buffer : buffers) {
                 // the first and the last page may also hold other allocations
                 long address = Pointer.nativeValue(Native.getDirectBufferPointer(buffer));
-                long from = (address + page - 1) / page * page;
-                long to = (address + buffer.capacity()) / page * page;
+                long from = (address + pageSize - 1) / pageSize * pageSize;
+                long to = (address + buffer.capacity()) / pageSize * pageSize;
                 if (from < to
                         && libc.getFunction("madvise").invokeInt(new Object[] {from, to - from, MADV_DONTNEED}) != 0) {
                     LOG.warn(

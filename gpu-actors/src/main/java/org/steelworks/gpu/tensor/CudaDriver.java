@@ -28,7 +28,7 @@ public final class CudaDriver {
     private CudaDriver() {}
 
     /** Returns the reason why CUDA cannot be initialized, or empty if it can. */
-    public static Optional<String> unavailable() {
+    public static Optional<String> unavailableReason() {
         try {
             int result = call("cuInit", 0);
             return result == SUCCESS ? Optional.empty() : Optional.of("the driver reports: " + error(result));
@@ -40,15 +40,15 @@ public final class CudaDriver {
     /** The number of GPUs that this process sees. */
     static int deviceCount() {
         int[] count = new int[1];
-        require("cuInit", 0);
-        require("cuDeviceGetCount", (Object) count);
+        callChecked("cuInit", 0);
+        callChecked("cuDeviceGetCount", (Object) count);
         return count[0];
     }
 
     /** The device name, such as {@code NVIDIA H800}. */
     public static String deviceName() {
         byte[] name = new byte[256];
-        require("cuDeviceGetName", name, name.length, device());
+        callChecked("cuDeviceGetName", name, name.length, device());
         return new String(name, StandardCharsets.UTF_8).split("\0", 2)[0];
     }
 
@@ -71,7 +71,7 @@ public final class CudaDriver {
 
     static long memoryBytes(int device) {
         long[] bytes = new long[1];
-        require("cuDeviceTotalMem_v2", bytes, device);
+        callChecked("cuDeviceTotalMem_v2", bytes, device);
         return bytes[0];
     }
 
@@ -91,10 +91,10 @@ public final class CudaDriver {
         }
         check(result, "cuDevicePrimaryCtxRetain");
         try {
-            require("cuCtxPushCurrent_v2", context[0]);
+            callChecked("cuCtxPushCurrent_v2", context[0]);
             long[] free = new long[1];
             result = call("cuMemGetInfo_v2", free, new long[1]);
-            require("cuCtxPopCurrent_v2", (Object) context);
+            callChecked("cuCtxPopCurrent_v2", (Object) context);
             check(result, "cuMemGetInfo_v2");
             return free[0];
         } finally {
@@ -105,7 +105,7 @@ public final class CudaDriver {
     /** The newest CUDA version that the driver supports, such as {@code 12.8}. */
     public static String driverVersion() {
         int[] version = new int[1];
-        require("cuDriverGetVersion", (Object) version);
+        callChecked("cuDriverGetVersion", (Object) version);
         return version[0] / 1000 + "." + version[0] % 1000 / 10;
     }
 
@@ -124,7 +124,7 @@ public final class CudaDriver {
 
     private static int attribute(int attribute, int device) {
         int[] value = new int[1];
-        require("cuDeviceGetAttribute", value, attribute, device);
+        callChecked("cuDeviceGetAttribute", value, attribute, device);
         return value[0];
     }
 
@@ -134,12 +134,12 @@ public final class CudaDriver {
 
     static int device(int ordinal) {
         int[] device = new int[1];
-        require("cuInit", 0);
-        require("cuDeviceGet", device, ordinal);
+        callChecked("cuInit", 0);
+        callChecked("cuDeviceGet", device, ordinal);
         return device[0];
     }
 
-    private static void require(String function, Object... arguments) {
+    private static void callChecked(String function, Object... arguments) {
         check(call(function, arguments), function);
     }
 

@@ -13,7 +13,7 @@ public record CudaInstallation(Path root) {
      * Returns the installation that {@link #VARIABLE} names, or empty if it is unset, as in a process not started
      * through the launcher.
      */
-    public static Optional<CudaInstallation> ofProcess() {
+    public static Optional<CudaInstallation> fromEnvironment() {
         return Optional.ofNullable(System.getenv(VARIABLE))
                 .filter(folder -> !folder.isBlank())
                 .map(folder -> new CudaInstallation(Path.of(folder).toAbsolutePath()));

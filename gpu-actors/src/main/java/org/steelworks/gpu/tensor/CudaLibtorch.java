@@ -28,7 +28,7 @@ final class CudaLibtorch {
                     });
         }
         if (!engine.hasCapability(StandardCapabilities.CUDA) || engine.getGpuCount() == 0) {
-            throw new DeviceMissingException(CudaDriver.unavailable()
+            throw new DeviceMissingException(CudaDriver.unavailableReason()
                     .map(reason ->
                             "device cuda: this process sees no NVIDIA device; " + reason + ". CUDA_VISIBLE_DEVICES is "
                                     + System.getenv().getOrDefault("CUDA_VISIBLE_DEVICES", "not set")

@@ -29,7 +29,7 @@ public record DeviceFault(String text) {
     }
 
     /** Completes {@link #fatal} if the failure has made CUDA unusable. */
-    public static void note(Throwable failure) {
+    public static void recordIfFatal(Throwable failure) {
         of(failure).filter(fault -> !fault.outOfMemory()).ifPresent(FATAL::complete);
     }
 

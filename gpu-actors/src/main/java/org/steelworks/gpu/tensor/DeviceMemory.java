@@ -56,7 +56,7 @@ public final class DeviceMemory implements AutoCloseable {
         return view(buffer, DType.F32, shape);
     }
 
-    /** As {@link #view(ByteBuffer, long...)}, of the given type; for bf16 see {@link #words}. */
+    /** As {@link #view(ByteBuffer, long...)}, of the given type; for bf16 see {@link #viewBf16Bits}. */
     public DeviceTensor view(ByteBuffer buffer, DType dtype, long... shape) {
         return view(buffer, dtype.bytes(), dataType(dtype), new Shape(shape));
     }
@@ -65,7 +65,7 @@ public final class DeviceMemory implements AutoCloseable {
      * Returns a zero-copy tensor of 16-bit elements for a kernel to reinterpret as bf16, because DJL aborts on that
      * type.
      */
-    public DeviceTensor words(ByteBuffer buffer, long... shape) {
+    public DeviceTensor viewBf16Bits(ByteBuffer buffer, long... shape) {
         return view(buffer, Short.BYTES, DataType.FLOAT16, new Shape(shape));
     }
 
@@ -144,16 +144,16 @@ public final class DeviceMemory implements AutoCloseable {
     @Override
     public void close() {
         manager.close();
-        releaseUnused();
+        emptyCache();
     }
 
     /** Releases libtorch's cached GPU memory, like {@code torch.cuda.empty_cache()}. */
-    public void releaseUnused() {
+    public void emptyCache() {
         if (placement == Placement.CUDA) {
             try {
                 JniUtils.emptyCudaCache();
             } catch (EngineException e) {
-                DeviceFault.note(e);
+                DeviceFault.recordIfFatal(e);
             }
         }
     }

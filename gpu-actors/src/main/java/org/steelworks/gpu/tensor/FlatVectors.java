@@ -67,7 +67,7 @@ public final class FlatVectors {
     }
 
     /** Zeroed buffers from {@code source} that all have one element type. */
-    public static FlatVectors uniform(ParameterTable table, DType dtype, BufferSource source) {
+    public static FlatVectors zerosOfType(ParameterTable table, DType dtype, BufferSource source) {
         List<ByteBuffer> buffers = table.vectors().stream()
                 .map(vector -> source.allocate(vector.length() * dtype.bytes()))
                 .toList();
@@ -142,18 +142,18 @@ public final class FlatVectors {
     }
 
     /** Converts the matrices of these fp32 vectors to bf16. The other vectors are shared, not copied. */
-    public FlatVectors narrowed() {
-        List<ByteBuffer> narrowed = new ArrayList<>();
+    public FlatVectors withBf16Matrices() {
+        List<ByteBuffer> converted = new ArrayList<>();
         for (FlatVector vector : table.vectors()) {
             ByteBuffer values = bytes(vector.ordinal());
             if (vector.kind() == VectorKind.MATMUL) {
-                ByteBuffer narrow = AlignedBuffers.allocate(DType.BF16, vector.length());
-                Bfloat16.narrow(values, narrow.duplicate().order(ByteOrder.LITTLE_ENDIAN));
-                values = narrow;
+                ByteBuffer bf16Values = AlignedBuffers.allocate(DType.BF16, vector.length());
+                Bfloat16.narrow(values, bf16Values.duplicate().order(ByteOrder.LITTLE_ENDIAN));
+                values = bf16Values;
             }
-            narrowed.add(values);
+            converted.add(values);
         }
-        return new FlatVectors(table, narrowed, DType.BF16);
+        return new FlatVectors(table, converted, DType.BF16);
     }
 
     /**

@@ -11,7 +11,7 @@ public final class GpuProbe {
 
     /** Returns the first GPU's memory budget, or empty if there is no GPU. Does not load libtorch. Thread-safe. */
     public static Optional<GpuBudget> find() {
-        return CudaDriver.unavailable().isPresent() ? Optional.empty() : Optional.of(measure(0));
+        return CudaDriver.unavailableReason().isPresent() ? Optional.empty() : Optional.of(measure(0));
     }
 
     /**

@@ -17,10 +17,10 @@ import java.util.stream.Stream;
 public record GpuSetup(State state, int count, String name, String problem) {
     private static final String DRIVER_ADVICE = "install NVIDIA's driver 525 or newer";
     /** Programs for CUDA 12.6 run on every driver for CUDA 12. */
-    private static final int OLDEST_DRIVER = 12;
+    private static final int MIN_DRIVER_CUDA_MAJOR = 12;
     // The build has code for sm_50 to sm_90.
-    private static final int OLDEST_CAPABILITY = 50;
-    private static final int NEWEST_CAPABILITY = 90;
+    private static final int MIN_CAPABILITY = 50;
+    private static final int MAX_CAPABILITY = 90;
 
     public enum State {
         /** There is no GPU, or the user has hidden all. */
@@ -51,7 +51,7 @@ public record GpuSetup(State state, int count, String name, String problem) {
                         .anyMatch(folder -> Files.exists(folder.resolve("libtorch_cuda.so")));
                 return cuda ? MANUAL : MANUAL_WITHOUT_CUDA;
             }
-            return CudaInstallation.ofProcess()
+            return CudaInstallation.fromEnvironment()
                             .filter(CudaInstallation::isInstalled)
                             .isPresent()
                     ? INSTALLED
@@ -61,19 +61,19 @@ public record GpuSetup(State state, int count, String name, String problem) {
 
     /** Queries the driver for this machine's state. */
     public static GpuSetup detect() {
-        return with(Build.detect());
+        return detectForBuild(Build.detect());
     }
 
     /** The state that this machine would have with that build. */
-    public static GpuSetup with(Build build) {
+    public static GpuSetup detectForBuild(Build build) {
         String visible = System.getenv().getOrDefault("CUDA_VISIBLE_DEVICES", "all");
         if (visible.isBlank() || visible.startsWith("-")) {
             return new GpuSetup(State.NO_GPU, 0, "", "CUDA_VISIBLE_DEVICES hides all GPUs; unset it");
         }
         try {
-            Optional<String> unavailable = CudaDriver.unavailable();
+            Optional<String> unavailable = CudaDriver.unavailableReason();
             if (unavailable.isPresent()) {
-                return withoutDriver(unavailable.get(), PciDevices.HERE.hasNvidiaGpu());
+                return withoutDriver(unavailable.get(), PciDevices.LOCAL.hasNvidiaGpu());
             }
             return of(
                     CudaDriver.deviceCount(),
@@ -96,16 +96,16 @@ public record GpuSetup(State state, int count, String name, String problem) {
 
     /**
      * @param capability 80 for 8.0
-     * @param driver the newest CUDA version that the driver supports, such as {@code 12.8}
+     * @param driverCudaVersion the newest CUDA version that the driver supports, such as {@code 12.8}
      */
-    static GpuSetup of(int count, String name, int capability, String driver, Build build) {
+    static GpuSetup of(int count, String name, int capability, String driverCudaVersion, Build build) {
         String card = name + " has compute capability " + capability / 10 + "." + capability % 10;
         String problem;
-        if (Integer.parseInt(driver.split("\\.", 2)[0]) < OLDEST_DRIVER) {
-            problem = "the driver supports only CUDA " + driver + ", but libtorch needs CUDA 12; " + DRIVER_ADVICE;
-        } else if (capability < OLDEST_CAPABILITY) {
+        if (Integer.parseInt(driverCudaVersion.split("\\.", 2)[0]) < MIN_DRIVER_CUDA_MAJOR) {
+            problem = "the driver supports only CUDA " + driverCudaVersion + ", but libtorch needs CUDA 12; " + DRIVER_ADVICE;
+        } else if (capability < MIN_CAPABILITY) {
             problem = card + ", but libtorch needs at least 5.0; use the CPU or a newer GPU";
-        } else if (capability > NEWEST_CAPABILITY && build != Build.MANUAL) {
+        } else if (capability > MAX_CAPABILITY && build != Build.MANUAL) {
             problem = card + ", which the CUDA 12.6 build of steel gpu install does not support;"
                     + " follow \"Manual set-up\" in docs/guides/gpu.md";
         } else if (build == Build.MANUAL_WITHOUT_CUDA) {
@@ -130,14 +130,14 @@ public record GpuSetup(State state, int count, String name, String problem) {
      *     automatically
      */
     public Optional<String> cpuNotice(String howToUse) {
-        String start = "Using the CPU, not this machine's " + (name.isEmpty() ? "NVIDIA GPU" : name) + ": ";
+        String prefix = "Using the CPU, not this machine's " + (name.isEmpty() ? "NVIDIA GPU" : name) + ": ";
         return switch (state) {
             case NO_GPU -> Optional.empty();
-            case UNUSABLE -> Optional.of(start + problem);
+            case UNUSABLE -> Optional.of(prefix + problem);
             case NOT_INSTALLED ->
-                Optional.of(start + "to use the GPU, run steel gpu install"
+                Optional.of(prefix + "to use the GPU, run steel gpu install"
                         + (howToUse.isEmpty() ? "" : ", then " + howToUse));
-            case READY -> howToUse.isEmpty() ? Optional.empty() : Optional.of(start + "to use the GPU, " + howToUse);
+            case READY -> howToUse.isEmpty() ? Optional.empty() : Optional.of(prefix + "to use the GPU, " + howToUse);
         };
     }
 }

@@ -12,7 +12,7 @@ public final class Libtorch {
     static final String PATH_VARIABLE = "PYTORCH_LIBRARY_PATH";
 
     private static final AtomicBoolean LOADED = new AtomicBoolean();
-    private static final AtomicBoolean INSTALLED_CHOSEN = new AtomicBoolean();
+    private static final AtomicBoolean CUDA_BUILD_SELECTED = new AtomicBoolean();
 
     private Libtorch() {}
 
@@ -24,14 +24,14 @@ public final class Libtorch {
 
     /** Selects the build for a placement. It has no effect once libtorch is loaded or the GPU build was selected. */
     public static synchronized void choose(Placement placement) {
-        if (!LOADED.get() && !INSTALLED_CHOSEN.get()) {
-            INSTALLED_CHOSEN.set(needsInstalledBuild(placement));
+        if (!LOADED.get() && !CUDA_BUILD_SELECTED.get()) {
+            CUDA_BUILD_SELECTED.set(needsInstalledBuild(placement));
         }
     }
 
     /** Whether this process is already bound to a different build than the placement needs. */
     public static synchronized boolean needsNewProcess(Placement placement) {
-        return (LOADED.get() || INSTALLED_CHOSEN.get()) && INSTALLED_CHOSEN.get() != needsInstalledBuild(placement);
+        return (LOADED.get() || CUDA_BUILD_SELECTED.get()) && CUDA_BUILD_SELECTED.get() != needsInstalledBuild(placement);
     }
 
     private static boolean needsInstalledBuild(Placement placement) {
@@ -40,8 +40,8 @@ public final class Libtorch {
 
     /** Loads the chosen build, unless it is loaded. */
     public static synchronized Engine load() {
-        Engine engine = INSTALLED_CHOSEN.get() && !LOADED.get()
-                ? loadInstalled(CudaInstallation.ofProcess().orElseThrow())
+        Engine engine = CUDA_BUILD_SELECTED.get() && !LOADED.get()
+                ? loadInstalled(CudaInstallation.fromEnvironment().orElseThrow())
                 : Engine.getEngine("PyTorch");
         LOADED.set(true);
         return engine;

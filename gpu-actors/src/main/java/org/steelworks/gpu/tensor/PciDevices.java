@@ -7,7 +7,7 @@ import java.util.stream.Stream;
 
 /** The kernel's list of PCI devices, which shows a GPU even if it has no driver. */
 record PciDevices(Path folder) {
-    static final PciDevices HERE = new PciDevices(Path.of("/sys/bus/pci/devices"));
+    static final PciDevices LOCAL = new PciDevices(Path.of("/sys/bus/pci/devices"));
 
     private static final String NVIDIA = "0x10de";
     private static final String DISPLAY_CONTROLLER = "0x03";

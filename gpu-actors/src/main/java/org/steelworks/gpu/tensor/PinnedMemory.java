@@ -65,8 +65,8 @@ public final class PinnedMemory implements AutoCloseable {
             }
 
             @Override
-            public CommonBuffer common(String name, long bytes, CommonBuffer.Filler filler) throws IOException {
-                return source.common(name, bytes, filler);
+            public CommonBuffer sharedReadOnly(String name, long bytes, CommonBuffer.Filler filler) throws IOException {
+                return source.sharedReadOnly(name, bytes, filler);
             }
 
             @Override

@@ -31,7 +31,7 @@ public enum Placement {
     }
 
     /** Whether kernels compute in the memory of Java's buffers, so that nothing has to be copied. */
-    public boolean shared() {
+    public boolean sharesHostMemory() {
         return this == HOST;
     }
 }

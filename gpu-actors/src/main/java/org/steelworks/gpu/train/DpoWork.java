@@ -39,7 +39,7 @@ record DpoWork(SteelDecoder decoder, RunSetup setup, Supplier<DeviceVectors> ref
                     rows,
                     weights,
                     objective(passes.get(i), rows, cancelled),
-                    new GradientTarget(target.sums(), target.accumulate() || i > 0, target.factor()),
+                    new GradientTarget(target.gradBuffers(), target.accumulate() || i > 0, target.scale()),
                     setup.train().recomputeLayers(),
                     i == passes.size() - 1 ? listener : new PartialPass(listener),
                     cancelled);
@@ -64,7 +64,7 @@ record DpoWork(SteelDecoder decoder, RunSetup setup, Supplier<DeviceVectors> ref
      * Whether the policy must use the same batch shape as the stored reference values. These were computed one pair at
      * a time, and a matmul's bits depend on its number of rows.
      */
-    private boolean matchesStoredReference() {
+    private boolean mustMatchReferenceShape() {
         return referenceWeights == null && setup.arithmetic().repeatsReferencePasses();
     }
 
@@ -73,28 +73,28 @@ record DpoWork(SteelDecoder decoder, RunSetup setup, Supplier<DeviceVectors> ref
      * single pass.
      */
     private List<int[]> passes(int[] samples) {
-        int count = matchesStoredReference() ? pairs(samples) : 1;
-        int length = samples.length / count;
-        return IntStream.range(0, count)
+        int passCount = mustMatchReferenceShape() ? pairCount(samples) : 1;
+        int length = samples.length / passCount;
+        return IntStream.range(0, passCount)
                 .mapToObj(i -> Arrays.copyOfRange(samples, i * length, (i + 1) * length))
                 .toList();
     }
 
-    private int pairs(int[] samples) {
+    private int pairCount(int[] samples) {
         return samples.length / setup.sampleLength();
     }
 
     private MicroBatch rows(int[] samples) {
-        return MicroBatch.ofRows(PairSample.rows(samples, pairs(samples)), 2 * pairs(samples))
-                .inGroups(2);
+        return MicroBatch.ofRows(PairSample.rows(samples, pairCount(samples)), 2 * pairCount(samples))
+                .withGroupSize(2);
     }
 
     private DpoLoss objective(int[] samples, MicroBatch rows, BooleanSupplier cancelled) {
-        double[] reference = PairSample.reference(samples, pairs(samples));
+        double[] referenceLogProbs = PairSample.referenceLogprobs(samples, pairCount(samples));
         if (referenceWeights != null) {
             TokenObjective.TokenScores scores = decoder.tokenScores(rows, referenceWeights.get(), cancelled);
-            Arrays.setAll(reference, scores::sum);
+            Arrays.setAll(referenceLogProbs, scores::sum);
         }
-        return new DpoLoss(setup.objective().dpo(), reference, matchesStoredReference());
+        return new DpoLoss(setup.objective().dpo(), referenceLogProbs, mustMatchReferenceShape());
     }
 }

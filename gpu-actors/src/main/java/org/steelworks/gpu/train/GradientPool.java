@@ -25,24 +25,24 @@ final class GradientPool implements AutoCloseable {
     private final SumTransfer transfer;
     private final IntPredicate sumsOnHost;
     /** Whether the device computes in the host's memory. */
-    private final boolean shared;
+    private final boolean sharesHostMemory;
     /** All sum buffers. Those that a step did not use are released at its end. */
-    private final List<DeviceVectors> all = new ArrayList<>();
+    private final List<DeviceVectors> allSums = new ArrayList<>();
     /** A stack of free sum buffers. The last {@code untouched} entries have not been used in this step. */
-    private final Deque<DeviceVectors> spare = new ArrayDeque<>();
+    private final Deque<DeviceVectors> freeSums = new ArrayDeque<>();
 
-    private int untouched;
+    private int unusedCount;
     /**
      * Free host buffers for copies from the device. They stay pinned until the run ends, so they are kept for later
      * generations.
      */
-    private final Deque<FlatVectors> spareHosts = new ArrayDeque<>();
+    private final Deque<FlatVectors> freeHostBuffers = new ArrayDeque<>();
     /** The host copies of this step's roots. */
-    private final List<FlatVectors> hosts = new ArrayList<>();
+    private final List<FlatVectors> rootHostBuffers = new ArrayList<>();
 
     private boolean onHost;
     /** The gradient buffer shared by all leaves, or null if leaves are computed in sum buffers. */
-    private DeviceVectors leaf;
+    private DeviceVectors sharedLeafBuffer;
 
     /**
      * @param sumsOnHost decides, from the number of leaves, whether a device with separate memory keeps its sums on the
@@ -53,7 +53,7 @@ final class GradientPool implements AutoCloseable {
         this.roots = roots;
         this.transfer = transfer;
         this.sumsOnHost = sumsOnHost;
-        this.shared = decoder.placement().shared();
+        this.sharesHostMemory = decoder.placement().sharesHostMemory();
     }
 
     /**
@@ -62,38 +62,38 @@ final class GradientPool implements AutoCloseable {
      */
     void reserve(int leaves) {
         beginStep(1);
-        host(sumFor(takeLeaf()));
-        if (shared && leaves > 1) {
+        hostBufferFor(sumFor(takeLeaf()));
+        if (sharesHostMemory && leaves > 1) {
             takeLeaf();
         }
     }
 
     /** Makes all buffers reusable. The previous step's roots must have been delivered. */
     void beginStep(int leaves) {
-        hosts.forEach(spareHosts::push);
-        hosts.clear();
-        boolean useHost = shared || sumsOnHost.test(leaves);
+        rootHostBuffers.forEach(freeHostBuffers::push);
+        rootHostBuffers.clear();
+        boolean useHost = sharesHostMemory || sumsOnHost.test(leaves);
         if (useHost != onHost) {
             releaseAll();
             onHost = useHost;
         }
-        boolean inPlace = roots.dtype() == DType.F32 && (shared || !onHost);
-        if (!inPlace && leaf == null) {
-            leaf = decoder.deviceOnlyGradient();
+        boolean inPlace = roots.dtype() == DType.F32 && (sharesHostMemory || !onHost);
+        if (!inPlace && sharedLeafBuffer == null) {
+            sharedLeafBuffer = decoder.deviceOnlyGradient();
         }
-        spare.clear();
-        spare.addAll(all);
-        untouched = all.size();
+        freeSums.clear();
+        freeSums.addAll(allSums);
+        unusedCount = allSums.size();
     }
 
     /** Returns an uninitialized buffer for a leaf's gradient. */
     DeviceVectors takeLeaf() {
-        return leaf != null ? leaf : takeSum();
+        return sharedLeafBuffer != null ? sharedLeafBuffer : takeSum();
     }
 
     /** Returns the buffer for a partial sum whose first term is this leaf gradient. */
     DeviceVectors sumFor(DeviceVectors gradient) {
-        return leaf != null ? takeSum() : gradient;
+        return sharedLeafBuffer != null ? takeSum() : gradient;
     }
 
     /**
@@ -101,71 +101,71 @@ final class GradientPool implements AutoCloseable {
      * {@code sum}, which must come from {@link #sumFor}.
      */
     void move(DeviceVectors gradient, DeviceVectors sum, int section, boolean accumulate) {
-        if (leaf != null) {
-            transfer.move(gradient, sum, section, accumulate);
+        if (sharedLeafBuffer != null) {
+            transfer.transfer(gradient, sum, section, accumulate);
         } else if (accumulate) {
             sum.add(gradient, section);
         }
     }
 
     private DeviceVectors takeSum() {
-        DeviceVectors free = spare.poll();
-        if (free == null) {
-            free = newSum();
-            all.add(free);
+        DeviceVectors sum = freeSums.poll();
+        if (sum == null) {
+            sum = newSum();
+            allSums.add(sum);
         }
-        untouched = Math.min(untouched, spare.size());
-        return free;
+        unusedCount = Math.min(unusedCount, freeSums.size());
+        return sum;
     }
 
     private DeviceVectors newSum() {
         if (onHost) {
-            return transfer.sumOnHost(takeHost());
+            return transfer.sumOnHost(takeHostBuffer());
         }
-        return leaf == null ? decoder.deviceOnlyGradient() : transfer.bf16SumLike(leaf);
+        return sharedLeafBuffer == null ? decoder.deviceOnlyGradient() : transfer.bf16SumLike(sharedLeafBuffer);
     }
 
-    private FlatVectors takeHost() {
-        return spareHosts.isEmpty() ? roots.newGradient(decoder.table()) : spareHosts.pop();
+    private FlatVectors takeHostBuffer() {
+        return freeHostBuffers.isEmpty() ? roots.newGradient(decoder.table()) : freeHostBuffers.pop();
     }
 
     /** Returns a leaf's or a sum's buffer to the pool. */
     void recycle(DeviceVectors gradient) {
-        if (gradient != leaf) {
-            spare.push(gradient);
+        if (gradient != sharedLeafBuffer) {
+            freeSums.push(gradient);
         }
     }
 
     /** Returns the host buffer from which a root is sent in this step. Call it once per root. */
-    FlatVectors host(DeviceVectors root) {
+    FlatVectors hostBufferFor(DeviceVectors root) {
         if (onHost) {
             return root.host();
         }
-        FlatVectors copy = takeHost();
-        hosts.add(copy);
+        FlatVectors copy = takeHostBuffer();
+        rootHostBuffers.add(copy);
         return copy;
     }
 
     /** Releases the sum buffers that this step did not use. */
     void endStep() {
-        for (; untouched > 0; untouched--) {
-            release(spare.removeLast());
+        for (; unusedCount > 0; unusedCount--) {
+            release(freeSums.removeLast());
         }
     }
 
     private void release(DeviceVectors sum) {
-        all.remove(sum);
+        allSums.remove(sum);
         sum.close();
-        if (onHost && !shared) {
-            spareHosts.push(sum.host());
+        if (onHost && !sharesHostMemory) {
+            freeHostBuffers.push(sum.host());
         }
     }
 
     private void releaseAll() {
-        List.copyOf(all).forEach(this::release);
-        if (leaf != null) {
-            leaf.close();
-            leaf = null;
+        List.copyOf(allSums).forEach(this::release);
+        if (sharedLeafBuffer != null) {
+            sharedLeafBuffer.close();
+            sharedLeafBuffer = null;
         }
     }
 

@@ -34,7 +34,7 @@ import org.steelworks.gpu.objective.GrpoLoss.Metric;
  * depend only on the weights, the run's seed and the sample index, so any worker generates the same ones. Device thread
  * only.
  *
- * @param reference the run's initial weights, or null if the KL weight is 0
+ * @param referenceWeights the run's initial weights, or null if the KL weight is 0
  * @param listener receives the scored answers
  */
 record GrpoWork(
@@ -42,7 +42,7 @@ record GrpoWork(
         RunSetup setup,
         Rollouts rollouts,
         RewardFunction judge,
-        Supplier<DeviceVectors> reference,
+        Supplier<DeviceVectors> referenceWeights,
         AnswerListener listener)
         implements LeafWork {
 
@@ -52,14 +52,14 @@ record GrpoWork(
             int[] samples,
             DeviceVectors weights,
             GradientTarget target,
-            SectionListener sections,
+            SectionListener sectionListener,
             BooleanSupplier cancelFlag) {
         BooleanSupplier cancelled = withProgress(cancelFlag);
         for (int section = 0; section < setup.model().layers() + 2; section++) {
-            sections.beforeForward(section);
+            sectionListener.beforeForward(section);
             weights.load(section);
         }
-        List<int[]> prompts = split(samples);
+        List<int[]> prompts = splitSamples(samples);
         List<List<Answer>> answers = generate(prompts, i -> samplings(sampleIndices[i]), weights, cancelled);
         MicroBatchLoss total = null;
         for (int i = 0; i < prompts.size(); i++) {
@@ -69,8 +69,8 @@ record GrpoWork(
                     prompts.get(i),
                     answers.get(i),
                     weights,
-                    new GradientTarget(target.sums(), target.accumulate() || i > 0, target.factor()),
-                    last ? sections : new PartialPass(sections),
+                    new GradientTarget(target.gradBuffers(), target.accumulate() || i > 0, target.scale()),
+                    last ? sectionListener : new PartialPass(sectionListener),
                     cancelled);
             total = total == null ? promptLoss : total.plus(promptLoss);
         }
@@ -93,7 +93,7 @@ record GrpoWork(
      */
     double reward(int[] samples, DeviceVectors weights, BooleanSupplier cancelFlag) {
         BooleanSupplier cancelled = withProgress(cancelFlag);
-        List<int[]> prompts = split(samples);
+        List<int[]> prompts = splitSamples(samples);
         List<List<Answer>> answers = generate(prompts, i -> List.of(Sampling.GREEDY), weights, cancelled);
         double sum = 0;
         for (int i = 0; i < prompts.size(); i++) {
@@ -105,7 +105,7 @@ record GrpoWork(
         return sum / prompts.size();
     }
 
-    private List<int[]> split(int[] samples) {
+    private List<int[]> splitSamples(int[] samples) {
         int length = setup.sampleLength();
         return IntStream.range(0, samples.length / length)
                 .mapToObj(i -> Arrays.copyOfRange(samples, i * length, (i + 1) * length))
@@ -124,7 +124,7 @@ record GrpoWork(
     }
 
     private List<Judged> judge(int[] prompt, String row, List<Answer> completions, BooleanSupplier cancelled) {
-        return judge.judge(prompt, row, completions, () -> {
+        return judge.score(prompt, row, completions, () -> {
             if (cancelled.getAsBoolean()) {
                 throw new ComputeCancelled("the rewards of a prompt");
             }
@@ -137,36 +137,36 @@ record GrpoWork(
             List<Answer> completions,
             DeviceVectors weights,
             GradientTarget target,
-            SectionListener sections,
+            SectionListener sectionListener,
             BooleanSupplier cancelled) {
         int[] prompt = PromptSample.prompt(sample);
-        List<Judged> judged = judge(prompt, PromptSample.row(sample), completions, cancelled);
-        double[] rewards = judged.stream().mapToDouble(Judged::reward).toArray();
+        List<Judged> scores = judge(prompt, PromptSample.row(sample), completions, cancelled);
+        double[] rewards = scores.stream().mapToDouble(Judged::reward).toArray();
         ObjectiveSpec.Grpo settings = setup.objective().grpo();
         double[] advantages = Advantages.of(rewards, settings.scaled());
         boolean zeroGradient = hasZeroGradient(rewards);
         MicroBatch rows =
                 zeroGradient ? rows(Arrays.copyOf(prompt, 1), firstTokens(completions)) : rows(prompt, completions);
-        float[] referenceLogProbs = reference == null
+        float[] referenceLogProbs = referenceWeights == null
                 ? null
-                : decoder.tokenScores(rows, reference.get(), cancelled).logProbs();
+                : decoder.tokenScores(rows, referenceWeights.get(), cancelled).logProbs();
         MicroBatchLoss loss = decoder.forwardBackward(
                 rows,
                 weights,
                 new GrpoLoss(settings, advantages, null, referenceLogProbs),
                 target,
                 setup.train().recomputeLayers(),
-                sections,
+                sectionListener,
                 cancelled);
         if (zeroGradient) {
-            loss = withAllTokens(loss, completions);
+            loss = withFullTokenCount(loss, completions);
         }
-        addRewardMetrics(loss.figures(), rewards, judged);
+        addRewardMetrics(loss.metricSums(), rewards, scores);
         double[] digest = AnswerDigest.words(
                 sampleIndex, completions.stream().map(Answer::ids).toList(), rewards);
-        System.arraycopy(digest, 0, loss.figures(), Metric.DIGEST.ordinal(), digest.length);
+        System.arraycopy(digest, 0, loss.metricSums(), Metric.DIGEST.ordinal(), digest.length);
         listener.onAnswered(
-                answered(sampleIndex, judge.prompt(prompt, PromptSample.row(sample)), completions, judged, advantages));
+                toAnsweredPrompt(sampleIndex, judge.prompt(prompt, PromptSample.row(sample)), completions, scores, advantages));
         return loss;
     }
 
@@ -176,7 +176,7 @@ record GrpoWork(
      */
     private boolean hasZeroGradient(double[] rewards) {
         return setup.arithmetic().skipsZeroGradientGroups()
-                && reference == null
+                && referenceWeights == null
                 && setup.objective().grpo().entropy() == 0
                 && Advantages.allEqual(rewards);
     }
@@ -191,19 +191,19 @@ record GrpoWork(
      * Restores the full token count of a skipped zero-gradient group, because its tokens still count in the step's loss
      * normalization.
      */
-    private MicroBatchLoss withAllTokens(MicroBatchLoss loss, List<Answer> completions) {
+    private MicroBatchLoss withFullTokenCount(MicroBatchLoss loss, List<Answer> completions) {
         long tokens =
                 completions.stream().mapToLong(answer -> answer.ids().length).sum();
-        loss.figures()[Metric.TOKENS.ordinal()] = tokens;
+        loss.metricSums()[Metric.TOKENS.ordinal()] = tokens;
         boolean byToken = setup.objective().grpo().mean() == ObjectiveSpec.Mean.TOKEN;
-        return new MicroBatchLoss(loss.value(), loss.sum(), byToken ? tokens : loss.targets(), loss.figures());
+        return new MicroBatchLoss(loss.value(), loss.sum(), byToken ? tokens : loss.targetCount(), loss.metricSums());
     }
 
-    private AnsweredPrompt answered(
-            long sampleIndex, String prompt, List<Answer> completions, List<Judged> judged, double[] advantages) {
+    private AnsweredPrompt toAnsweredPrompt(
+            long sampleIndex, String prompt, List<Answer> completions, List<Judged> scores, double[] advantages) {
         List<AnsweredPrompt.Scored> answers = new ArrayList<>();
-        for (int i = 0; i < judged.size(); i++) {
-            Judged score = judged.get(i);
+        for (int i = 0; i < scores.size(); i++) {
+            Judged score = scores.get(i);
             answers.add(new AnsweredPrompt.Scored(
                     score.text(), completions.get(i).ids().length, score.verdict(), score.reward(), advantages[i]));
         }
@@ -243,22 +243,22 @@ record GrpoWork(
                 rows[offset++] = MarkedToken.target(id);
             }
         }
-        return MicroBatch.ofRows(rows, completions.size()).inGroups(completions.size());
+        return MicroBatch.ofRows(rows, completions.size()).withGroupSize(completions.size());
     }
 
-    private static void addRewardMetrics(double[] metrics, double[] rewards, List<Judged> judged) {
+    private static void addRewardMetrics(double[] metrics, double[] rewards, List<Judged> scores) {
         double mean = Arrays.stream(rewards).average().orElse(0);
-        double squares = Arrays.stream(rewards)
+        double sumSquaredDeviations = Arrays.stream(rewards)
                 .map(reward -> (reward - mean) * (reward - mean))
                 .sum();
         metrics[Metric.PROMPTS.ordinal()] = 1;
         metrics[Metric.ANSWERS.ordinal()] = rewards.length;
         metrics[Metric.REWARD.ordinal()] = Arrays.stream(rewards).sum();
-        metrics[Metric.REWARD_STD.ordinal()] = Math.sqrt(squares / Math.max(1, rewards.length - 1));
+        metrics[Metric.REWARD_STD.ordinal()] = Math.sqrt(sumSquaredDeviations / Math.max(1, rewards.length - 1));
         metrics[Metric.EQUAL_GROUPS.ordinal()] = Advantages.allEqual(rewards) ? 1 : 0;
-        for (int i = 0; i < judged.size(); i++) {
+        for (int i = 0; i < scores.size(); i++) {
             Metric verdict =
-                    switch (judged.get(i).verdict()) {
+                    switch (scores.get(i).verdict()) {
                         case RIGHT -> Metric.RIGHT;
                         case WRONG -> Metric.WRONG;
                         case NO_ANSWER -> Metric.NO_ANSWER;

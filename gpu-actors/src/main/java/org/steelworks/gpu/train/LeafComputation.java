@@ -87,7 +87,7 @@ public final class LeafComputation implements AutoCloseable {
             pass.leaf(leaf);
         }
         pool.endStep();
-        return new LeafSums(pass.losses, pass.targets, pass.all);
+        return new LeafSums(pass.losses, pass.targets, pass.metricsByLeaf);
     }
 
     /**
@@ -101,7 +101,7 @@ public final class LeafComputation implements AutoCloseable {
         pool.beginStep(1);
         DeviceVectors gradient = pool.takeLeaf();
         DeviceVectors sum = pool.sumFor(gradient);
-        FlatVectors host = pool.host(sum);
+        FlatVectors host = pool.hostBufferFor(sum);
         MicroBatchLoss result = work.run(
                 new long[] {sampleIndex},
                 sample,
@@ -112,28 +112,28 @@ public final class LeafComputation implements AutoCloseable {
                     sum.store(section, host);
                 },
                 () -> false);
-        double squares = 0;
+        double gradSquaredNorm = 0;
         for (FlatVector vector : host.table().vectors()) {
             ByteBuffer values = host.bytes(vector.ordinal());
-            boolean narrow = host.dtype(vector.ordinal()) == DType.BF16;
+            boolean isBf16 = host.dtype(vector.ordinal()) == DType.BF16;
             for (int i = 0; i < vector.length(); i++) {
-                double value = narrow ? Bfloat16.value(values.getShort()) : values.getFloat();
-                squares += value * value;
+                double value = isBf16 ? Bfloat16.value(values.getShort()) : values.getFloat();
+                gradSquaredNorm += value * value;
             }
         }
-        long targets = Math.max(1, result.targets());
-        double mean = loss.normalize() == TrainSpec.Loss.Normalize.TOKEN ? 1.0 / targets : 1;
-        return new SampleScore(result.sum() / targets, Math.sqrt(squares) * mean, tokenLosses);
+        long targets = Math.max(1, result.targetCount());
+        double gradientScale = loss.normalize() == TrainSpec.Loss.Normalize.TOKEN ? 1.0 / targets : 1;
+        return new SampleScore(result.sum() / targets, Math.sqrt(gradSquaredNorm) * gradientScale, tokenLosses);
     }
 
     /**
      * Computes a micro-batch without the samples that the run skips, which is equivalent to masking their targets.
      *
-     * @param first the index of its first sample
+     * @param firstSampleIndex the index of its first sample
      */
     private MicroBatchLoss microBatch(
-            long first, int[] samples, GradientTarget target, SectionListener listener, BooleanSupplier cancelled) {
-        long[] sampleIndices = LongStream.range(first, first + train.microBatch())
+            long firstSampleIndex, int[] samples, GradientTarget target, SectionListener listener, BooleanSupplier cancelled) {
+        long[] sampleIndices = LongStream.range(firstSampleIndex, firstSampleIndex + train.microBatch())
                 .filter(sampleIndex -> !train.skips(sampleIndex))
                 .toArray();
         if (sampleIndices.length == train.microBatch()) {
@@ -143,12 +143,12 @@ public final class LeafComputation implements AutoCloseable {
             return skipMicroBatch(target, listener);
         }
         int length = setup.sampleLength();
-        int[] kept = new int[sampleIndices.length * length];
+        int[] keptSamples = new int[sampleIndices.length * length];
         for (int i = 0; i < sampleIndices.length; i++) {
-            System.arraycopy(samples, (int) (sampleIndices[i] - first) * length, kept, i * length, length);
+            System.arraycopy(samples, (int) (sampleIndices[i] - firstSampleIndex) * length, keptSamples, i * length, length);
         }
-        MicroBatchLoss result = work.run(sampleIndices, kept, weights, target, listener, cancelled);
-        return result.targets() == 0 ? new MicroBatchLoss(0, 0, 0, result.figures()) : result;
+        MicroBatchLoss result = work.run(sampleIndices, keptSamples, weights, target, listener, cancelled);
+        return result.targetCount() == 0 ? new MicroBatchLoss(0, 0, 0, result.metricSums()) : result;
     }
 
     /** Handles a fully skipped micro-batch. Calls the listener in the same order as a real pass. */
@@ -157,7 +157,7 @@ public final class LeafComputation implements AutoCloseable {
         IntStream.range(0, sections).forEach(listener::beforeForward);
         for (int section = sections - 1; section >= 0; section--) {
             if (!target.accumulate()) {
-                target.sums().clear(section);
+                target.gradBuffers().clear(section);
             }
             listener.onGradient(section);
         }
@@ -186,9 +186,9 @@ public final class LeafComputation implements AutoCloseable {
         private final Set<LeafTree.Node> rangeRoots;
         private final double[] losses;
         private final long[] targets;
-        private double[] all = {};
+        private double[] metricsByLeaf = {};
         /** The partial sums waiting for their right sibling, deepest first. */
-        private final Deque<DeviceVectors> waiting = new ArrayDeque<>();
+        private final Deque<DeviceVectors> pendingSums = new ArrayDeque<>();
 
         Pass(long step, LeafRange range, IntFunction<int[]> tokens, BooleanSupplier cancelled, RootListener listener) {
             this.step = step;
@@ -204,17 +204,17 @@ public final class LeafComputation implements AutoCloseable {
         void leaf(int leaf) {
             DeviceVectors gradient = pool.takeLeaf();
             List<DeviceVectors> sums = new ArrayList<>();
-            LeafTree.Node root = climb(leaf, sums);
+            LeafTree.Node root = collectCompletedSums(leaf, sums);
             boolean accumulate = !sums.isEmpty();
             if (!accumulate) {
                 sums.add(pool.sumFor(gradient));
             }
-            DeviceVectors last = sums.get(sums.size() - 1);
-            FlatVectors hostRoot = root == null ? null : pool.host(last);
+            DeviceVectors topSum = sums.get(sums.size() - 1);
+            FlatVectors hostRoot = root == null ? null : pool.hostBufferFor(topSum);
             if (root != null) {
                 roots.putLocal(root, hostRoot);
             } else {
-                waiting.push(last);
+                pendingSums.push(topSum);
             }
             compute(leaf, gradient, section -> {
                 pool.move(gradient, sums.get(0), section, accumulate);
@@ -222,7 +222,7 @@ public final class LeafComputation implements AutoCloseable {
                     sums.get(i).add(sums.get(i - 1), section);
                 }
                 if (root != null) {
-                    last.store(section, hostRoot);
+                    topSum.store(section, hostRoot);
                     listener.onRoot(root, section);
                 }
             });
@@ -230,9 +230,9 @@ public final class LeafComputation implements AutoCloseable {
                 pool.recycle(gradient);
             }
             sums.subList(0, sums.size() - 1).forEach(pool::recycle);
-            if (root != null && last.host() == null) {
+            if (root != null && topSum.host() == null) {
                 // The device buffer can be reused, because the root is sent from its host copy.
-                pool.recycle(last);
+                pool.recycle(topSum);
             }
         }
 
@@ -242,12 +242,12 @@ public final class LeafComputation implements AutoCloseable {
          * @param sums receives those sums, bottom-up
          * @return the root that the leaf completes, or null if its sum must wait for a right sibling
          */
-        private LeafTree.Node climb(int leaf, List<DeviceVectors> sums) {
+        private LeafTree.Node collectCompletedSums(int leaf, List<DeviceVectors> sums) {
             LeafTree.Node node = new LeafTree.Node(0, leaf);
             while (!rangeRoots.contains(node)) {
-                boolean right = (node.index() & 1) == 1;
-                if (right) {
-                    sums.add(waiting.pop());
+                boolean isRightChild = (node.index() & 1) == 1;
+                if (isRightChild) {
+                    sums.add(pendingSums.pop());
                 } else if (tree.sibling(node).first() < tree.leaves()) {
                     return null;
                 }
@@ -256,45 +256,45 @@ public final class LeafComputation implements AutoCloseable {
             return node;
         }
 
-        private static double[] added(double[] sums, double[] more) {
-            for (int i = 0; i < more.length; i++) {
-                sums[i] += more[i];
+        private static double[] addInPlace(double[] sums, double[] addends) {
+            for (int i = 0; i < addends.length; i++) {
+                sums[i] += addends[i];
             }
             return sums;
         }
 
-        private boolean skipsAll() {
+        private boolean areAllSamplesSkipped() {
             return LongStream.range((step - 1) * train.globalBatch(), step * train.globalBatch())
                     .allMatch(train::skips);
         }
 
         private void compute(int leaf, DeviceVectors gradient, IntConsumer onSectionComplete) {
-            int[] blocks = tokens.apply(leaf);
+            int[] leafTokens = tokens.apply(leaf);
             int microBatchTokens = train.microBatch() * setup.sampleLength();
-            double share = loss.microBatchShare(train.accumulate());
+            double lossScale = loss.microBatchScale(train.accumulate());
             double sum = 0;
             long targetCount = 0;
             double[] metrics = {};
             for (int i = 0; i < train.accumulate(); i++) {
-                int[] part = Arrays.copyOfRange(blocks, i * microBatchTokens, (i + 1) * microBatchTokens);
+                int[] microBatchSamples = Arrays.copyOfRange(leafTokens, i * microBatchTokens, (i + 1) * microBatchTokens);
                 MicroBatchLoss result = microBatch(
                         (step - 1) * train.globalBatch()
                                 + (long) leaf * train.leafSequences()
                                 + (long) i * train.microBatch(),
-                        part,
-                        new GradientTarget(gradient, i > 0, share),
+                        microBatchSamples,
+                        new GradientTarget(gradient, i > 0, lossScale),
                         new SectionHooks(listener, i == train.accumulate() - 1 ? onSectionComplete : section -> {}),
                         cancelled);
-                metrics = metrics.length == 0 ? result.figures().clone() : added(metrics, result.figures());
+                metrics = metrics.length == 0 ? result.metricSums().clone() : addInPlace(metrics, result.metricSums());
                 sum += result.value();
-                targetCount += result.targets();
+                targetCount += result.targetCount();
             }
-            losses[leaf - range.from()] = loss.leafValue(sum, train.accumulate());
+            losses[leaf - range.from()] = loss.leafLoss(sum, train.accumulate());
             // If all samples of the step are skipped, count one target to avoid a NaN mean.
-            targets[leaf - range.from()] = leaf == 0 && skipsAll() ? 1 : targetCount;
+            targets[leaf - range.from()] = leaf == 0 && areAllSamplesSkipped() ? 1 : targetCount;
             if (metrics.length > 0) {
-                all = all.length == 0 ? new double[range.size() * metrics.length] : all;
-                System.arraycopy(metrics, 0, all, (leaf - range.from()) * metrics.length, metrics.length);
+                metricsByLeaf = metricsByLeaf.length == 0 ? new double[range.size() * metrics.length] : metricsByLeaf;
+                System.arraycopy(metrics, 0, metricsByLeaf, (leaf - range.from()) * metrics.length, metrics.length);
             }
         }
     }

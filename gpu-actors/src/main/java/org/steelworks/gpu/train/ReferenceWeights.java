@@ -35,7 +35,7 @@ final class ReferenceWeights implements AutoCloseable {
     private final DType matrixType;
     private final BufferSource memory;
     private final List<CommonBuffer> buffers = new ArrayList<>();
-    private DeviceVectors device;
+    private DeviceVectors deviceWeights;
 
     ReferenceWeights(KernelLibrary library, SteelDecoder decoder, TrainSpec.Precision precision, BufferSource memory) {
         this.library = library;
@@ -47,38 +47,38 @@ final class ReferenceWeights implements AutoCloseable {
 
     /** Returns the weights, or null before {@link #load}. */
     DeviceVectors weights() {
-        return device;
+        return deviceWeights;
     }
 
     /** Loads the weights on the first call. */
     void load(StateSource runSource) throws IOException {
-        if (device != null) {
+        if (deviceWeights != null) {
             return;
         }
-        StateSource source = decoder.table().spec().hasLora() ? runSource.frozen() : runSource;
+        StateSource source = decoder.table().spec().hasLora() ? runSource.frozenBaseSource() : runSource;
         DeviceVectors.Reader reader = reader(source);
         if (library.memory().placement() == Placement.CUDA) {
-            device = DeviceVectors.upload(library, table, matrixType, reader);
+            deviceWeights = DeviceVectors.upload(library, table, matrixType, reader);
             return;
         }
         String weightsId = source.initialWeightsId();
         for (FlatVector vector : table.vectors()) {
-            int number = vector.ordinal();
+            int vectorIndex = vector.ordinal();
             DType type = FlatVectors.type(vector, matrixType);
             long bytes = vector.length() * type.bytes();
             CommonBuffer.Filler filler = into -> reader.read(vector, into);
             buffers.add(
                     weightsId.isEmpty()
                             ? CommonBuffer.allocatePrivate(bytes, filler)
-                            : memory.common(
-                                    weightsId + "-" + type.name().toLowerCase(Locale.ROOT) + "-" + number,
+                            : memory.sharedReadOnly(
+                                    weightsId + "-" + type.name().toLowerCase(Locale.ROOT) + "-" + vectorIndex,
                                     bytes,
                                     filler));
         }
-        DeviceVectors loaded = decoder.mirror(FlatVectors.filled(
+        DeviceVectors loaded = decoder.bindWithoutLoading(FlatVectors.filled(
                 table, matrixType, buffers.stream().map(CommonBuffer::bytes).toList()));
         loaded.load();
-        device = loaded;
+        deviceWeights = loaded;
     }
 
     private DeviceVectors.Reader reader(StateSource source) {
@@ -103,16 +103,16 @@ final class ReferenceWeights implements AutoCloseable {
         if (type == DType.F32) {
             source.read(Base.initial(), bucket, into, null, null);
         } else {
-            ByteBuffer wide = scratch.slice(0, bucket.length() * Float.BYTES).order(scratch.order());
-            source.read(Base.initial(), bucket, wide.duplicate().order(wide.order()), null, null);
-            Bfloat16.narrow(wide, into);
+            ByteBuffer fp32Values = scratch.slice(0, bucket.length() * Float.BYTES).order(scratch.order());
+            source.read(Base.initial(), bucket, fp32Values.duplicate().order(fp32Values.order()), null, null);
+            Bfloat16.narrow(fp32Values, into);
         }
     }
 
     @Override
     public void close() {
-        if (device != null) {
-            device.close();
+        if (deviceWeights != null) {
+            deviceWeights.close();
         }
         buffers.forEach(CommonBuffer::close);
         buffers.clear();

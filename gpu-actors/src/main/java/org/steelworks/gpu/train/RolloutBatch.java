@@ -25,7 +25,7 @@ import org.steelworks.gpu.tensor.DeviceTensor;
 final class RolloutBatch implements AutoCloseable {
     private final SteelDecoder decoder;
     private final DeviceVectors weights;
-    private final int newTokens;
+    private final int maxNewTokens;
     private final Set<Integer> stopIds;
     private final BooleanSupplier cancelled;
     private final int vocabSize;
@@ -42,7 +42,7 @@ final class RolloutBatch implements AutoCloseable {
         Row(int[] prompt, Sampling sampling) {
             this.promptLength = prompt.length;
             this.sampling = sampling;
-            int tokenLimit = BatchGenerator.newTokenLimit(decoder.table().spec(), prompt.length, newTokens);
+            int tokenLimit = BatchGenerator.newTokenLimit(decoder.table().spec(), prompt.length, maxNewTokens);
             this.tokens = Arrays.copyOf(prompt, prompt.length + tokenLimit);
             this.cache = decoder.cache(tokens.length - 1);
             this.length = prompt.length;
@@ -56,28 +56,28 @@ final class RolloutBatch implements AutoCloseable {
             length++;
         }
 
-        int last() {
+        int lastToken() {
             return tokens[length - 1];
         }
 
         boolean finished() {
-            return length == tokens.length || stopIds.contains(last());
+            return length == tokens.length || stopIds.contains(lastToken());
         }
 
         Answer answer() {
-            return new Answer(Arrays.copyOfRange(tokens, promptLength, length), stopIds.contains(last()));
+            return new Answer(Arrays.copyOfRange(tokens, promptLength, length), stopIds.contains(lastToken()));
         }
     }
 
     RolloutBatch(
             SteelDecoder decoder,
             DeviceVectors weights,
-            int newTokens,
+            int maxNewTokens,
             Set<Integer> stopIds,
             BooleanSupplier cancelled) {
         this.decoder = decoder;
         this.weights = weights;
-        this.newTokens = newTokens;
+        this.maxNewTokens = maxNewTokens;
         this.stopIds = stopIds;
         this.cancelled = cancelled;
         this.vocabSize = decoder.table().spec().vocabSize();
@@ -89,13 +89,13 @@ final class RolloutBatch implements AutoCloseable {
         ByteBuffer logits = AlignedBuffers.allocate(DType.F32, rows * vocabSize);
         decoder.reserveCaches(groups.stream()
                 .mapToLong(group -> (long) group.samplings().size()
-                        * BatchGenerator.capacity(decoder.table().spec(), group.prompt().length, newTokens))
+                        * BatchGenerator.capacity(decoder.table().spec(), group.prompt().length, maxNewTokens))
                 .sum());
         List<List<Row>> groupRows =
                 groups.stream().map(group -> prefill(group, logits)).toList();
         dropFinished();
         while (!active.isEmpty()) {
-            int[] ids = active.stream().mapToInt(Row::last).toArray();
+            int[] ids = active.stream().mapToInt(Row::lastToken).toArray();
             List<KvCache> caches = active.stream().map(row -> row.cache).toList();
             decoder.step(ids, weights, caches, ids.length, firstRows(logits, ids.length), cancelled);
             for (int i = 0; i < ids.length; i++) {
@@ -117,8 +117,8 @@ final class RolloutBatch implements AutoCloseable {
         group.samplings().forEach(sampling -> active.add(new Row(group.prompt(), sampling)));
         List<Row> rows = List.copyOf(active.subList(first, active.size()));
         KvCache promptCache = rows.get(0).cache;
-        try (DeviceTensor h = decoder.read(group.prompt(), weights, promptCache, cancelled)) {
-            decoder.nextTokenLogits(h, weights, firstRows(logits, 1), cancelled);
+        try (DeviceTensor hiddenStates = decoder.read(group.prompt(), weights, promptCache, cancelled)) {
+            decoder.nextTokenLogits(hiddenStates, weights, firstRows(logits, 1), cancelled);
         }
         rows.stream().skip(1).forEach(row -> decoder.copy(promptCache, row.cache, group.prompt().length));
         rows.forEach(row -> row.sample(logits, 0));

@@ -72,7 +72,7 @@ final class Rollouts implements AutoCloseable {
                     .toList();
         }
         ObjectiveSpec.Grpo settings = setup.objective().grpo();
-        int groupsPerBatch = RolloutRule.groups(setup.model(), setup.train(), settings, groups.size());
+        int groupsPerBatch = RolloutRule.groupsPerBatch(setup.model(), setup.train(), settings, groups.size());
         List<List<Answer>> answers = new ArrayList<>();
         for (int first = 0; first < groups.size(); first += groupsPerBatch) {
             List<Group> batchGroups = groups.subList(first, Math.min(groups.size(), first + groupsPerBatch));
@@ -109,9 +109,9 @@ final class Rollouts implements AutoCloseable {
     private void pack(DeviceVectors weights) throws IOException {
         FlatVectors base = weights.base().host();
         if (packed == null) {
-            PackedWeights first = new PackedWeights(base.table(), false);
-            first.fill(PackedWeights.Source.of(base));
-            packed = first;
+            PackedWeights newPacked = new PackedWeights(base.table(), false);
+            newPacked.fill(PackedWeights.Source.of(base));
+            packed = newPacked;
         } else if (!weights.isAdapter()) {
             packed.fill(PackedWeights.Source.of(base));
         }
@@ -136,7 +136,7 @@ final class Rollouts implements AutoCloseable {
                         .limit(group.samplings.size())
                         .toList();
                 for (int i = 0; i < groupCollectors.size(); i++) {
-                    generator.begin(
+                    generator.add(
                             group.prompt,
                             new Generator.Request(maxNewTokens, group.samplings.get(i), stopIds),
                             groupCollectors.get(i),
@@ -144,7 +144,7 @@ final class Rollouts implements AutoCloseable {
                 }
                 collectors.add(groupCollectors);
             }
-            while (generator.open() > 0) {
+            while (generator.activeCount() > 0) {
                 generator.advance();
             }
         }
@@ -163,7 +163,7 @@ final class Rollouts implements AutoCloseable {
     /** Collects the tokens of one answer. */
     private static final class AnswerCollector implements GenerationListener {
         private final IntStream.Builder ids = IntStream.builder();
-        private boolean ended;
+        private boolean hitStopToken;
         private RuntimeException failure;
 
         @Override
@@ -174,7 +174,7 @@ final class Rollouts implements AutoCloseable {
 
         @Override
         public void onEnd(Completion.FinishReason reason) {
-            ended = reason == Completion.FinishReason.STOP_TOKEN;
+            hitStopToken = reason == Completion.FinishReason.STOP_TOKEN;
         }
 
         @Override
@@ -186,7 +186,7 @@ final class Rollouts implements AutoCloseable {
             if (failure != null) {
                 throw failure;
             }
-            return new Answer(ids.build().toArray(), ended);
+            return new Answer(ids.build().toArray(), hitStopToken);
         }
     }
 }

@@ -67,11 +67,11 @@ public final class RunDevice implements AutoCloseable {
      * The maximum size of a checkpoint snapshot's copy-on-write pool, as a fraction of the training state. When it is
      * full, optimizer updates wait for the checkpoint write.
      */
-    private static final double SNAPSHOT_POOL = 0.05;
+    private static final double SNAPSHOT_POOL_FRACTION = 0.05;
 
     private final RunMemory memory;
-    private final WeightNarrowing narrowing;
-    private final GradientWidening widening;
+    private final WeightNarrowing bf16Downcaster;
+    private final GradientWidening fp32Upcaster;
     private final RootMemory roots;
     private final ReducedMemory reduced;
     private final SnapshotPins pins;
@@ -86,7 +86,7 @@ public final class RunDevice implements AutoCloseable {
     private final int validationSequences;
     private final int ignoreIndex;
     /** Whether samples are fine-tuning rows that carry a loss mask, rather than plain pretraining blocks. */
-    private final boolean markedTokens;
+    private final boolean hasLossMask;
     /** The run's initial weights if it needs a reference model or a LoRA base, otherwise null. */
     private final ReferenceWeights reference;
     /** Null unless the objective is DPO. */
@@ -99,7 +99,7 @@ public final class RunDevice implements AutoCloseable {
     private volatile AnswerListener listener = AnswerListener.NONE;
 
     private final CausalLmLoss validationLoss;
-    private final PinnedMemory pages;
+    private final PinnedMemory pinnedMemory;
     private final KernelLibrary compute;
     private final TrainSpec.Precision precision;
     /** The kernel library that this object opened and must close, or null. */
@@ -143,7 +143,7 @@ public final class RunDevice implements AutoCloseable {
                         setup.sequenceLength(),
                         setup.objective(),
                         chunkRows)
-                .refusal(GpuProbe.require(), 0)
+                .rejectionReason(GpuProbe.require(), 0)
                 .ifPresent(reason -> {
                     throw new DeviceMissingException(reason);
                 });
@@ -170,20 +170,20 @@ public final class RunDevice implements AutoCloseable {
         this.compute = compute;
         this.precision = train.precision();
         this.fingerprint = fingerprint(host, compute, setup);
-        this.narrowing = new WeightNarrowing(host);
+        this.bf16Downcaster = new WeightNarrowing(host);
         this.memory = new RunMemory(table, train.precision());
-        this.pages = PinnedMemory.of(compute.memory().placement());
-        memory.computeWeights().buffers().forEach(pages::pin);
-        DType sums = train.reduceDtype().dtype();
-        this.widening = new GradientWidening(host, sums);
-        this.roots = new RootMemory(buckets, sums, pages.pinning(gradients));
+        this.pinnedMemory = PinnedMemory.of(compute.memory().placement());
+        memory.computeWeights().buffers().forEach(pinnedMemory::pin);
+        DType reduceDtype = train.reduceDtype().dtype();
+        this.fp32Upcaster = new GradientWidening(host, reduceDtype);
+        this.roots = new RootMemory(buckets, reduceDtype, pinnedMemory.pinning(gradients));
         this.reduced = new ReducedMemory(buckets, roots, gradients);
-        this.pins = new SnapshotPins(memory, SNAPSHOT_POOL);
+        this.pins = new SnapshotPins(memory, SNAPSHOT_POOL_FRACTION);
         this.decoder = new SteelDecoder(compute, table, train.precision(), setup.arithmetic());
-        this.weights = decoder.mirror(memory.computeWeights());
+        this.weights = decoder.bindWithoutLoading(memory.computeWeights());
         this.rewardFunction = rewardFunction;
-        this.reference = setup.needsStart() ? new ReferenceWeights(compute, decoder, precision, gradients) : null;
-        this.leaves = new LeafComputation(pool(setup), weights, roots, setup, work(setup));
+        this.reference = setup.needsInitialWeights() ? new ReferenceWeights(compute, decoder, precision, gradients) : null;
+        this.leaves = new LeafComputation(createGradientPool(setup), weights, roots, setup, createLeafWork(setup));
         this.reducer = new BucketReducer(new LeafTree(train.leaves()), roots, reduced, host.threads());
         this.adamW = new AdamW(host, train.optimizer());
         this.decay = DecayPlan.of(
@@ -194,8 +194,8 @@ public final class RunDevice implements AutoCloseable {
         this.source = source;
         this.validationSequences = train.microBatch();
         this.ignoreIndex = train.ignoreIndex();
-        this.markedTokens = setup.objective() != null;
-        this.validationLoss = CausalLmLoss.validation(train, markedTokens ? MicroBatch.IGNORE_INDEX : MicroBatch.NONE);
+        this.hasLossMask = setup.objective() != null;
+        this.validationLoss = CausalLmLoss.validation(train, hasLossMask ? MicroBatch.IGNORE_INDEX : MicroBatch.NO_IGNORE_INDEX);
     }
 
     /** Computes the fingerprint that {@link #open} would produce, without allocating the run's memory. */
@@ -220,7 +220,7 @@ public final class RunDevice implements AutoCloseable {
             SelfTestCase test = SelfTestCase.ofRun(setup.model(), setup.train().precision(), setup.objective());
             items.put(
                     "cuda.self_test",
-                    SelfTest.require(host, compute, test.with(setup.arithmetic()))
+                    SelfTest.requirePass(host, compute, test.withArithmetic(setup.arithmetic()))
                             .hex());
         }
         return new Fingerprint(items);
@@ -230,7 +230,7 @@ public final class RunDevice implements AutoCloseable {
      * Creates the gradient pool. Call before the weights are uploaded, because the memory plan subtracts their size
      * from the free device memory.
      */
-    private GradientPool pool(RunSetup setup) {
+    private GradientPool createGradientPool(RunSetup setup) {
         ParameterTable table = decoder.table();
         TrainSpec train = setup.train();
         long free = compute.memory().freeBytes();
@@ -238,17 +238,17 @@ public final class RunDevice implements AutoCloseable {
         return new GradientPool(
                 decoder,
                 roots,
-                new SumTransfer(compute, table, roots.dtype(), pages.pinning(BufferSource.PRIVATE)),
+                new SumTransfer(compute, table, roots.dtype(), pinnedMemory.pinning(BufferSource.PRIVATE)),
                 count -> DevicePlan.of(table, train, count, setup.sequenceLength(), setup.objective(), chunkRows, free)
                         .sumsOnHost());
     }
 
-    private LeafWork work(RunSetup setup) {
+    private LeafWork createLeafWork(RunSetup setup) {
         Supplier<LeafWork> nextToken = () -> new TokenWork(decoder, setup, CausalLmLoss.of(setup.train()));
         if (setup.objective() == null) {
             return nextToken.get();
         }
-        Supplier<DeviceVectors> referenceWeights = setup.objective().needsStartingWeights() ? reference::weights : null;
+        Supplier<DeviceVectors> referenceWeights = setup.objective().needsReferenceModel() ? reference::weights : null;
         return setup.objective()
                 .method()
                 .match(
@@ -307,7 +307,7 @@ public final class RunDevice implements AutoCloseable {
     /** Gradients of a range of leaves; see {@link LeafComputation#run}. */
     public LeafSums compute(
             long step, LeafRange range, IntFunction<int[]> tokens, BooleanSupplier cancelled, RootListener listener) {
-        reduced.drop();
+        reduced.releaseAll();
         loadReference();
         return leaves.run(step, range, tokens, cancelled, listener);
     }
@@ -317,21 +317,21 @@ public final class RunDevice implements AutoCloseable {
      * cross-entropy over all targets, as in Steel-LLM, without z-loss or label smoothing. For DPO, returns the training
      * loss, and for GRPO the mean reward.
      *
-     * @param blocks the concatenated samples
+     * @param samples the concatenated samples
      */
-    public double validationLoss(int[] blocks, BooleanSupplier cancelled) {
+    public double validationLoss(int[] samples, BooleanSupplier cancelled) {
         loadReference();
         if (dpo != null) {
             weights.load();
-            return dpo.loss(blocks, weights, cancelled);
+            return dpo.loss(samples, weights, cancelled);
         }
         if (grpo != null) {
             weights.load();
-            return grpo.reward(blocks, weights, cancelled);
+            return grpo.reward(samples, weights, cancelled);
         }
-        MicroBatch batch = markedTokens
-                ? MicroBatch.ofRows(blocks, validationSequences)
-                : MicroBatch.ofBlocks(blocks, validationSequences, blocks.length / validationSequences - 1);
+        MicroBatch batch = hasLossMask
+                ? MicroBatch.ofRows(samples, validationSequences)
+                : MicroBatch.ofBlocks(samples, validationSequences, samples.length / validationSequences - 1);
         weights.load();
         return decoder.loss(batch, weights, validationLoss, cancelled).value();
     }
@@ -342,7 +342,7 @@ public final class RunDevice implements AutoCloseable {
      * @param sampleIndex the sample's index in the run
      */
     public SampleScore score(long sampleIndex, int[] sample) {
-        reduced.drop();
+        reduced.releaseAll();
         loadReference();
         weights.load();
         return leaves.score(sampleIndex, sample, tokenLosses(sample));
@@ -353,12 +353,12 @@ public final class RunDevice implements AutoCloseable {
         if (grpo != null) {
             return losses;
         }
-        int count = dpo == null ? 1 : 2;
+        int rowCount = dpo == null ? 1 : 2;
         int[] tokens = dpo == null ? sample : PairSample.rows(sample, 1);
-        int width = tokens.length / count;
-        MicroBatch batch = markedTokens ? MicroBatch.ofRows(tokens, count) : MicroBatch.ofBlocks(tokens, 1, width - 1);
+        int width = tokens.length / rowCount;
+        MicroBatch batch = hasLossMask ? MicroBatch.ofRows(tokens, rowCount) : MicroBatch.ofBlocks(tokens, 1, width - 1);
         TokenObjective.TokenScores scores = decoder.tokenScores(batch, weights, () -> false);
-        for (int i = 0; i < count * scores.length(); i++) {
+        for (int i = 0; i < rowCount * scores.length(); i++) {
             int target = i / scores.length() * width + i % scores.length() + 1;
             if (scores.unmasked()[i] && tokens[target] != ignoreIndex) {
                 losses[target] = -scores.logProbs()[i];
@@ -376,7 +376,7 @@ public final class RunDevice implements AutoCloseable {
             try {
                 reference.load(source);
                 if (weights.isAdapter()) {
-                    weights.adapt(reference.weights());
+                    weights.attachToBase(reference.weights());
                 }
             } catch (IOException e) {
                 throw new UncheckedIOException("the run's initial model cannot be read: " + e.getMessage(), e);
@@ -385,50 +385,50 @@ public final class RunDevice implements AutoCloseable {
     }
 
     /** Completes the tree reduction of a bucket's gradient. See {@link BucketReducer#reduce}. */
-    public Optional<BucketReducer.Reduced> reduce(int bucket, List<ExchangePlan.Root> roots, int self) {
-        return reducer.reduce(bucket, roots, self);
+    public Optional<BucketReducer.Reduced> reduce(int bucket, List<ExchangePlan.Root> roots, int selfRank) {
+        return reducer.reduce(bucket, roots, selfRank);
     }
 
     /** Sums the partial gradients (roots) of this machine's workers for one bucket. See {@link BucketReducer#sum}. */
-    public boolean sum(int bucket, ExchangePlan.Sum sum, int self) {
-        return reducer.sum(bucket, sum, self);
+    public boolean sum(int bucket, ExchangePlan.Sum sum, int selfRank) {
+        return reducer.sum(bucket, sum, selfRank);
     }
 
     /**
      * Runs the AdamW update on the given buckets, unless {@code decision} skips the step.
      *
-     * @param updated is called for each valid bucket as soon as its compute weights are ready
+     * @param onBucketUpdated is called for each valid bucket as soon as its compute weights are ready
      * @return the buckets whose reduced gradients were invalidated before they were fully read. Their state is
      *     undefined.
      */
-    public BitSet apply(Decision decision, int[] buckets, IntConsumer updated) throws InterruptedException {
+    public BitSet apply(Decision decision, int[] buckets, IntConsumer onBucketUpdated) throws InterruptedException {
         weights.markStale();
-        BitSet lost = new BitSet();
+        BitSet invalidBuckets = new BitSet();
         if (!decision.apply()) {
-            Arrays.stream(buckets).forEach(updated);
-            return lost;
+            Arrays.stream(buckets).forEach(onBucketUpdated);
+            return invalidBuckets;
         }
         AdamW.Step step =
                 new AdamW.Step(decision.learningRate(), (float) decision.gradientScale(), decision.appliedSteps() - 1);
         for (int b : buckets) {
             pins.beforeUpdate(b);
             AdamW.BucketState state = new AdamW.BucketState(
-                    memory.weight(b), widening.widen(reduced.bytes(b)), memory.firstMoment(b), memory.secondMoment(b));
-            adamW.apply(state, step, decay.runs(b));
-            narrow(b);
-            if (reduced.intact(b)) {
-                updated.accept(b);
+                    memory.weight(b), fp32Upcaster.toFp32(reduced.bytes(b)), memory.firstMoment(b), memory.secondMoment(b));
+            adamW.apply(state, step, decay.ranges(b));
+            refreshBf16Weights(b);
+            if (reduced.isValid(b)) {
+                onBucketUpdated.accept(b);
             } else {
-                lost.set(b);
+                invalidBuckets.set(b);
             }
         }
-        return lost;
+        return invalidBuckets;
     }
 
     /** Refreshes a bucket's bf16 compute weights from its master weights, if it has a separate copy. */
-    private void narrow(int bucket) {
+    private void refreshBf16Weights(int bucket) {
         if (memory.hasBf16Copy(bucket)) {
-            narrowing.narrow(memory.computeWeight(bucket), memory.weight(bucket));
+            bf16Downcaster.toBf16(memory.computeWeight(bucket), memory.weight(bucket));
         }
     }
 
@@ -456,11 +456,11 @@ public final class RunDevice implements AutoCloseable {
         Bucket range = memory.buckets().bucket(bucket);
         if (fullState) {
             source.read(base, range, memory.weight(bucket), memory.firstMoment(bucket), memory.secondMoment(bucket));
-            narrow(bucket);
+            refreshBf16Weights(bucket);
         } else if (memory.hasBf16Copy(bucket)) {
             ByteBuffer weights = AlignedBuffers.allocate(DType.F32, range.length());
             source.read(base, range, weights.duplicate().order(weights.order()), null, null);
-            narrowing.narrow(memory.computeWeight(bucket), weights);
+            bf16Downcaster.toBf16(memory.computeWeight(bucket), weights);
         } else {
             source.read(base, range, memory.weight(bucket), null, null);
         }
@@ -482,7 +482,7 @@ public final class RunDevice implements AutoCloseable {
             rewardFunction.close();
         }
         decoder.close();
-        pages.close();
+        pinnedMemory.close();
         if (ownedKernels != null) {
             ownedKernels.close();
         }

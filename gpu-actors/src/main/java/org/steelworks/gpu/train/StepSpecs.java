@@ -15,8 +15,8 @@ public final class StepSpecs {
     /** @param buckets number of buckets of the run's state */
     public static StepSpec of(RunSetup setup, int buckets) {
         LearningRateSchedule schedule = LearningRateSchedule.of(setup.train());
-        long last = setup.train().steps();
-        long every = setup.checkpointEvery();
+        long lastStep = setup.train().steps();
+        long checkpointEvery = setup.checkpointEvery();
         long validateEvery = setup.train().validateEvery();
         boolean validates = setup.validationBatches() > 0 && validateEvery > 0;
         return new StepSpec(
@@ -26,8 +26,8 @@ public final class StepSpecs {
                 setup.train().optimizer().gradClip(),
                 step -> schedule.rate(step - 1),
                 RunPlanSettings.WEIGHTS_DIGEST_EVERY,
-                step -> step == last || step % every == 0,
-                step -> validates && (step == last || step % validateEvery == 0),
+                step -> step == lastStep || step % checkpointEvery == 0,
+                step -> validates && (step == lastStep || step % validateEvery == 0),
                 setup.validationBatches(),
                 parts -> Digest128.combine(Arrays.asList(parts)));
     }

@@ -26,10 +26,10 @@ record TokenWork(SteelDecoder decoder, RunSetup setup, CausalLmLoss loss) implem
                 isSft ? MicroBatch.ofRows(samples, batch) : MicroBatch.ofBlocks(samples, batch, setup.sequenceLength());
         // Only LoRA runs drop the padding. Other runs keep it, so that their recorded steps replay bit-exactly.
         if (isSft && setup.model().hasLora() && !decoder.mixesPositions()) {
-            rows = rows.joined();
+            rows = rows.packIntoOneRow();
         }
         MicroBatchLoss result = decoder.forwardBackward(
                 rows, weights, loss, target, setup.train().recomputeLayers(), listener, cancelled);
-        return isSft ? result.with(new double[] {result.targets()}) : result;
+        return isSft ? result.withMetricSums(new double[] {result.targetCount()}) : result;
     }
 }

@@ -45,24 +45,24 @@ public final class TrainStep {
     /**
      * Computes and applies one step. A non-finite step is not applied.
      *
-     * @param appliedBefore AdamW's step count before this step
+     * @param optimizerStepCount AdamW's step count before this step
      * @param tokens returns the tokens of a leaf
      */
-    public Decision run(long step, long appliedBefore, IntFunction<int[]> tokens) throws InterruptedException {
+    public Decision run(long step, long optimizerStepCount, IntFunction<int[]> tokens) throws InterruptedException {
         LeafRange allLeaves = new LeafRange(0, spec.leaves());
         LeafSums leaves = device.compute(step, allLeaves, tokens, () -> false, RootListener.NONE);
-        List<ExchangePlan.Root> gathered = ExchangePlan.roots(new LeafTree(spec.leaves()), List.of(allLeaves));
-        double[] squares = new double[buckets.length];
+        List<ExchangePlan.Root> roots = ExchangePlan.roots(new LeafTree(spec.leaves()), List.of(allLeaves));
+        double[] gradSquaredNormByBucket = new double[buckets.length];
         Digest128[] digests = new Digest128[buckets.length];
         for (int bucket : buckets) {
-            BucketReducer.Reduced reduced = device.reduce(bucket, gathered, 0).orElseThrow();
-            squares[bucket] = reduced.sumOfSquares();
+            BucketReducer.Reduced reduced = device.reduce(bucket, roots, 0).orElseThrow();
+            gradSquaredNormByBucket[bucket] = reduced.sumOfSquares();
             digests[bucket] = reduced.digest();
         }
         Prepared prepared =
-                new Prepared(step, buckets, squares, digests, 0, leaves, new Digest128[0], ValidationLosses.NONE);
+                new Prepared(step, buckets, gradSquaredNormByBucket, digests, 0, leaves, new Digest128[0], ValidationLosses.NONE);
         Decision decision =
-                outcomes.decide(step, appliedBefore, false, List.of(prepared)).decision();
+                outcomes.decide(step, optimizerStepCount, false, List.of(prepared)).decision();
         if (!device.apply(decision, buckets, bucket -> {}).isEmpty()) {
             throw new IllegalStateException("step " + step + " lost a locally computed gradient");
         }

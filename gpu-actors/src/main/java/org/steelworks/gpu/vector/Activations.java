@@ -35,15 +35,15 @@ final class Activations {
         }
     }
 
-    /** Applies RMSNorm to {@code gain.length} elements. May be used in place. */
-    static void norm(float[] from, int fromOffset, float[] gain, double epsilon, float[] into, int intoOffset) {
-        double squares = 0;
-        for (int i = 0; i < gain.length; i++) {
-            squares += (double) from[fromOffset + i] * from[fromOffset + i];
+    /** Applies RMSNorm to {@code weight.length} elements. May be used in place. */
+    static void rmsNorm(float[] from, int fromOffset, float[] weight, double epsilon, float[] into, int intoOffset) {
+        double sumOfSquares = 0;
+        for (int i = 0; i < weight.length; i++) {
+            sumOfSquares += (double) from[fromOffset + i] * from[fromOffset + i];
         }
-        float factor = (float) (1 / Math.sqrt(squares / gain.length + epsilon));
-        for (int i = 0; i < gain.length; i++) {
-            into[intoOffset + i] = from[fromOffset + i] * factor * gain[i];
+        float inverseRms = (float) (1 / Math.sqrt(sumOfSquares / weight.length + epsilon));
+        for (int i = 0; i < weight.length; i++) {
+            into[intoOffset + i] = from[fromOffset + i] * inverseRms * weight[i];
         }
     }
 }

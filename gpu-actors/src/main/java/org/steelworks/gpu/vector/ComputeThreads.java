@@ -33,7 +33,7 @@ final class ComputeThreads implements AutoCloseable {
             this.count = count;
         }
 
-        boolean isOpen() {
+        boolean hasUnclaimedTasks() {
             return next.get() < count;
         }
 
@@ -49,35 +49,35 @@ final class ComputeThreads implements AutoCloseable {
         }
     }
 
-    private final List<Thread> helpers = new ArrayList<>();
+    private final List<Thread> workers = new ArrayList<>();
     private final AtomicInteger sleeping = new AtomicInteger();
-    private volatile Round round = new Round(null, 0);
+    private volatile Round loop = new Round(null, 0);
     private volatile boolean closed;
 
     ComputeThreads(int threads) {
         for (int i = 1; i < threads; i++) {
-            int number = i;
-            helpers.add(Daemons.named("steel-device-vector").newThread(() -> help(number)));
+            int threadIndex = i;
+            workers.add(Daemons.named("steel-device-vector").newThread(() -> workerLoop(threadIndex)));
         }
-        helpers.forEach(Thread::start);
+        workers.forEach(Thread::start);
     }
 
     int count() {
-        return helpers.size() + 1;
+        return workers.size() + 1;
     }
 
     /** Runs {@code task} in parallel for each index below {@code count}, and waits for completion. */
     void run(int count, Task task) {
         Round current = new Round(task, count);
         if (count > 1) {
-            round = current;
+            loop = current;
             if (sleeping.get() > 0) {
-                helpers.forEach(LockSupport::unpark);
+                workers.forEach(LockSupport::unpark);
             }
         }
         current.work(0);
         for (int spins = 1; current.done.get() < count; spins++) {
-            pause(spins);
+            spinWait(spins);
         }
         if (current.failure instanceof RuntimeException e) {
             throw e;
@@ -87,29 +87,29 @@ final class ComputeThreads implements AutoCloseable {
         }
     }
 
-    private void help(int thread) {
-        long workedNs = System.nanoTime();
+    private void workerLoop(int thread) {
+        long lastWorkNs = System.nanoTime();
         for (int spins = 1; !closed; spins++) {
-            Round current = round;
-            if (current.isOpen()) {
+            Round current = loop;
+            if (current.hasUnclaimedTasks()) {
                 current.work(thread);
-                workedNs = System.nanoTime();
-            } else if (System.nanoTime() - workedNs < SPIN_NS) {
-                pause(spins);
+                lastWorkNs = System.nanoTime();
+            } else if (System.nanoTime() - lastWorkNs < SPIN_NS) {
+                spinWait(spins);
             } else {
                 sleeping.incrementAndGet();
-                if (!round.isOpen() && !closed) {
+                if (!loop.hasUnclaimedTasks() && !closed) {
                     LockSupport.park();
                 }
                 sleeping.decrementAndGet();
-                workedNs = System.nanoTime();
+                lastWorkNs = System.nanoTime();
             }
         }
     }
 
     /** Spins, but yields periodically. With more threads than cores, the awaited thread may need this core. */
     @SuppressWarnings("ThreadPriorityCheck")
-    private static void pause(int spins) {
+    private static void spinWait(int spins) {
         if (spins % SPINS_PER_YIELD == 0) {
             Thread.yield();
         } else {
@@ -120,6 +120,6 @@ final class ComputeThreads implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        helpers.forEach(LockSupport::unpark);
+        workers.forEach(LockSupport::unpark);
     }
 }

@@ -39,8 +39,8 @@ public final class KernelChoice {
      */
     private static final int BUSY_ROUNDS = 200;
 
-    private static final ExecutorService WARMER = Executors.newSingleThreadExecutor(Daemons.named("steel-warm-up"));
-    private static final Map<WeightFormat, CompletableFuture<Kernels>> VECTOR = new ConcurrentHashMap<>();
+    private static final ExecutorService WARM_UP_EXECUTOR = Executors.newSingleThreadExecutor(Daemons.named("steel-warm-up"));
+    private static final Map<WeightFormat, CompletableFuture<Kernels>> SIMD_KERNELS = new ConcurrentHashMap<>();
 
     private KernelChoice() {}
 
@@ -64,16 +64,16 @@ public final class KernelChoice {
 
     /** Returns the best kernels available without waiting. The first call for a format starts its warm-up. */
     static Kernels current(WeightFormat format) {
-        return vector(format).getNow(new ScalarKernels(format));
+        return simdKernels(format).getNow(new ScalarKernels(format));
     }
 
     /** Waits for the warm-up, which takes about a second. */
     static Kernels awaitBest(WeightFormat format) {
-        return vector(format).join();
+        return simdKernels(format).join();
     }
 
-    private static CompletableFuture<Kernels> vector(WeightFormat format) {
-        return VECTOR.computeIfAbsent(format, key -> CompletableFuture.supplyAsync(() -> open(key), WARMER));
+    private static CompletableFuture<Kernels> simdKernels(WeightFormat format) {
+        return SIMD_KERNELS.computeIfAbsent(format, key -> CompletableFuture.supplyAsync(() -> open(key), WARM_UP_EXECUTOR));
     }
 
     private static Kernels open(WeightFormat format) {
@@ -81,7 +81,7 @@ public final class KernelChoice {
             if (isOn("TieredCompilation") && !option("TieredStopAtLevel").equals("4")) {
                 return new ScalarKernels(format);
             }
-            Kernels kernels = define(format);
+            Kernels kernels = defineSimdKernels(format);
             warmUp(kernels);
             return kernels;
         } catch (ReflectiveOperationException | IOException | LinkageError | RuntimeException e) {
@@ -97,7 +97,7 @@ public final class KernelChoice {
      * Defines a copy of {@code SimdKernels} specialized for one format. Loads the Vector API module reflectively,
      * because {@code --add-modules} prints a warning and slows the start of every command.
      */
-    private static Kernels define(WeightFormat format) throws ReflectiveOperationException, IOException {
+    private static Kernels defineSimdKernels(WeightFormat format) throws ReflectiveOperationException, IOException {
         Class.forName("jdk.internal.module.Modules")
                 .getMethod("loadModule", String.class)
                 .invoke(null, MODULE);
@@ -124,15 +124,15 @@ public final class KernelChoice {
         float[] x = new float[4 * Kernels.PANEL];
         float[] y = new float[4 * Kernels.PANEL];
         IntUnaryOperator inputs = call -> call == 0 ? 64 : 1;
-        List<IntConsumer> cold = new ArrayList<>(List.of(
-                call -> kernels.tile(panel, 0, inputs.applyAsInt(call), x, 0, 64, 1 + call % 4, y, 0, 64),
-                call -> kernels.pair(panel, panel, 0, inputs.applyAsInt(call), x, 0, y, 0, 64),
+        List<IntConsumer> uncompiledKernels = new ArrayList<>(List.of(
+                call -> kernels.multiplyTile(panel, 0, inputs.applyAsInt(call), x, 0, 64, 1 + call % 4, y, 0, 64),
+                call -> kernels.multiplyTwoPanels(panel, panel, 0, inputs.applyAsInt(call), x, 0, y, 0, 64),
                 call -> kernels.exp(x, 0, call == 0 ? 256 : 16, 0, 1, y, 0)));
-        for (int round = 0; !cold.isEmpty(); round++) {
+        for (int round = 0; !uncompiledKernels.isEmpty(); round++) {
             if (round == MAX_ROUNDS) {
                 throw new IllegalStateException("the JIT compiler does not vectorize it on this CPU");
             }
-            cold.removeIf(KernelChoice::isCompiled);
+            uncompiledKernels.removeIf(KernelChoice::isCompiled);
             if (round > BUSY_ROUNDS) {
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
             }

@@ -13,7 +13,7 @@ interface Kernels {
 
     float LOG2_E = 1.442695f;
     /** Adding this constant rounds a float to an integer, which ends up in the low mantissa bits. */
-    float ROUNDER = 0x1.8p23f;
+    float ROUNDING_BIAS = 0x1.8p23f;
     // ln 2 split into high and low parts for range reduction. The high part times a small integer is exact.
     float LN2_HIGH = 0x1.62e4p-1f;
     float LN2_LOW = 0x1.7f7d1cp-20f;
@@ -21,14 +21,14 @@ interface Kernels {
     /** The number of floats in a vector register. */
     int lanes();
 
-    /** The maximum number of rows for {@link #tile}. */
+    /** The maximum number of rows for {@link #multiplyTile}. */
     int tileRows();
 
     /** Multiplies up to {@link #tileRows} rows with the panel that starts at word {@code offset}. */
-    void tile(
+    void multiplyTile(
             int[] panel,
             int offset,
-            int inputs,
+            int inFeatures,
             float[] x,
             int x0,
             int xStride,
@@ -41,7 +41,7 @@ interface Kernels {
      * Multiplies one row by two panels, accumulating at {@code y0} and {@code y1}. For a single panel, pass it twice
      * with {@code y0 == y1}.
      */
-    void pair(int[] first, int[] second, int offset, int inputs, float[] x, int x0, float[] y, int y0, int y1);
+    void multiplyTwoPanels(int[] first, int[] second, int offset, int inFeatures, float[] x, int x0, float[] y, int y0, int y1);
 
     /** Computes {@code y = exp((x - shift) * scale)} to within 2 ULP. {@code count} must be a multiple of 16. */
     void exp(float[] x, int from, int count, float shift, float scale, float[] y, int to);
@@ -50,7 +50,7 @@ interface Kernels {
     default void multiply(
             int[] panel,
             int offset,
-            int inputs,
+            int inFeatures,
             float[] x,
             int x0,
             int xStride,
@@ -62,9 +62,9 @@ interface Kernels {
             int count = Math.min(tileRows(), rows - row);
             int to = y0 + row * yStride;
             if (count == 1) {
-                pair(panel, panel, offset, inputs, x, x0 + row * xStride, y, to, to);
+                multiplyTwoPanels(panel, panel, offset, inFeatures, x, x0 + row * xStride, y, to, to);
             } else {
-                tile(panel, offset, inputs, x, x0 + row * xStride, xStride, count, y, to, yStride);
+                multiplyTile(panel, offset, inFeatures, x, x0 + row * xStride, xStride, count, y, to, yStride);
             }
         }
     }

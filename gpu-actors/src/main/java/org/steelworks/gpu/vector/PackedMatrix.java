@@ -16,8 +16,8 @@ final class PackedMatrix {
         void read(int first, int count, float[] into) throws IOException;
     }
 
-    final int outputs;
-    final int inputs;
+    final int outFeatures;
+    final int inFeatures;
     private final int[][] panels;
     /** The quantization scale of each output, or null unless the format is int8. */
     private final float[] scales;
@@ -25,17 +25,17 @@ final class PackedMatrix {
     private WeightFormat format;
 
     /** @param int8 whether to quantize the weights to 8 bits. Otherwise packing is lossless. */
-    PackedMatrix(int outputs, int inputs, boolean int8) {
-        this.outputs = outputs;
-        this.inputs = inputs;
-        this.panels = new int[padded(outputs) / Kernels.PANEL][];
-        this.scales = int8 ? new float[padded(outputs)] : null;
+    PackedMatrix(int outFeatures, int inFeatures, boolean int8) {
+        this.outFeatures = outFeatures;
+        this.inFeatures = inFeatures;
+        this.panels = new int[padded(outFeatures) / Kernels.PANEL][];
+        this.scales = int8 ? new float[padded(outFeatures)] : null;
         this.format = int8 ? WeightFormat.INT8 : WeightFormat.BF16;
     }
 
     /** Rounds up to a multiple of {@link Kernels#PANEL}. */
-    static int padded(int outputs) {
-        return (outputs + Kernels.PANEL - 1) / Kernels.PANEL * Kernels.PANEL;
+    static int padded(int outFeatures) {
+        return (outFeatures + Kernels.PANEL - 1) / Kernels.PANEL * Kernels.PANEL;
     }
 
     WeightFormat format() {
@@ -49,18 +49,18 @@ final class PackedMatrix {
      */
     void fill(Rows source, float[] rows) throws IOException {
         for (int p = 0; p < panels.length; p++) {
-            int count = Math.min(Kernels.PANEL, outputs - p * Kernels.PANEL);
+            int count = Math.min(Kernels.PANEL, outFeatures - p * Kernels.PANEL);
             source.read(p * Kernels.PANEL, count, rows);
-            Arrays.fill(rows, count * inputs, Kernels.PANEL * inputs, 0);
+            Arrays.fill(rows, count * inFeatures, Kernels.PANEL * inFeatures, 0);
             if (format == WeightFormat.INT8) {
                 scale(rows, p);
-            } else if (format == WeightFormat.BF16 && !fitsBf16(rows, count * inputs)) {
-                widen(p);
+            } else if (format == WeightFormat.BF16 && !fitsBf16(rows, count * inFeatures)) {
+                upcastToFp32(p);
             }
-            if (panels[p] == null || panels[p].length != inputs * format.words) {
-                panels[p] = new int[inputs * format.words];
+            if (panels[p] == null || panels[p].length != inFeatures * format.wordsPerInput) {
+                panels[p] = new int[inFeatures * format.wordsPerInput];
             }
-            format.pack(rows, inputs, panels[p]);
+            format.pack(rows, inFeatures, panels[p]);
         }
     }
 
@@ -72,28 +72,28 @@ final class PackedMatrix {
         return (bits & 0xffff) == 0;
     }
 
-    private void widen(int filled) {
-        for (int p = 0; p < filled; p++) {
-            int[] wide = new int[inputs * Kernels.PANEL];
-            for (int i = 0; i < wide.length; i++) {
-                int word = i / Kernels.PANEL * format.words + i % 16;
-                wide[i] = Float.floatToRawIntBits(format.weight(panels[p], word, i / 16 % 4));
+    private void upcastToFp32(int filledPanels) {
+        for (int p = 0; p < filledPanels; p++) {
+            int[] fp32Panel = new int[inFeatures * Kernels.PANEL];
+            for (int i = 0; i < fp32Panel.length; i++) {
+                int word = i / Kernels.PANEL * format.wordsPerInput + i % 16;
+                fp32Panel[i] = Float.floatToRawIntBits(format.weight(panels[p], word, i / 16 % 4));
             }
-            panels[p] = wide;
+            panels[p] = fp32Panel;
         }
         format = WeightFormat.FP32;
     }
 
     private void scale(float[] rows, int panel) {
         for (int row = 0; row < Kernels.PANEL; row++) {
-            float largest = 0;
-            for (int i = row * inputs; i < (row + 1) * inputs; i++) {
-                largest = Math.max(largest, Math.abs(rows[i]));
+            float absMax = 0;
+            for (int i = row * inFeatures; i < (row + 1) * inFeatures; i++) {
+                absMax = Math.max(absMax, Math.abs(rows[i]));
             }
-            float step = largest / Byte.MAX_VALUE;
-            scales[panel * Kernels.PANEL + row] = step / WeightFormat.INT8_STEP;
-            for (int i = row * inputs; step > 0 && i < (row + 1) * inputs; i++) {
-                rows[i] /= step;
+            float quantizationStep = absMax / Byte.MAX_VALUE;
+            scales[panel * Kernels.PANEL + row] = quantizationStep / WeightFormat.INT8_STEP;
+            for (int i = row * inFeatures; quantizationStep > 0 && i < (row + 1) * inFeatures; i++) {
+                rows[i] /= quantizationStep;
             }
         }
     }
@@ -102,18 +102,18 @@ final class PackedMatrix {
     void row(int output, float[] into, int offset) {
         int[] panel = panels[output / Kernels.PANEL];
         float scale = scales == null ? 1 : scales[output];
-        for (int k = 0; k < inputs; k++) {
-            into[offset + k] = format.weight(panel, k * format.words + output % 16, output / 16 % 4) * scale;
+        for (int k = 0; k < inFeatures; k++) {
+            into[offset + k] = format.weight(panel, k * format.wordsPerInput + output % 16, output / 16 % 4) * scale;
         }
     }
 
     /** The number of independent tasks in a matmul with this many rows. */
-    int tasks(int rows) {
+    int taskCount(int rows) {
         return rows == 1 ? (panels.length + 1) / 2 : panels.length * ((rows + BLOCK_ROWS - 1) / BLOCK_ROWS);
     }
 
     /**
-     * Computes one of the {@link #tasks} tiles of {@code y = x W^T}. The row stride of {@code y} is the {@link #padded}
+     * Computes one of the {@link #taskCount} tiles of {@code y = x W^T}. The row stride of {@code y} is the {@link #padded}
      * number of output features.
      */
     void multiply(int task, float[] x, int xStride, int rows, float[] y) {
@@ -130,8 +130,8 @@ final class PackedMatrix {
             if (!accumulate) {
                 Arrays.fill(y, first * Kernels.PANEL, (second + 1) * Kernels.PANEL, 0);
             }
-            kernels.pair(
-                    panels[first], panels[second], 0, inputs, x, 0, y, first * Kernels.PANEL, second * Kernels.PANEL);
+            kernels.multiplyTwoPanels(
+                    panels[first], panels[second], 0, inFeatures, x, 0, y, first * Kernels.PANEL, second * Kernels.PANEL);
             applyScales(y, 0, first * Kernels.PANEL, (second + 1) * Kernels.PANEL);
             return;
         }
@@ -145,7 +145,7 @@ final class PackedMatrix {
         kernels.multiply(
                 panels[task / blocks],
                 0,
-                inputs,
+                inFeatures,
                 x,
                 from * xStride,
                 xStride,

@@ -23,7 +23,7 @@ import org.steelworks.gpu.tensor.FlatVectors;
  */
 public final class PackedWeights {
     /** Models up to this parameter count do not wait for the SIMD warm-up, because the scalar kernels finish sooner. */
-    private static final long SMALL_MODEL = 5_000_000;
+    private static final long SMALL_MODEL_PARAMETERS = 5_000_000;
 
     /** Reads a parameter's elements from index {@code first} as little-endian fp32, until the buffer is full. */
     public interface Source {
@@ -93,7 +93,7 @@ public final class PackedWeights {
         int scratchLength = Math.max(
                 Kernels.PANEL
                         * matrices.values().stream()
-                                .mapToInt(matrix -> matrix.inputs)
+                                .mapToInt(matrix -> matrix.inFeatures)
                                 .max()
                                 .orElse(0),
                 vectors.values().stream()
@@ -105,7 +105,7 @@ public final class PackedWeights {
         KernelChoice.current(WeightFormat.FP32);
         for (Parameter parameter : table.parameters()) {
             PackedMatrix matrix = matrices.get(parameter.name());
-            int width = matrix == null ? (int) parameter.length() : matrix.inputs;
+            int width = matrix == null ? (int) parameter.length() : matrix.inFeatures;
             PackedMatrix.Rows reader = (first, count, into) -> {
                 source.read(parameter, (long) first * width, bytes.clear().limit(count * width * Float.BYTES));
                 bytes.clear().asFloatBuffer().get(into, 0, count * width);
@@ -119,7 +119,7 @@ public final class PackedWeights {
                 KernelChoice.current(matrix.format());
             }
         }
-        if (table.elements() > SMALL_MODEL) {
+        if (table.elements() > SMALL_MODEL_PARAMETERS) {
             awaitVectorKernels();
         }
     }

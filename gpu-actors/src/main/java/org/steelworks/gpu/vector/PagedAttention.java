@@ -4,30 +4,30 @@ import java.util.Arrays;
 import org.steelworks.core.spec.AttentionSpec;
 
 /**
- * Causal attention for up to {@link #TOKENS} consecutive query tokens over a {@link PagedCache}. It holds scratch
+ * Causal attention for up to {@link #QUERY_BLOCK_SIZE} consecutive query tokens over a {@link PagedCache}. It holds scratch
  * buffers, so each thread needs its own instance.
  */
 final class PagedAttention {
     /** The number of query tokens processed together. */
-    static final int TOKENS = 4;
+    static final int QUERY_BLOCK_SIZE = 4;
 
     private final int headSize;
-    private final int group;
-    private final int paddedHead;
+    private final int queryHeadsPerKvHead;
+    private final int paddedHeadSize;
     private final float scale;
     private final float[] queries;
-    private final float[] sums;
+    private final float[] softmaxSums;
     private final float[] outputs;
     private float[] scores = {};
 
     PagedAttention(AttentionSpec spec) {
         this.headSize = spec.headSize();
-        this.group = spec.heads() / spec.kvHeads();
-        this.paddedHead = PackedMatrix.padded(headSize);
+        this.queryHeadsPerKvHead = spec.heads() / spec.kvHeads();
+        this.paddedHeadSize = PackedMatrix.padded(headSize);
         this.scale = (float) (1 / Math.sqrt(headSize));
-        this.queries = new float[TOKENS * group * headSize];
-        this.sums = new float[TOKENS * group];
-        this.outputs = new float[TOKENS * group * paddedHead];
+        this.queries = new float[QUERY_BLOCK_SIZE * queryHeadsPerKvHead * headSize];
+        this.softmaxSums = new float[QUERY_BLOCK_SIZE * queryHeadsPerKvHead];
+        this.outputs = new float[QUERY_BLOCK_SIZE * queryHeadsPerKvHead * paddedHeadSize];
     }
 
     /**
@@ -37,41 +37,41 @@ final class PagedAttention {
      * @param offset the offset of the first token's row in {@code heads}
      */
     void attend(
-            PagedCache cache, int layer, int keyHead, int position, int tokens, float[] heads, int offset, int stride) {
+            PagedCache cache, int layer, int kvHead, int position, int tokens, float[] heads, int offset, int stride) {
         Kernels kernels = KernelChoice.current(WeightFormat.FP32);
-        int rows = tokens * group;
-        int first = offset + keyHead * group * headSize;
+        int rows = tokens * queryHeadsPerKvHead;
+        int first = offset + kvHead * queryHeadsPerKvHead * headSize;
         int length = position + tokens;
         int width = PackedMatrix.padded(length);
         if (scores.length < rows * width) {
             scores = new float[2 * rows * width];
         }
         for (int token = 0; token < tokens; token++) {
-            System.arraycopy(heads, first + token * stride, queries, token * group * headSize, group * headSize);
+            System.arraycopy(heads, first + token * stride, queries, token * queryHeadsPerKvHead * headSize, queryHeadsPerKvHead * headSize);
         }
         Arrays.fill(scores, 0, rows * width, 0);
-        for (int from = 0; from < length; from += PagedCache.PAGE) {
-            int[] page = cache.page(from / PagedCache.PAGE, layer);
-            kernels.multiply(page, cache.keysAt(keyHead), headSize, queries, 0, headSize, rows, scores, from, width);
+        for (int from = 0; from < length; from += PagedCache.PAGE_SIZE) {
+            int[] page = cache.page(from / PagedCache.PAGE_SIZE, layer);
+            kernels.multiply(page, cache.keyOffset(kvHead), headSize, queries, 0, headSize, rows, scores, from, width);
         }
         for (int row = 0; row < rows; row++) {
             // Apply the causal mask. Masked positions get a weight of exactly 0, so they do not affect the output.
-            Arrays.fill(scores, row * width + position + row / group + 1, (row + 1) * width, Float.NEGATIVE_INFINITY);
-            sums[row] = exponentiate(kernels, row * width, width);
+            Arrays.fill(scores, row * width + position + row / queryHeadsPerKvHead + 1, (row + 1) * width, Float.NEGATIVE_INFINITY);
+            softmaxSums[row] = exponentiate(kernels, row * width, width);
         }
         Arrays.fill(outputs, 0);
-        for (int from = 0; from < length; from += PagedCache.PAGE) {
-            int[] page = cache.page(from / PagedCache.PAGE, layer);
-            int positions = Math.min(PagedCache.PAGE, length - from);
+        for (int from = 0; from < length; from += PagedCache.PAGE_SIZE) {
+            int[] page = cache.page(from / PagedCache.PAGE_SIZE, layer);
+            int positions = Math.min(PagedCache.PAGE_SIZE, length - from);
             for (int e = 0; e < headSize; e += Kernels.PANEL) {
-                int values = cache.valuesAt(keyHead, e / Kernels.PANEL);
-                kernels.multiply(page, values, positions, scores, from, width, rows, outputs, e, paddedHead);
+                int valueOffset = cache.valueOffset(kvHead, e / Kernels.PANEL);
+                kernels.multiply(page, valueOffset, positions, scores, from, width, rows, outputs, e, paddedHeadSize);
             }
         }
         for (int row = 0; row < rows; row++) {
-            int to = first + row / group * stride + row % group * headSize;
+            int to = first + row / queryHeadsPerKvHead * stride + row % queryHeadsPerKvHead * headSize;
             for (int e = 0; e < headSize; e++) {
-                heads[to + e] = outputs[row * paddedHead + e] / sums[row];
+                heads[to + e] = outputs[row * paddedHeadSize + e] / softmaxSums[row];
             }
         }
     }
@@ -79,13 +79,13 @@ final class PagedAttention {
     /** Computes the unnormalized softmax of one row of scores in place, and returns its sum. */
     private float exponentiate(Kernels kernels, int from, int count) {
         float[] row = scores;
-        float largest = row[from];
+        float maxScore = row[from];
         for (int i = from; i < from + count; i++) {
-            if (row[i] > largest) {
-                largest = row[i];
+            if (row[i] > maxScore) {
+                maxScore = row[i];
             }
         }
-        kernels.exp(row, from, count, largest, scale, row, from);
+        kernels.exp(row, from, count, maxScore, scale, row, from);
         float a = 0;
         float b = 0;
         float c = 0;

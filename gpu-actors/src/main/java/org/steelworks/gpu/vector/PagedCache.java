@@ -11,14 +11,14 @@ import org.steelworks.core.spec.ModelSpec;
  * {@link Kernels}). Not thread-safe.
  */
 public final class PagedCache {
-    static final int PAGE = Kernels.PANEL;
+    static final int PAGE_SIZE = Kernels.PANEL;
 
     private final ModelSpec spec;
     private final int headSize;
     /** Each page holds one array per layer. */
     private final List<int[][]> pages = new ArrayList<>();
 
-    private int[] tokens = new int[PAGE];
+    private int[] tokens = new int[PAGE_SIZE];
     private int length;
 
     public PagedCache(ModelSpec spec) {
@@ -28,7 +28,7 @@ public final class PagedCache {
 
     /** Bytes of a cache with this many positions. */
     public static long bytes(ModelSpec spec, int positions) {
-        long pages = (positions + PAGE - 1L) / PAGE;
+        long pages = (positions + PAGE_SIZE - 1L) / PAGE_SIZE;
         return pages
                 * spec.layers()
                 * spec.attention().kvHeads()
@@ -37,7 +37,7 @@ public final class PagedCache {
     }
 
     private static int headWords(int headSize) {
-        return PAGE * (headSize + PackedMatrix.padded(headSize));
+        return PAGE_SIZE * (headSize + PackedMatrix.padded(headSize));
     }
 
     public int length() {
@@ -53,19 +53,19 @@ public final class PagedCache {
     /** Replaces the content with the first positions of another sequence. */
     public void copyPrefix(PagedCache from, int positions) {
         pages.clear();
-        pages.addAll(from.pages.subList(0, positions / PAGE));
-        if (positions % PAGE != 0) {
-            pages.add(Arrays.stream(from.pages.get(positions / PAGE))
+        pages.addAll(from.pages.subList(0, positions / PAGE_SIZE));
+        if (positions % PAGE_SIZE != 0) {
+            pages.add(Arrays.stream(from.pages.get(positions / PAGE_SIZE))
                     .map(int[]::clone)
                     .toArray(int[][]::new));
         }
-        tokens = Arrays.copyOf(from.tokens, positions + PAGE);
+        tokens = Arrays.copyOf(from.tokens, positions + PAGE_SIZE);
         length = positions;
     }
 
     /** Allocates room for more positions. */
     void reserve(int count) {
-        while (pages.size() * PAGE < length + count) {
+        while (pages.size() * PAGE_SIZE < length + count) {
             pages.add(new int[spec.layers()][spec.attention().kvHeads() * headWords(headSize)]);
         }
     }
@@ -80,11 +80,11 @@ public final class PagedCache {
     }
 
     void store(int layer, int head, int position, float[] keys, float[] values, int from) {
-        int[] page = page(position / PAGE, layer);
-        int slot = position % PAGE;
+        int[] page = page(position / PAGE_SIZE, layer);
+        int slot = position % PAGE_SIZE;
         for (int e = 0; e < headSize; e++) {
-            page[keysAt(head) + e * PAGE + slot] = Float.floatToRawIntBits(keys[from + e]);
-            page[valuesAt(head, e / Kernels.PANEL) + slot * Kernels.PANEL + e % Kernels.PANEL] =
+            page[keyOffset(head) + e * PAGE_SIZE + slot] = Float.floatToRawIntBits(keys[from + e]);
+            page[valueOffset(head, e / Kernels.PANEL) + slot * Kernels.PANEL + e % Kernels.PANEL] =
                     Float.floatToRawIntBits(values[from + e]);
         }
     }
@@ -94,7 +94,7 @@ public final class PagedCache {
     }
 
     /** Returns the offset in a page of a head's keys, which have the layout [head dimension][64 positions]. */
-    int keysAt(int head) {
+    int keyOffset(int head) {
         return head * headWords(headSize);
     }
 
@@ -102,7 +102,7 @@ public final class PagedCache {
      * Returns the offset in a page of one panel of a head's values, which has the layout [64 positions][64 head
      * dimensions].
      */
-    int valuesAt(int head, int panel) {
-        return keysAt(head) + PAGE * (headSize + panel * Kernels.PANEL);
+    int valueOffset(int head, int panel) {
+        return keyOffset(head) + PAGE_SIZE * (headSize + panel * Kernels.PANEL);
     }
 }

@@ -13,10 +13,10 @@ record ScalarKernels(WeightFormat format) implements Kernels {
     }
 
     @Override
-    public void tile(
+    public void multiplyTile(
             int[] panel,
             int offset,
-            int inputs,
+            int inFeatures,
             float[] x,
             int x0,
             int xStride,
@@ -24,26 +24,26 @@ record ScalarKernels(WeightFormat format) implements Kernels {
             float[] y,
             int y0,
             int yStride) {
-        row(panel, offset, inputs, x, x0, y, y0);
+        row(panel, offset, inFeatures, x, x0, y, y0);
     }
 
     @Override
-    public void pair(int[] first, int[] second, int offset, int inputs, float[] x, int x0, float[] y, int y0, int y1) {
-        row(first, offset, inputs, x, x0, y, y0);
+    public void multiplyTwoPanels(int[] first, int[] second, int offset, int inFeatures, float[] x, int x0, float[] y, int y0, int y1) {
+        row(first, offset, inFeatures, x, x0, y, y0);
         if (y1 != y0) {
-            row(second, offset, inputs, x, x0, y, y1);
+            row(second, offset, inFeatures, x, x0, y, y1);
         }
     }
 
     /** Interleaves four FMA chains to hide their latency. */
-    private void row(int[] panel, int offset, int inputs, float[] x, int x0, float[] y, int y0) {
-        int words = format.words;
+    private void row(int[] panel, int offset, int inFeatures, float[] x, int x0, float[] y, int y0) {
+        int words = format.wordsPerInput;
         for (int lane = 0; lane < 16; lane++) {
             float a = y[y0 + lane];
             float b = y[y0 + lane + 16];
             float c = y[y0 + lane + 32];
             float d = y[y0 + lane + 48];
-            for (int k = 0, word = offset + lane; k < inputs; k++, word += words) {
+            for (int k = 0, word = offset + lane; k < inFeatures; k++, word += words) {
                 float input = x[x0 + k];
                 if (words == PANEL) {
                     a = Math.fma(Float.intBitsToFloat(panel[word]), input, a);
@@ -68,13 +68,13 @@ record ScalarKernels(WeightFormat format) implements Kernels {
     public void exp(float[] x, int from, int count, float shift, float scale, float[] y, int to) {
         for (int i = 0; i < count; i++) {
             float value = Math.min(Math.max((x[from + i] - shift) * scale, -EXP_LIMIT), EXP_LIMIT);
-            float rounded = value * LOG2_E + ROUNDER;
-            float power = rounded - ROUNDER;
-            float rest = Math.fma(power, -LN2_LOW, Math.fma(power, -LN2_HIGH, value));
+            float rounded = value * LOG2_E + ROUNDING_BIAS;
+            float exponent = rounded - ROUNDING_BIAS;
+            float remainder = Math.fma(exponent, -LN2_LOW, Math.fma(exponent, -LN2_HIGH, value));
             // Taylor series of exp on the range-reduced argument.
-            float sum = Math.fma(1f / 5040, rest, 1f / 720);
-            sum = Math.fma(Math.fma(Math.fma(sum, rest, 1f / 120), rest, 1f / 24), rest, 1f / 6);
-            sum = Math.fma(Math.fma(Math.fma(sum, rest, 1f / 2), rest, 1f), rest, 1f);
+            float sum = Math.fma(1f / 5040, remainder, 1f / 720);
+            sum = Math.fma(Math.fma(Math.fma(sum, remainder, 1f / 120), remainder, 1f / 24), remainder, 1f / 6);
+            sum = Math.fma(Math.fma(Math.fma(sum, remainder, 1f / 2), remainder, 1f), remainder, 1f);
             y[to + i] = sum * Float.intBitsToFloat((Float.floatToRawIntBits(rounded) + 127) << 23);
         }
     }

@@ -21,10 +21,10 @@ final class SimdKernels implements Kernels {
     /** AVX-512 has 32 registers, which is enough for the sums of four rows. */
     private static final boolean FOUR_ROWS = LANES == 16;
 
-    private static final int WORDS = KernelChoice.formatOf(MethodHandles.lookup()).words;
+    private static final int WORDS = KernelChoice.formatOf(MethodHandles.lookup()).wordsPerInput;
     private static final int FP32_WORDS = 64;
     private static final int BF16_WORDS = 32;
-    private static final int HIGH = 0xffff0000;
+    private static final int HIGH_HALF_MASK = 0xffff0000;
 
     @Override
     public int lanes() {
@@ -37,10 +37,10 @@ final class SimdKernels implements Kernels {
     }
 
     @Override
-    public void tile(
+    public void multiplyTile(
             int[] panel,
             int offset,
-            int inputs,
+            int inFeatures,
             float[] x,
             int x0,
             int xStride,
@@ -72,7 +72,7 @@ final class SimdKernels implements Kernels {
             FloatVector d1 = FloatVector.fromArray(FLOATS, y, y3 + lane + 16);
             FloatVector d2 = FloatVector.fromArray(FLOATS, y, y3 + lane + 32);
             FloatVector d3 = FloatVector.fromArray(FLOATS, y, y3 + lane + 48);
-            for (int k = 0; k < inputs; k++) {
+            for (int k = 0; k < inFeatures; k++) {
                 int word = offset + lane + k * WORDS;
                 FloatVector w0;
                 FloatVector w1;
@@ -86,10 +86,10 @@ final class SimdKernels implements Kernels {
                     w3 = IntVector.fromArray(INTS, panel, word + 48).reinterpretAsFloats();
                 } else if (WORDS == BF16_WORDS) {
                     w0 = w.lanewise(VectorOperators.LSHL, 16).reinterpretAsFloats();
-                    w1 = w.and(HIGH).reinterpretAsFloats();
+                    w1 = w.and(HIGH_HALF_MASK).reinterpretAsFloats();
                     w = IntVector.fromArray(INTS, panel, word + 16);
                     w2 = w.lanewise(VectorOperators.LSHL, 16).reinterpretAsFloats();
-                    w3 = w.and(HIGH).reinterpretAsFloats();
+                    w3 = w.and(HIGH_HALF_MASK).reinterpretAsFloats();
                 } else {
                     w0 = (FloatVector) w.lanewise(VectorOperators.LSHL, 24).convert(VectorOperators.I2F, 0);
                     w1 = (FloatVector) w.lanewise(VectorOperators.LSHL, 16).convert(VectorOperators.I2F, 0);
@@ -141,7 +141,7 @@ final class SimdKernels implements Kernels {
     }
 
     @Override
-    public void pair(int[] first, int[] second, int offset, int inputs, float[] x, int x0, float[] y, int y0, int y1) {
+    public void multiplyTwoPanels(int[] first, int[] second, int offset, int inFeatures, float[] x, int x0, float[] y, int y0, int y1) {
         for (int lane = 0; lane < 16; lane += LANES) {
             FloatVector a0 = FloatVector.fromArray(FLOATS, y, y0 + lane);
             FloatVector a1 = FloatVector.fromArray(FLOATS, y, y0 + lane + 16);
@@ -151,7 +151,7 @@ final class SimdKernels implements Kernels {
             FloatVector b1 = FloatVector.fromArray(FLOATS, y, y1 + lane + 16);
             FloatVector b2 = FloatVector.fromArray(FLOATS, y, y1 + lane + 32);
             FloatVector b3 = FloatVector.fromArray(FLOATS, y, y1 + lane + 48);
-            for (int k = 0; k < inputs; k++) {
+            for (int k = 0; k < inFeatures; k++) {
                 int word = offset + lane + k * WORDS;
                 FloatVector input = FloatVector.broadcast(FLOATS, x[x0 + k]);
                 FloatVector v0;
@@ -166,10 +166,10 @@ final class SimdKernels implements Kernels {
                     v3 = IntVector.fromArray(INTS, first, word + 48).reinterpretAsFloats();
                 } else if (WORDS == BF16_WORDS) {
                     v0 = v.lanewise(VectorOperators.LSHL, 16).reinterpretAsFloats();
-                    v1 = v.and(HIGH).reinterpretAsFloats();
+                    v1 = v.and(HIGH_HALF_MASK).reinterpretAsFloats();
                     v = IntVector.fromArray(INTS, first, word + 16);
                     v2 = v.lanewise(VectorOperators.LSHL, 16).reinterpretAsFloats();
-                    v3 = v.and(HIGH).reinterpretAsFloats();
+                    v3 = v.and(HIGH_HALF_MASK).reinterpretAsFloats();
                 } else {
                     v0 = (FloatVector) v.lanewise(VectorOperators.LSHL, 24).convert(VectorOperators.I2F, 0);
                     v1 = (FloatVector) v.lanewise(VectorOperators.LSHL, 16).convert(VectorOperators.I2F, 0);
@@ -192,10 +192,10 @@ final class SimdKernels implements Kernels {
                     w3 = IntVector.fromArray(INTS, second, word + 48).reinterpretAsFloats();
                 } else if (WORDS == BF16_WORDS) {
                     w0 = w.lanewise(VectorOperators.LSHL, 16).reinterpretAsFloats();
-                    w1 = w.and(HIGH).reinterpretAsFloats();
+                    w1 = w.and(HIGH_HALF_MASK).reinterpretAsFloats();
                     w = IntVector.fromArray(INTS, second, word + 16);
                     w2 = w.lanewise(VectorOperators.LSHL, 16).reinterpretAsFloats();
-                    w3 = w.and(HIGH).reinterpretAsFloats();
+                    w3 = w.and(HIGH_HALF_MASK).reinterpretAsFloats();
                 } else {
                     w0 = (FloatVector) w.lanewise(VectorOperators.LSHL, 24).convert(VectorOperators.I2F, 0);
                     w1 = (FloatVector) w.lanewise(VectorOperators.LSHL, 16).convert(VectorOperators.I2F, 0);
@@ -226,18 +226,18 @@ final class SimdKernels implements Kernels {
                     .mul(scale)
                     .max(-EXP_LIMIT)
                     .min(EXP_LIMIT);
-            FloatVector rounded = value.mul(LOG2_E).add(ROUNDER);
-            FloatVector power = rounded.sub(ROUNDER);
-            FloatVector rest = power.fma(FloatVector.broadcast(FLOATS, -LN2_HIGH), value);
-            rest = power.fma(FloatVector.broadcast(FLOATS, -LN2_LOW), rest);
+            FloatVector rounded = value.mul(LOG2_E).add(ROUNDING_BIAS);
+            FloatVector exponent = rounded.sub(ROUNDING_BIAS);
+            FloatVector remainder = exponent.fma(FloatVector.broadcast(FLOATS, -LN2_HIGH), value);
+            remainder = exponent.fma(FloatVector.broadcast(FLOATS, -LN2_LOW), remainder);
             FloatVector.broadcast(FLOATS, 1f / 5040)
-                    .fma(rest, FloatVector.broadcast(FLOATS, 1f / 720))
-                    .fma(rest, FloatVector.broadcast(FLOATS, 1f / 120))
-                    .fma(rest, FloatVector.broadcast(FLOATS, 1f / 24))
-                    .fma(rest, FloatVector.broadcast(FLOATS, 1f / 6))
-                    .fma(rest, FloatVector.broadcast(FLOATS, 1f / 2))
-                    .fma(rest, FloatVector.broadcast(FLOATS, 1f))
-                    .fma(rest, FloatVector.broadcast(FLOATS, 1f))
+                    .fma(remainder, FloatVector.broadcast(FLOATS, 1f / 720))
+                    .fma(remainder, FloatVector.broadcast(FLOATS, 1f / 120))
+                    .fma(remainder, FloatVector.broadcast(FLOATS, 1f / 24))
+                    .fma(remainder, FloatVector.broadcast(FLOATS, 1f / 6))
+                    .fma(remainder, FloatVector.broadcast(FLOATS, 1f / 2))
+                    .fma(remainder, FloatVector.broadcast(FLOATS, 1f))
+                    .fma(remainder, FloatVector.broadcast(FLOATS, 1f))
                     .mul(rounded.reinterpretAsInts()
                             .add(127)
                             .lanewise(VectorOperators.LSHL, 23)

@@ -36,13 +36,13 @@ public final class VectorModel implements AutoCloseable {
     private record Product(PackedMatrix weight, Activations in, Activations out) {}
 
     private record Layer(
-            float[] inputGain,
+            float[] inputNormWeight,
             List<Linear> heads,
-            float[] queryGain,
-            float[] keyGain,
+            float[] queryNormWeight,
+            float[] keyNormWeight,
             Linear output,
-            float[] postAttentionGain,
-            List<Linear> inner,
+            float[] postAttentionNormWeight,
+            List<Linear> gateUpProjections,
             Linear down) {}
 
     /** Consecutive token rows of one sequence. */
@@ -54,7 +54,7 @@ public final class VectorModel implements AutoCloseable {
     private final List<PagedAttention> attention;
     private final List<Layer> layers;
     private final PackedMatrix embedding;
-    private final Linear head;
+    private final Linear lmHead;
     private final float[] frequencies;
     private final Activations hidden;
     private final Activations normed;
@@ -66,10 +66,10 @@ public final class VectorModel implements AutoCloseable {
     private final Activations up;
     private final Activations exponentials;
     /** The RoPE values of each row: cosines followed by sines. */
-    private final Activations rotation;
+    private final Activations ropeCosSin;
 
     /** The buffers for the outputs of LoRA's A matrices, keyed by the linear layer's output buffer. */
-    private final Map<Activations, Activations> lowRank = new IdentityHashMap<>();
+    private final Map<Activations, Activations> loraBuffers = new IdentityHashMap<>();
 
     private final PackedAdapter adapter;
 
@@ -91,9 +91,9 @@ public final class VectorModel implements AutoCloseable {
         this.gate = new Activations(spec.feedForward().innerSize());
         this.up = new Activations(gate.width);
         this.exponentials = new Activations(gate.width);
-        this.rotation = new Activations(spec.attention().headSize());
+        this.ropeCosSin = new Activations(spec.attention().headSize());
         this.embedding = weights.matrix("model.embed_tokens.weight");
-        this.head = linear(spec.tied() ? "model.embed_tokens" : "lm_head", new Activations(spec.vocabSize()));
+        this.lmHead = linear(spec.tied() ? "model.embed_tokens" : "lm_head", new Activations(spec.vocabSize()));
         this.layers = IntStream.range(0, spec.layers()).mapToObj(this::layer).toList();
         this.attention = Stream.generate(() -> new PagedAttention(spec.attention()))
                 .limit(threads)
@@ -130,16 +130,16 @@ public final class VectorModel implements AutoCloseable {
      * parts for {@link #logits}. Memory grows with the number of tokens, so long prompts should be chunked. A cancelled
      * pass leaves the caches unchanged.
      */
-    public void read(List<Part> parts, BooleanSupplier cancelled) {
+    public void forward(List<Part> parts, BooleanSupplier cancelled) {
         int rows = parts.stream().mapToInt(part -> part.ids.length).sum();
-        List.of(hidden, normed, branchOutput, query, key, value, gate, up, exponentials, rotation)
+        List.of(hidden, normed, branchOutput, query, key, value, gate, up, exponentials, ropeCosSin)
                 .forEach(activations -> activations.reserve(rows));
         List<Span> spans = new ArrayList<>();
         int row = 0;
         for (Part part : parts) {
             embed(part, row);
-            for (int i = 0; i < part.ids.length; i += PagedAttention.TOKENS) {
-                int tokens = Math.min(PagedAttention.TOKENS, part.ids.length - i);
+            for (int i = 0; i < part.ids.length; i += PagedAttention.QUERY_BLOCK_SIZE) {
+                int tokens = Math.min(PagedAttention.QUERY_BLOCK_SIZE, part.ids.length - i);
                 spans.add(new Span(part.cache, row + i, part.cache.length() + i, tokens));
             }
             row += part.ids.length;
@@ -171,20 +171,20 @@ public final class VectorModel implements AutoCloseable {
             embedding.row(part.ids[i], hidden.values, (firstRow + i) * hidden.stride);
             for (int pair = 0; pair < frequencies.length; pair++) {
                 float angle = position * frequencies[pair];
-                int offset = (firstRow + i) * rotation.stride + pair;
-                rotation.values[offset] = (float) StrictMath.cos(angle) * factor;
-                rotation.values[offset + frequencies.length] = (float) StrictMath.sin(angle) * factor;
+                int offset = (firstRow + i) * ropeCosSin.stride + pair;
+                ropeCosSin.values[offset] = (float) StrictMath.cos(angle) * factor;
+                ropeCosSin.values[offset + frequencies.length] = (float) StrictMath.sin(angle) * factor;
             }
         }
     }
 
     private void attend(int layerIndex, List<Span> spans, int rows) {
         Layer layer = layers.get(layerIndex);
-        int keyHeads = spec.attention().kvHeads();
-        threads.run(rows, (row, thread) -> norm(row, layer.inputGain, row));
-        multiply(normed, rows, layer.heads);
+        int kvHeads = spec.attention().kvHeads();
+        threads.run(rows, (row, thread) -> norm(row, layer.inputNormWeight, row));
+        applyLinears(normed, rows, layer.heads);
         threads.run(spans.size(), (index, thread) -> storeHeads(layerIndex, spans.get(index)));
-        threads.run(spans.size() * keyHeads, (index, thread) -> {
+        threads.run(spans.size() * kvHeads, (index, thread) -> {
             Span span = spans.get(index % spans.size());
             attention
                     .get(thread)
@@ -198,7 +198,7 @@ public final class VectorModel implements AutoCloseable {
                             span.row * query.stride,
                             query.stride);
         });
-        multiply(query, rows, List.of(layer.output));
+        applyLinears(query, rows, List.of(layer.output));
     }
 
     /** Applies bias, QK-norm and RoPE to a span's projections, and caches its keys and values. */
@@ -208,26 +208,26 @@ public final class VectorModel implements AutoCloseable {
             for (Linear linear : layer.heads) {
                 linear.out.addBias(row, linear.bias);
             }
-            rotate(query, row, layer.queryGain);
-            rotate(key, row, layer.keyGain);
+            applyQkNormAndRope(query, row, layer.queryNormWeight);
+            applyQkNormAndRope(key, row, layer.keyNormWeight);
             for (int h = 0; h < spec.attention().kvHeads(); h++) {
-                int from = row * key.stride + h * rotation.width;
+                int from = row * key.stride + h * ropeCosSin.width;
                 span.cache.store(layerIndex, h, span.position + row - span.row, key.values, value.values, from);
             }
         }
     }
 
-    /** @param gain the QK-norm weight, or null if the model has none */
-    private void rotate(Activations heads, int row, float[] gain) {
+    /** @param normWeight the QK-norm weight, or null if the model has none */
+    private void applyQkNormAndRope(Activations heads, int row, float[] normWeight) {
         float[] x = heads.values;
         int half = frequencies.length;
         for (int offset = row * heads.stride; offset < row * heads.stride + heads.width; offset += 2 * half) {
-            if (gain != null) {
-                Activations.norm(x, offset, gain, spec.rmsNormEps(), x, offset);
+            if (normWeight != null) {
+                Activations.rmsNorm(x, offset, normWeight, spec.rmsNormEps(), x, offset);
             }
             for (int pair = 0; pair < half; pair++) {
-                float cos = rotation.values[row * rotation.stride + pair];
-                float sin = rotation.values[row * rotation.stride + pair + half];
+                float cos = ropeCosSin.values[row * ropeCosSin.stride + pair];
+                float sin = ropeCosSin.values[row * ropeCosSin.stride + pair + half];
                 float first = x[offset + pair];
                 x[offset + pair] = first * cos - x[offset + pair + half] * sin;
                 x[offset + pair + half] = x[offset + pair + half] * cos + first * sin;
@@ -238,16 +238,16 @@ public final class VectorModel implements AutoCloseable {
     private void feedForward(Layer layer, int rows) {
         threads.run(rows, (row, thread) -> {
             addResidual(row, layer.output);
-            norm(row, layer.postAttentionGain, row);
+            norm(row, layer.postAttentionNormWeight, row);
         });
-        multiply(normed, rows, layer.inner);
+        applyLinears(normed, rows, layer.gateUpProjections);
         threads.run(rows, (row, thread) -> swiGlu(layer, row));
-        multiply(gate, rows, List.of(layer.down));
+        applyLinears(gate, rows, List.of(layer.down));
         threads.run(rows, (row, thread) -> addResidual(row, layer.down));
     }
 
     private void swiGlu(Layer layer, int row) {
-        layer.inner.forEach(linear -> linear.out.addBias(row, linear.bias));
+        layer.gateUpProjections.forEach(linear -> linear.out.addBias(row, linear.bias));
         float[] gates = gate.values;
         float[] ups = up.values;
         float[] exps = exponentials.values;
@@ -258,53 +258,53 @@ public final class VectorModel implements AutoCloseable {
         }
     }
 
-    private void addResidual(int row, Linear product) {
-        branchOutput.addBias(row, product.bias);
+    private void addResidual(int row, Linear linear) {
+        branchOutput.addBias(row, linear.bias);
         hidden.add(row, branchOutput);
     }
 
-    private void norm(int row, float[] gain, int toRow) {
-        Activations.norm(
-                hidden.values, row * hidden.stride, gain, spec.rmsNormEps(), normed.values, toRow * normed.stride);
+    private void norm(int row, float[] normWeight, int toRow) {
+        Activations.rmsNorm(
+                hidden.values, row * hidden.stride, normWeight, spec.rmsNormEps(), normed.values, toRow * normed.stride);
     }
 
     /**
      * Applies linear layers to one input, without their biases. The output of a LoRA B matrix is added to that of the
      * base weight.
      */
-    private void multiply(Activations x, int rows, List<Linear> linears) {
-        List<Product> first = new ArrayList<>();
-        List<Product> second = new ArrayList<>();
+    private void applyLinears(Activations x, int rows, List<Linear> linears) {
+        List<Product> baseAndLoraA = new ArrayList<>();
+        List<Product> loraB = new ArrayList<>();
         for (Linear linear : linears) {
-            first.add(new Product(linear.weight, x, linear.out));
+            baseAndLoraA.add(new Product(linear.weight, x, linear.out));
             if (linear.adapter != null) {
-                Activations low =
-                        lowRank.computeIfAbsent(linear.out, out -> new Activations(linear.adapter.a().outputs));
-                low.reserve(rows);
-                first.add(new Product(linear.adapter.a(), x, low));
-                second.add(new Product(linear.adapter.b(), low, linear.out));
+                Activations loraHidden =
+                        loraBuffers.computeIfAbsent(linear.out, out -> new Activations(linear.adapter.a().outFeatures));
+                loraHidden.reserve(rows);
+                baseAndLoraA.add(new Product(linear.adapter.a(), x, loraHidden));
+                loraB.add(new Product(linear.adapter.b(), loraHidden, linear.out));
             }
         }
-        run(first, rows, false);
-        if (!second.isEmpty()) {
-            run(second, rows, true);
+        run(baseAndLoraA, rows, false);
+        if (!loraB.isEmpty()) {
+            run(loraB, rows, true);
         }
     }
 
-    private void run(List<Product> products, int rows, boolean accumulate) {
+    private void run(List<Product> matmuls, int rows, boolean accumulate) {
         int count = 0;
-        for (Product product : products) {
-            count += product.weight.tasks(rows);
+        for (Product matmul : matmuls) {
+            count += matmul.weight.taskCount(rows);
         }
         threads.run(count, (index, thread) -> {
             int task = index;
-            for (Product product : products) {
-                if (task < product.weight.tasks(rows)) {
-                    product.weight.multiply(
-                            task, product.in.values, product.in.stride, rows, product.out.values, accumulate);
+            for (Product matmul : matmuls) {
+                if (task < matmul.weight.taskCount(rows)) {
+                    matmul.weight.multiply(
+                            task, matmul.in.values, matmul.in.stride, rows, matmul.out.values, accumulate);
                     return;
                 }
-                task -= product.weight.tasks(rows);
+                task -= matmul.weight.taskCount(rows);
             }
         });
     }
@@ -314,36 +314,36 @@ public final class VectorModel implements AutoCloseable {
      * new.
      */
     public void logits(int from, int to, ObjIntConsumer<float[]> consumer) {
-        float[] gain = weights.vector("model.norm.weight");
+        float[] normWeight = weights.vector("model.norm.weight");
         for (int first = from; first < to; first += LOGIT_ROWS) {
             int rows = Math.min(LOGIT_ROWS, to - first);
             for (int row = 0; row < rows; row++) {
-                norm(first + row, gain, row);
+                norm(first + row, normWeight, row);
             }
-            head.out.reserve(rows);
-            multiply(normed, rows, List.of(head));
+            lmHead.out.reserve(rows);
+            applyLinears(normed, rows, List.of(lmHead));
             for (int row = 0; row < rows; row++) {
-                int offset = row * head.out.stride;
-                consumer.accept(Arrays.copyOfRange(head.out.values, offset, offset + spec.vocabSize()), first + row);
+                int offset = row * lmHead.out.stride;
+                consumer.accept(Arrays.copyOfRange(lmHead.out.values, offset, offset + spec.vocabSize()), first + row);
             }
         }
     }
 
     /** Computes log-sum-exp. Subtracting it from the logits gives log-probabilities. */
     public static double logSumExp(float[] logits) {
-        float largest = Float.NEGATIVE_INFINITY;
+        float maxLogit = Float.NEGATIVE_INFINITY;
         for (float logit : logits) {
-            if (logit > largest) {
-                largest = logit;
+            if (logit > maxLogit) {
+                maxLogit = logit;
             }
         }
         float[] exps = Arrays.copyOf(logits, PackedMatrix.padded(logits.length));
-        KernelChoice.current(WeightFormat.FP32).exp(exps, 0, exps.length, largest, 1, exps, 0);
+        KernelChoice.current(WeightFormat.FP32).exp(exps, 0, exps.length, maxLogit, 1, exps, 0);
         double sum = 0;
         for (int i = 0; i < logits.length; i++) {
             sum += exps[i];
         }
-        return largest + StrictMath.log(sum);
+        return maxLogit + StrictMath.log(sum);
     }
 
     @Override

@@ -20,15 +20,15 @@ public enum WeightFormat {
     static final float INT8_STEP = 0x1p24f;
 
     /** The number of 32-bit words per input in a panel. */
-    final int words;
+    final int wordsPerInput;
 
-    WeightFormat(int words) {
-        this.words = words;
+    WeightFormat(int wordsPerInput) {
+        this.wordsPerInput = wordsPerInput;
     }
 
     /** Bytes of one weight. */
     public int bytes() {
-        return words * Integer.BYTES / Kernels.PANEL;
+        return wordsPerInput * Integer.BYTES / Kernels.PANEL;
     }
 
     /** @param word the index of the word for the input and lane */
@@ -37,8 +37,8 @@ public enum WeightFormat {
             return Float.intBitsToFloat(panel[word + 16 * quarter]);
         }
         if (this == BF16) {
-            int both = panel[word + 16 * (quarter >> 1)];
-            return Float.intBitsToFloat((quarter & 1) == 0 ? both << 16 : both & 0xffff0000);
+            int packedPair = panel[word + 16 * (quarter >> 1)];
+            return Float.intBitsToFloat((quarter & 1) == 0 ? packedPair << 16 : packedPair & 0xffff0000);
         }
         return (float) (panel[word] << (24 - 8 * quarter));
     }
@@ -49,22 +49,22 @@ public enum WeightFormat {
      * @param rows the weights as a row-major [64, inputs] matrix. For int8, they must be scaled to [-127, 127]
      */
     void pack(float[] rows, int inputs, int[] panel) {
-        int quarter = 16 * inputs;
+        int quarterStride = 16 * inputs;
         for (int k = 0; k < inputs; k++) {
-            for (int lane = 0, from = k, word = k * words; lane < 16; lane++, from += inputs, word++) {
+            for (int lane = 0, from = k, word = k * wordsPerInput; lane < 16; lane++, from += inputs, word++) {
                 if (this == INT8) {
                     int bytes = 0;
                     for (int q = 0; q < 4; q++) {
                         bytes >>>= 8;
-                        bytes |= Math.round(rows[from + q * quarter] - bytes / INT8_STEP) << 24;
+                        bytes |= Math.round(rows[from + q * quarterStride] - bytes / INT8_STEP) << 24;
                     }
                     panel[word] = bytes;
                     continue;
                 }
                 int a = Float.floatToRawIntBits(rows[from]);
-                int b = Float.floatToRawIntBits(rows[from + quarter]);
-                int c = Float.floatToRawIntBits(rows[from + 2 * quarter]);
-                int d = Float.floatToRawIntBits(rows[from + 3 * quarter]);
+                int b = Float.floatToRawIntBits(rows[from + quarterStride]);
+                int c = Float.floatToRawIntBits(rows[from + 2 * quarterStride]);
+                int d = Float.floatToRawIntBits(rows[from + 3 * quarterStride]);
                 if (this == BF16) {
                     panel[word] = (a >>> 16) | b;
                     panel[word + 16] = (c >>> 16) | d;

@@ -27,18 +27,18 @@ final class AgentLoop implements AutoCloseable {
 
     private final ManyToOneConcurrentArrayQueue<Runnable> tasks = new ManyToOneConcurrentArrayQueue<>(TASKS);
     private final CountDownLatch ended = new CountDownLatch(1);
-    private final IdleStrategy idle;
-    private final Consumer<Throwable> fatal;
+    private final IdleStrategy idleStrategy;
+    private final Consumer<Throwable> onFatalError;
     private volatile boolean running = true;
     private volatile Thread thread;
 
-    AgentLoop(IdleStrategy idle, Consumer<Throwable> fatal) {
-        this.idle = idle;
-        this.fatal = fatal;
+    AgentLoop(IdleStrategy idleStrategy, Consumer<Throwable> onFatalError) {
+        this.idleStrategy = idleStrategy;
+        this.onFatalError = onFatalError;
     }
 
-    void start(Duty duty) {
-        thread = new Thread(() -> run(duty), "steel-agent");
+    void start(Duty poller) {
+        thread = new Thread(() -> run(poller), "steel-agent");
         thread.setDaemon(true);
         thread.start();
     }
@@ -46,23 +46,23 @@ final class AgentLoop implements AutoCloseable {
     /** Runs a task on the loop's thread. A full queue means the thread is stuck, which ends the process. */
     void execute(Runnable task) {
         if (running && !tasks.offer(task)) {
-            fatal.accept(new IllegalStateException("the agent thread has " + TASKS + " tasks waiting: it is stuck"));
+            onFatalError.accept(new IllegalStateException("the agent thread has " + TASKS + " tasks waiting: it is stuck"));
         }
         LockSupport.unpark(thread);
     }
 
-    private void run(Duty duty) {
+    private void run(Duty poller) {
         try {
             while (running) {
-                int done = tasks.drain(Runnable::run);
-                done += duty.doWork(System.nanoTime());
-                idle.idle(done);
+                int workCount = tasks.drain(Runnable::run);
+                workCount += poller.doWork(System.nanoTime());
+                idleStrategy.idle(workCount);
             }
         } catch (Throwable e) {
-            fatal.accept(e);
+            onFatalError.accept(e);
         } finally {
             try {
-                duty.close();
+                poller.close();
             } finally {
                 ended.countDown();
             }
@@ -75,7 +75,7 @@ final class AgentLoop implements AutoCloseable {
         running = false;
         try {
             if (!ended.await(CLOSE_SECONDS, TimeUnit.SECONDS)) {
-                fatal.accept(new IllegalStateException("the agent thread did not end in " + CLOSE_SECONDS + " s"));
+                onFatalError.accept(new IllegalStateException("the agent thread did not end in " + CLOSE_SECONDS + " s"));
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -12,9 +12,9 @@ final class BlockMemory {
     private record Key(long step, int leaf) {}
 
     private final int leafTokens;
-    private final Map<Key, ByteBuffer> arriving =
+    private final Map<Key, ByteBuffer> receiveBuffers =
             new TreeMap<>((a, b) -> a.step != b.step ? Long.compare(a.step, b.step) : Integer.compare(a.leaf, b.leaf));
-    private final Map<Key, int[]> present = new ConcurrentHashMap<>();
+    private final Map<Key, int[]> receivedTokens = new ConcurrentHashMap<>();
     private long first;
     private long last = -1;
     private LeafRange leaves = new LeafRange(0, 0);
@@ -28,8 +28,8 @@ final class BlockMemory {
         first = firstStep;
         last = lastStep;
         leaves = range;
-        present.keySet().removeIf(key -> !inWindow(key));
-        arriving.keySet().removeIf(key -> !inWindow(key));
+        receivedTokens.keySet().removeIf(key -> !inWindow(key));
+        receiveBuffers.keySet().removeIf(key -> !inWindow(key));
     }
 
     private boolean inWindow(Key key) {
@@ -37,34 +37,34 @@ final class BlockMemory {
     }
 
     boolean has(long step, int leaf) {
-        return present.containsKey(new Key(step, leaf));
+        return receivedTokens.containsKey(new Key(step, leaf));
     }
 
     /** Returns the receive buffer for a leaf's tokens, or null if they are not needed or have the wrong size. */
     ByteBuffer destination(long step, int leaf, int bytes) {
         Key key = new Key(step, leaf);
-        if (!inWindow(key) || present.containsKey(key) || bytes != leafTokens * Integer.BYTES) {
+        if (!inWindow(key) || receivedTokens.containsKey(key) || bytes != leafTokens * Integer.BYTES) {
             return null;
         }
-        return arriving.computeIfAbsent(
+        return receiveBuffers.computeIfAbsent(
                 key, p -> ByteBuffer.allocateDirect(bytes).order(ByteOrder.LITTLE_ENDIAN));
     }
 
     /** Marks a leaf's tokens as fully received. Returns false if they are no longer needed. */
-    boolean complete(long step, int leaf) {
+    boolean markReceived(long step, int leaf) {
         Key key = new Key(step, leaf);
-        ByteBuffer bytes = arriving.remove(key);
+        ByteBuffer bytes = receiveBuffers.remove(key);
         if (bytes == null) {
             return false;
         }
         int[] tokens = new int[leafTokens];
         bytes.order(ByteOrder.LITTLE_ENDIAN).clear().asIntBuffer().get(tokens);
-        present.put(key, tokens);
+        receivedTokens.put(key, tokens);
         return true;
     }
 
     /** Returns a leaf's tokens, or null if they are not in memory. Thread-safe. */
     int[] find(long step, int leaf) {
-        return present.get(new Key(step, leaf));
+        return receivedTokens.get(new Key(step, leaf));
     }
 }

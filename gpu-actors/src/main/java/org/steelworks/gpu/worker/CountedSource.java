@@ -12,9 +12,9 @@ import org.steelworks.gpu.state.StateSource;
  */
 record CountedSource(StateSource source) implements StateSource {
     @Override
-    public void read(Base base, Bucket bucket, ByteBuffer weights, ByteBuffer moment, ByteBuffer square)
+    public void read(Base base, Bucket bucket, ByteBuffer weights, ByteBuffer firstMoment, ByteBuffer secondMoment)
             throws IOException {
-        source.read(base, bucket, weights, moment, square);
+        source.read(base, bucket, weights, firstMoment, secondMoment);
         DeviceProgress.advance();
     }
 
@@ -24,7 +24,7 @@ record CountedSource(StateSource source) implements StateSource {
     }
 
     @Override
-    public StateSource frozen() throws IOException {
-        return new CountedSource(source.frozen());
+    public StateSource frozenBaseSource() throws IOException {
+        return new CountedSource(source.frozenBaseSource());
     }
 }

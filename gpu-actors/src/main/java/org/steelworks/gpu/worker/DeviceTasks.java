@@ -45,11 +45,11 @@ final class DeviceTasks {
     private final RunDevice runDevice;
     private final BlockMemory blocks;
     private final StepMachine machine;
-    private final Consumer<Runnable> agent;
+    private final Consumer<Runnable> agentExecutor;
     private final Consumer<StepNotice> report;
-    private final Consumer<Throwable> fatal;
-    private final List<List<Bucket>> sections;
-    private final AtomicLong computeTicket = new AtomicLong();
+    private final Consumer<Throwable> onFatalError;
+    private final List<List<Bucket>> bucketsBySection;
+    private final AtomicLong currentComputeId = new AtomicLong();
     /**
      * Runs the gradient sums that overlap the backward pass. Its queue holds at most one step's sums. The thread exits
      * after a minute of idleness.
@@ -76,23 +76,23 @@ final class DeviceTasks {
             RunDevice runDevice,
             BlockMemory blocks,
             StepMachine machine,
-            Consumer<Runnable> agent,
+            Consumer<Runnable> agentExecutor,
             Consumer<StepNotice> report,
-            Consumer<Throwable> fatal) {
+            Consumer<Throwable> onFatalError) {
         this.setup = setup;
         this.device = device;
         this.runDevice = runDevice;
         this.blocks = blocks;
         this.machine = machine;
-        this.agent = agent;
+        this.agentExecutor = agentExecutor;
         this.report = report;
-        this.fatal = fatal;
-        this.sections =
+        this.onFatalError = onFatalError;
+        this.bucketsBySection =
                 runDevice.memory().buckets().bySection(runDevice.memory().table());
     }
 
-    /** @param arrived the number of items and item fragments received so far */
-    Progress progress(long arrived) {
+    /** @param receivedCount the number of items and item fragments received so far */
+    Progress progress(long receivedCount) {
         Activity current = activity;
         if (runDevice.pins().isWaiting()) {
             current = Activity.SAVING;
@@ -101,7 +101,7 @@ final class DeviceTasks {
         } else if (current == Activity.IDLE && validation != null) {
             current = Activity.WAITING_FOR_DATA;
         }
-        return new Progress(current, device.progress().done(), device.progress().cpuNs(), arrived);
+        return new Progress(current, device.progress().completedUnits(), device.progress().cpuNs(), receivedCount);
     }
 
     private <T> T tracked(Activity taskActivity, Callable<T> body) throws Exception {
@@ -117,30 +117,30 @@ final class DeviceTasks {
     private <T> void onDevice(Activity taskActivity, String name, Callable<T> body, Consumer<T> callback) {
         var unused = device.submit(name, () -> tracked(taskActivity, body)).whenComplete((result, error) -> {
             if (error == null) {
-                agent.accept(() -> callback.accept(result));
+                agentExecutor.accept(() -> callback.accept(result));
             } else if (error instanceof RewardFailed) {
-                agent.accept(() -> report.accept(new StepNotice.Failed(machine.generation(), error.getMessage())));
+                agentExecutor.accept(() -> report.accept(new StepNotice.Failed(machine.generation(), error.getMessage())));
             } else if (!(error instanceof ComputeCancelled)) {
-                fatal.accept(error);
+                onFatalError.accept(error);
             }
         });
     }
 
-    void compute(long generation, long step, LeafRange leaves, BitSet awaited) {
-        long ticket = computeTicket.incrementAndGet();
-        WeightGate gate = new WeightGate(sections, awaited);
+    void compute(long generation, long step, LeafRange leaves, BitSet pendingWeightBuckets) {
+        long computeId = currentComputeId.incrementAndGet();
+        WeightGate gate = new WeightGate(bucketsBySection, pendingWeightBuckets);
         weightGate = gate;
-        SumWindow sums = new SumWindow(sumThread);
+        SumWindow sumWindow = new SumWindow(sumThread);
         // Overlapping is useless for a single CPU worker, which has no communication to hide and no idle core.
         window = machine.plan().generation().members().size() > 1
                         || setup.train().device() != TrainSpec.Device.CPU
-                ? sums
+                ? sumWindow
                 : null;
         RootListener listener = new RootListener() {
             @Override
             public void onRoot(LeafTree.Node root, int section) {
-                sums.open();
-                agent.accept(() -> rootReady(generation, step, root, section));
+                sumWindow.open();
+                agentExecutor.accept(() -> rootReady(generation, step, root, section));
             }
 
             @Override
@@ -153,41 +153,41 @@ final class DeviceTasks {
                 "gradients of step " + step,
                 () -> {
                     try {
-                        LeafSums done = runDevice.compute(
+                        LeafSums leafSums = runDevice.compute(
                                 step,
                                 leaves,
-                                leaf -> tokens(ticket, step, leaf),
-                                () -> computeTicket.get() != ticket,
+                                leaf -> tokens(computeId, step, leaf),
+                                () -> currentComputeId.get() != computeId,
                                 listener);
                         // Report before the remaining gradient sums run, so that they are not included in this member's
                         // compute time.
-                        agent.accept(() -> machine.onLeavesDone(generation, step, done, System.nanoTime()));
-                        return done;
+                        agentExecutor.accept(() -> machine.onLeavesDone(generation, step, leafSums, System.nanoTime()));
+                        return leafSums;
                     } finally {
-                        sums.close();
+                        sumWindow.close();
                     }
                 },
-                done -> {});
+                leafSums -> {});
     }
 
     /** Runs a gradient sum concurrently with the backward pass if possible, and otherwise on the device thread. */
     private <T> void scheduleSum(String name, Supplier<T> sum, Consumer<T> callback) {
-        Runnable early = () -> {
+        Runnable overlappedTask = () -> {
             try {
                 T result = sum.get();
-                agent.accept(() -> callback.accept(result));
+                agentExecutor.accept(() -> callback.accept(result));
             } catch (RuntimeException | Error e) {
-                fatal.accept(e);
+                onFatalError.accept(e);
             }
         };
-        if (window == null || !window.offer(early)) {
+        if (window == null || !window.offer(overlappedTask)) {
             onDevice(Activity.UPDATING, name, sum::get, callback);
         }
     }
 
     void weightsArrived(int bucket) {
         if (weightGate != null) {
-            weightGate.arrived(bucket);
+            weightGate.markArrived(bucket);
         }
     }
 
@@ -195,9 +195,9 @@ final class DeviceTasks {
      * Returns a leaf's tokens. A new generation may have dropped them while this thread was still computing, which
      * counts as cancellation.
      */
-    private int[] tokens(long ticket, long step, int leaf) {
+    private int[] tokens(long computeId, long step, int leaf) {
         int[] tokens = blocks.find(step, leaf);
-        if (computeTicket.get() != ticket) {
+        if (currentComputeId.get() != computeId) {
             throw new ComputeCancelled("leaf " + leaf + " of step " + step);
         }
         if (tokens == null) {
@@ -207,13 +207,13 @@ final class DeviceTasks {
     }
 
     private void rootReady(long generation, long step, LeafTree.Node root, int section) {
-        for (Bucket bucket : sections.get(section)) {
+        for (Bucket bucket : bucketsBySection.get(section)) {
             machine.onRootReady(generation, step, bucket.ordinal(), root);
         }
     }
 
     void cancelCompute() {
-        computeTicket.incrementAndGet();
+        currentComputeId.incrementAndGet();
         if (weightGate != null) {
             weightGate.cancel();
         }
@@ -227,7 +227,7 @@ final class DeviceTasks {
     }
 
     void validate(long generation, long step, LeafRange batches, Consumer<LeafRange> requestBatches) {
-        long ticket = computeTicket.incrementAndGet();
+        long computeId = currentComputeId.incrementAndGet();
         ValidationRun run = new ValidationRun(
                 batches,
                 setup.train().microBatch() * setup.sampleLength(),
@@ -235,16 +235,16 @@ final class DeviceTasks {
                 (batch, tokens) -> onDevice(
                         Activity.VALIDATING,
                         "validation batch " + batch + " after step " + step,
-                        () -> runDevice.validationLoss(tokens, () -> computeTicket.get() != ticket),
-                        loss -> onValidationLoss(ticket, generation, step, batch, loss)));
+                        () -> runDevice.validationLoss(tokens, () -> currentComputeId.get() != computeId),
+                        loss -> onValidationLoss(computeId, generation, step, batch, loss)));
         validation = run;
         run.poll(System.nanoTime());
     }
 
-    private void onValidationLoss(long ticket, long generation, long step, int batch, double loss) {
-        if (computeTicket.get() == ticket) {
+    private void onValidationLoss(long computeId, long generation, long step, int batch, double loss) {
+        if (currentComputeId.get() == computeId) {
             validation.onComputed(batch, System.nanoTime());
-            if (validation.ended()) {
+            if (validation.isFinished()) {
                 validation = null;
             }
             machine.onValidated(generation, step, batch, loss, System.nanoTime());
@@ -278,7 +278,7 @@ final class DeviceTasks {
                 Activity.UPDATING,
                 "apply step " + decision.step(),
                 () -> runDevice.apply(
-                        decision, buckets, bucket -> agent.accept(() -> machine.onUpdated(decision.step(), bucket))),
+                        decision, buckets, bucket -> agentExecutor.accept(() -> machine.onUpdated(decision.step(), bucket))),
                 (BitSet lost) -> machine.onApplied(decision.step(), buckets, lost, System.nanoTime()));
     }
 
@@ -309,24 +309,24 @@ final class DeviceTasks {
         }
     }
 
-    void load(long generation, Base base, List<Integer> states, List<Integer> weights) {
+    void load(long generation, Base base, List<Integer> stateBuckets, List<Integer> weightBuckets) {
         runDevice.pins().abandon();
-        for (int bucket : states) {
+        for (int bucket : stateBuckets) {
             load(base, bucket, true);
         }
-        for (int bucket : weights) {
+        for (int bucket : weightBuckets) {
             load(base, bucket, false);
         }
     }
 
-    private void load(Base base, int bucket, boolean state) {
+    private void load(Base base, int bucket, boolean withOptimizerState) {
         onDevice(
                 Activity.LOADING,
                 "load bucket " + bucket,
                 () -> {
-                    runDevice.load(base, bucket, state);
+                    runDevice.load(base, bucket, withOptimizerState);
                     return bucket;
                 },
-                done -> machine.onLoaded(done, state, System.nanoTime()));
+                loadedBucket -> machine.onLoaded(loadedBucket, withOptimizerState, System.nanoTime()));
     }
 }

@@ -53,14 +53,14 @@ final class FrameItems {
                 halves(prepared.digests()),
                 prepared.firstLeaf(),
                 prepared.leaves().losses(),
-                prepared.leaves().targets(),
+                prepared.leaves().targetCounts(),
                 finite,
                 halves(prepared.weightsDigests()),
                 prepared.validation().firstBatch(),
                 prepared.validation().losses().stream()
                         .mapToDouble(loss -> loss)
                         .toArray(),
-                prepared.leaves().figures());
+                prepared.leaves().metrics());
     }
 
     static Prepared prepared(long step, PreparedFrame frame) {
@@ -70,11 +70,11 @@ final class FrameItems {
                 frame.sumsOfSquares(),
                 digests(frame.digests()),
                 frame.firstLeaf(),
-                new LeafSums(frame.losses(), frame.targets(), frame.figures()),
+                new LeafSums(frame.losses(), frame.targetCounts(), frame.metrics()),
                 digests(frame.weightsDigests()),
                 new ValidationLosses(
-                        frame.firstBatch(),
-                        Arrays.stream(frame.validation()).boxed().toList()));
+                        frame.firstValidationBatch(),
+                        Arrays.stream(frame.validationLosses()).boxed().toList()));
     }
 
     private static long[] halves(Digest128[] digests) {

@@ -37,7 +37,7 @@ final class LinkWatch {
     private boolean inboundOpen;
     private boolean stopped;
     private long waitedNs;
-    private long updatedNs;
+    private long lastUpdateNs;
 
     LinkWatch(Endpoint local) {
         this.local = local;
@@ -49,38 +49,38 @@ final class LinkWatch {
             feed = feedEndpoint;
             waitedNs = 0;
         }
-        updatedNs = nowNs;
+        lastUpdateNs = nowNs;
         stopped = false;
     }
 
     /**
      * Records the current link state.
      *
-     * @param reached whether another machine's stream to this member is open
-     * @param feedReads whether the feed reads this member's stream
+     * @param inboundConnected whether another machine's stream to this member is open
+     * @param outboundConnected whether the feed reads this member's stream
      * @param memoryShortage a description of the memory shortage that prevents a stream, or empty
      */
-    void update(boolean reached, boolean feedReads, String memoryShortage, long nowNs) {
+    void update(boolean inboundConnected, boolean outboundConnected, String memoryShortage, long nowNs) {
         boolean needsNoNetwork = feed == null || feed.machine().equals(local.machine());
-        inboundOpen = reached;
-        everConnected |= reached && feedReads;
+        inboundOpen = inboundConnected;
+        everConnected |= inboundConnected && outboundConnected;
         shortage = memoryShortage;
         waitedNs = memoryShortage.isEmpty() && (needsNoNetwork || everConnected)
                 ? 0
-                : waitedNs + Math.min(nowNs - updatedNs, MAX_UPDATE_GAP_NS);
-        updatedNs = nowNs;
+                : waitedNs + Math.min(nowNs - lastUpdateNs, MAX_UPDATE_GAP_NS);
+        lastUpdateNs = nowNs;
     }
 
     /**
      * Returns the reason if a required link has timed out, otherwise {@link Reason#NONE}. It is reported once per
      * timeout period.
      */
-    Reason refusal() {
+    Reason checkTimeout() {
         if (waitedNs < TIMEOUT_NS) {
             return Reason.NONE;
         }
         waitedNs = 0;
-        return blocked();
+        return blockedReason();
     }
 
     /**
@@ -90,21 +90,21 @@ final class LinkWatch {
     Reason stop() {
         boolean first = !stopped;
         stopped = true;
-        return first && waitedNs >= STOP_TIMEOUT_NS ? blocked() : Reason.NONE;
+        return first && waitedNs >= STOP_TIMEOUT_NS ? blockedReason() : Reason.NONE;
     }
 
-    private Reason blocked() {
+    private Reason blockedReason() {
         if (!shortage.isEmpty()) {
             return Reason.plain(shortage);
         }
-        return inboundOpen ? blocked(feed, local) : blocked(local, feed);
+        return inboundOpen ? blockedReason(feed, local) : blockedReason(local, feed);
     }
 
-    private static Reason blocked(Endpoint to, Endpoint from) {
+    private static Reason blockedReason(Endpoint to, Endpoint from) {
         return ReasonCode.PORT_BLOCKED.of(port(to), host(to), host(from));
     }
 
-    static Reason withoutTcp(Endpoint to, Endpoint from, String cause) {
+    static Reason tcpBlockedReason(Endpoint to, Endpoint from, String cause) {
         return ReasonCode.TCP_BLOCKED.of(port(to), host(to), host(from), cause);
     }
 

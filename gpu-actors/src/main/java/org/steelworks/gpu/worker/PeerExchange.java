@@ -45,7 +45,7 @@ final class PeerExchange {
 
     private final long runTag;
     private final Member self;
-    private final DataPlane plane;
+    private final DataPlane dataPlane;
     private final RunDevice runDevice;
     private final StepMachine machine;
     private final Consumer<StepNotice> report;
@@ -54,44 +54,44 @@ final class PeerExchange {
     private final SharedWeights sharedWeights;
     private final Set<PeerId> connected = new HashSet<>();
     /** Peers whose TCP outage was reported in this generation. */
-    private final BitSet reported = new BitSet();
+    private final BitSet outageReported = new BitSet();
 
     private List<Endpoint> endpoints = List.of();
-    private int stateSends;
-    private int requests;
+    private int activeStateSends;
+    private int requestCounter;
 
     PeerExchange(
             long runTag,
             Member self,
-            DataPlane plane,
+            DataPlane dataPlane,
             RunDevice runDevice,
             StepMachine machine,
             Consumer<StepNotice> report) {
         this.report = report;
         this.runTag = runTag;
         this.self = self;
-        this.plane = plane;
+        this.dataPlane = dataPlane;
         this.runDevice = runDevice;
         this.machine = machine;
-        this.sharedWeights = new SharedWeights(runDevice.memory(), plane.memory());
+        this.sharedWeights = new SharedWeights(runDevice.memory(), dataPlane.memory());
     }
 
     /** Drops the transfers of older generations and connects to the members and the feed of this one. */
     void enter(Generation generation, ExchangePlan exchange, List<Endpoint> memberEndpoints, Endpoint feed) {
         endpoints = memberEndpoints;
-        reported.clear();
-        plane.cancelOlder(runTag, generation.number());
-        plane.accept(runTag, generation.number());
+        outageReported.clear();
+        dataPlane.cancelOlder(runTag, generation.number());
+        dataPlane.accept(runTag, generation.number());
         connect(generation, feed);
         int selfIndex = generation.indexOf(self);
         Set<Integer> receivers = selfIndex < 0 ? Set.of() : exchange.receivers(selfIndex);
-        plane.expectBulk(receivers.stream()
+        dataPlane.expectBulk(receivers.stream()
                 .map(index -> peer(generation.members().get(index)))
                 .collect(Collectors.toSet()));
         arrivingState.clear();
         stateBuffers.clear();
         BitSet shared = new BitSet();
-        for (int b = 0; selfIndex >= 0 && b < generation.buckets(); b++) {
+        for (int b = 0; selfIndex >= 0 && b < generation.bucketCount(); b++) {
             // Shared memory saves copies only if there are several local readers.
             shared.set(
                     b,
@@ -104,7 +104,7 @@ final class PeerExchange {
     }
 
     private boolean isLocal(int peer) {
-        return endpoints.get(peer).machine().equals(plane.endpoint().machine());
+        return endpoints.get(peer).machine().equals(dataPlane.endpoint().machine());
     }
 
     private void connect(Generation generation, Endpoint feed) {
@@ -115,28 +115,28 @@ final class PeerExchange {
                 PeerId peer = peer(member);
                 required.add(peer);
                 if (connected.add(peer)) {
-                    plane.connect(peer, endpoints.get(i));
+                    dataPlane.connect(peer, endpoints.get(i));
                 }
             }
         }
         required.add(FEED);
-        plane.connect(FEED, feed);
+        dataPlane.connect(FEED, feed);
         connected.add(FEED);
         for (PeerId peer : Set.copyOf(connected)) {
             if (!required.contains(peer)) {
-                plane.disconnect(peer);
+                dataPlane.disconnect(peer);
                 connected.remove(peer);
             }
         }
     }
 
-    void watch(LinkWatch links, long nowNs) {
-        links.update(plane.isReached(), plane.connected(FEED), plane.shortage(connected), nowNs);
+    void updateLinkState(LinkWatch links, long nowNs) {
+        links.update(dataPlane.isReached(), dataPlane.connected(FEED), dataPlane.sharedMemoryShortage(connected), nowNs);
     }
 
     void close() {
-        plane.leave(runTag);
-        connected.forEach(plane::disconnect);
+        dataPlane.leave(runTag);
+        connected.forEach(dataPlane::disconnect);
     }
 
     private static PeerId peer(Member member) {
@@ -171,14 +171,14 @@ final class PeerExchange {
     }
 
     /** Sends without retrying. The peer requests any missing item again. */
-    private void push(int peer, Item item, ByteBuffer bytes, SendListener done) {
+    private void push(int peer, Item item, ByteBuffer bytes, SendListener listener) {
         FrameKey key = FrameItems.key(item, runTag, machine.generation(), machine.index());
-        plane.send(peer(peer), key, bytes, bytes.position(), bytes.remaining(), done);
+        dataPlane.send(peer(peer), key, bytes, bytes.position(), bytes.remaining(), listener);
     }
 
     private void sendState(int peer, Item item) {
         FrameKey key = FrameItems.key(item, runTag, machine.generation(), machine.index());
-        if (stateSends >= MAX_STATE_TRANSFERS || plane.isSending(peer(peer), key)) {
+        if (activeStateSends >= MAX_STATE_TRANSFERS || dataPlane.isSending(peer(peer), key)) {
             return;
         }
         int bucket = item.bucket();
@@ -188,18 +188,18 @@ final class PeerExchange {
         copy.put(0, weight, 0, bytes);
         copy.put(bytes, runDevice.memory().firstMoment(bucket), 0, bytes);
         copy.put(2 * bytes, runDevice.memory().secondMoment(bucket), 0, bytes);
-        stateSends++;
-        boolean[] ended = {false};
-        Runnable end = () -> {
-            if (!ended[0]) {
-                ended[0] = true;
-                stateSends--;
+        activeStateSends++;
+        boolean[] released = {false};
+        Runnable releaseOnce = () -> {
+            if (!released[0]) {
+                released[0] = true;
+                activeStateSends--;
                 stateBuffers.release(copy);
             }
         };
-        var result = plane.send(peer(peer), key, copy, 0, copy.capacity(), (sent, outcome) -> end.run());
+        var result = dataPlane.send(peer(peer), key, copy, 0, copy.capacity(), (sent, outcome) -> releaseOnce.run());
         if (result != SendResult.SENT) {
-            end.run();
+            releaseOnce.run();
         }
     }
 
@@ -214,14 +214,14 @@ final class PeerExchange {
                 .toList();
         ByteBuffer bytes = new MissingFrame(keys).encode();
         FrameKey key = FrameKey.missing(
-                runTag, machine.generation(), machine.decided(), machine.index(), requests++ & Integer.MAX_VALUE);
-        plane.send(peer(peer), key, bytes, bytes.position(), bytes.remaining(), SendListener.NONE);
+                runTag, machine.generation(), machine.decided(), machine.index(), requestCounter++ & Integer.MAX_VALUE);
+        dataPlane.send(peer(peer), key, bytes, bytes.position(), bytes.remaining(), SendListener.NONE);
     }
 
     void requestBlocks(long generation, LeafRange leaves, long step) {
         ByteBuffer bytes = new CreditFrame(leaves, step, step + 1).encode();
-        FrameKey key = FrameKey.credit(runTag, generation, step, machine.index(), requests++ & Integer.MAX_VALUE);
-        plane.send(FEED, key, bytes, bytes.position(), bytes.remaining(), SendListener.NONE);
+        FrameKey key = FrameKey.credit(runTag, generation, step, machine.index(), requestCounter++ & Integer.MAX_VALUE);
+        dataPlane.send(FEED, key, bytes, bytes.position(), bytes.remaining(), SendListener.NONE);
     }
 
     // ---- receiving
@@ -240,7 +240,7 @@ final class PeerExchange {
         if (item == null || item.bucket() < 0 || item.bucket() >= buckets || !machine.claim(key.sender(), item)) {
             return null;
         }
-        return memoryOf(item, totalLength);
+        return receiveBuffer(item, totalLength);
     }
 
     /**
@@ -269,7 +269,7 @@ final class PeerExchange {
         return true;
     }
 
-    private ByteBuffer memoryOf(Item item, int totalLength) {
+    private ByteBuffer receiveBuffer(Item item, int totalLength) {
         int b = item.bucket();
         int bytes = runDevice.memory().buckets().bucket(b).length() * Float.BYTES;
         if (item.kind() == ItemKind.STATE) {
@@ -320,11 +320,11 @@ final class PeerExchange {
 
     /** Called only after receiving from the peer over UDP, so that a dead peer is not reported as a blocked port. */
     private void reportOutage(int peer) {
-        String outage = reported.get(peer) ? "" : plane.tcpOutage(peer(peer));
+        String outage = outageReported.get(peer) ? "" : dataPlane.tcpOutage(peer(peer));
         if (!outage.isEmpty()) {
-            reported.set(peer);
+            outageReported.set(peer);
             report.accept(new StepNotice.WithoutTcp(
-                    machine.generation(), peer, LinkWatch.withoutTcp(endpoints.get(peer), plane.endpoint(), outage)));
+                    machine.generation(), peer, LinkWatch.tcpBlockedReason(endpoints.get(peer), dataPlane.endpoint(), outage)));
         }
     }
 
@@ -344,13 +344,13 @@ final class PeerExchange {
         int bytes = state.capacity() / STATE_PARTS;
         // during a step, the compute weights are already current and the device may be reading them
         boolean computing = machine.phase() == StepMachine.Phase.STEPPING;
-        boolean narrowed = runDevice.memory().hasBf16Copy(bucket);
-        if (narrowed || !computing) {
+        boolean hasBf16Copy = runDevice.memory().hasBf16Copy(bucket);
+        if (hasBf16Copy || !computing) {
             runDevice.memory().weight(bucket).put(0, state, 0, bytes);
         }
         runDevice.memory().firstMoment(bucket).put(0, state, bytes, bytes);
         runDevice.memory().secondMoment(bucket).put(0, state, 2 * bytes, bytes);
-        if (narrowed && !computing) {
+        if (hasBf16Copy && !computing) {
             Bfloat16.narrow(
                     runDevice.memory().weight(bucket), runDevice.memory().computeWeight(bucket));
         }

@@ -41,10 +41,10 @@ final class SnapshotWriter implements AutoCloseable {
 
     private final SnapshotPins pins;
     private final SnapshotSink sink;
-    private final Consumer<Runnable> agent;
+    private final Consumer<Runnable> agentExecutor;
     private final ExecutorService thread;
-    private final StallLimit limit = new StallLimit();
-    private final AtomicInteger written = new AtomicInteger();
+    private final StallLimit stallTimeout = new StallLimit();
+    private final AtomicInteger bucketsWritten = new AtomicInteger();
     /** The snapshot that the thread is writing, or null. */
     private Snapshot current;
     /** Receives the current snapshot's outcome. Null once it has been called. */
@@ -52,13 +52,13 @@ final class SnapshotWriter implements AutoCloseable {
 
     private int lastWritten;
     private long stalledNs;
-    private long tickedNs;
+    private long lastTickNs;
 
-    /** @param agent runs a task on the agent thread */
-    SnapshotWriter(SnapshotPins pins, SnapshotSink sink, Consumer<Runnable> agent) {
+    /** @param agentExecutor runs a task on the agent thread */
+    SnapshotWriter(SnapshotPins pins, SnapshotSink sink, Consumer<Runnable> agentExecutor) {
         this.pins = pins;
         this.sink = sink;
-        this.agent = agent;
+        this.agentExecutor = agentExecutor;
         this.thread = Executors.newSingleThreadExecutor(task -> {
             Thread writerThread = new Thread(task, "steel-snapshot");
             writerThread.setDaemon(true);
@@ -66,29 +66,29 @@ final class SnapshotWriter implements AutoCloseable {
         });
     }
 
-    /** Pins the buckets at once and writes them on the snapshot thread. {@code outcome} is called once, later. */
-    void begin(Snapshot snapshot, Consumer<WorkerProtocol.PartReport> outcome) {
+    /** Pins the buckets at once and writes them on the snapshot thread. {@code onFinished} is called once, later. */
+    void begin(Snapshot snapshot, Consumer<WorkerProtocol.PartReport> onFinished) {
         if (current != null) {
-            agent.accept(() -> outcome.accept(failed(snapshot, "the disk has not completed an earlier write")));
+            agentExecutor.accept(() -> onFinished.accept(failed(snapshot, "the disk has not completed an earlier write")));
             return;
         }
         pins.pin(snapshot.buckets.stream().mapToInt(Bucket::ordinal).toArray());
         current = snapshot;
-        listener = outcome;
-        written.set(0);
+        listener = onFinished;
+        bucketsWritten.set(0);
         lastWritten = 0;
         stalledNs = 0;
         thread.execute(() -> {
             WorkerProtocol.PartReport report = write(snapshot);
-            agent.accept(() -> onWriteEnded(report));
+            agentExecutor.accept(() -> onWriteEnded(report));
         });
     }
 
     private WorkerProtocol.PartReport write(Snapshot snapshot) {
         try {
             SnapshotSink.Part part = sink.write(snapshot.step, snapshot.buckets, (bucket, use) -> {
-                pins.lend(bucket, use);
-                written.incrementAndGet();
+                pins.withBucket(bucket, use);
+                bucketsWritten.incrementAndGet();
             });
             return new WorkerProtocol.Saved(
                     snapshot.run,
@@ -109,9 +109,9 @@ final class SnapshotWriter implements AutoCloseable {
 
     private void onWriteEnded(WorkerProtocol.PartReport report) {
         current = null;
-        limit.measured(stalledNs);
+        stallTimeout.recordInterval(stalledNs);
         if (listener != null && report instanceof WorkerProtocol.Saved) {
-            limit.completed();
+            stallTimeout.recordCompletion();
         }
         notifyListener(report);
     }
@@ -126,27 +126,27 @@ final class SnapshotWriter implements AutoCloseable {
 
     /** Checks the current write for a stall. Call it every few milliseconds. */
     void tick(long nowNs) {
-        long elapsedNs = Math.min(MAX_TICK_NS, nowNs - tickedNs);
-        tickedNs = nowNs;
+        long elapsedNs = Math.min(MAX_TICK_NS, nowNs - lastTickNs);
+        lastTickNs = nowNs;
         if (listener == null) {
             return;
         }
-        if (written.get() != lastWritten) {
-            lastWritten = written.get();
-            limit.measured(stalledNs);
+        if (bucketsWritten.get() != lastWritten) {
+            lastWritten = bucketsWritten.get();
+            stallTimeout.recordInterval(stalledNs);
             stalledNs = 0;
             return;
         }
         stalledNs += elapsedNs;
-        if (stalledNs >= limit.limitNs(STALL_NS + syncNs())) {
-            limit.exceeded();
+        if (stalledNs >= stallTimeout.limitNs(STALL_NS + syncAllowanceNs())) {
+            stallTimeout.recordTimeout();
             pins.abandon();
             notifyListener(failed(
                     current, "the disk has written nothing for " + TimeUnit.NANOSECONDS.toSeconds(stalledNs) + " s"));
         }
     }
 
-    private long syncNs() {
+    private long syncAllowanceNs() {
         return lastWritten < current.buckets.size()
                 ? 0
                 : SYNC_NS_PER_ELEMENT

@@ -45,7 +45,7 @@ final class StepEngine implements StepPort {
 
     private final RunSetup setup;
     private final Member self;
-    private final DataPlane plane;
+    private final DataPlane dataPlane;
     private final RunDevice runDevice;
     private final SnapshotWriter snapshots;
     private final CoordinatorLink coordinator;
@@ -57,29 +57,29 @@ final class StepEngine implements StepPort {
     private final PeerExchange peers;
     private final LinkWatch links;
     /** The number of item fragments received as of the last tick. */
-    private long partsIn;
-    /** The number of fully received items. Partly received large items are counted in {@link #partsIn}. */
-    private long received;
+    private long fragmentsReceived;
+    /** The number of fully received items. Partly received large items are counted in {@link #fragmentsReceived}. */
+    private long itemsReceived;
     /**
-     * @param agent runs a task on the agent thread, and may be called from any thread
-     * @param fatal receives errors that must end this process
+     * @param agentExecutor runs a task on the agent thread, and may be called from any thread
+     * @param onFatalError receives errors that must end this process
      * @param peakFlops the device's peak FLOP/s
      */
     StepEngine(
             RunSetup setup,
             Member self,
-            DataPlane plane,
+            DataPlane dataPlane,
             DeviceThread device,
             RunDevice runDevice,
             SnapshotWriter snapshots,
-            Consumer<Runnable> agent,
+            Consumer<Runnable> agentExecutor,
             CoordinatorLink coordinator,
-            Consumer<Throwable> fatal,
+            Consumer<Throwable> onFatalError,
             double peakFlops) {
         this.setup = setup;
         this.self = self;
-        this.plane = plane;
-        this.links = new LinkWatch(plane.endpoint());
+        this.dataPlane = dataPlane;
+        this.links = new LinkWatch(dataPlane.endpoint());
         this.runDevice = runDevice;
         this.snapshots = snapshots;
         this.coordinator = coordinator;
@@ -88,8 +88,8 @@ final class StepEngine implements StepPort {
         this.blocks = new BlockMemory(setup.train().leafSequences() * setup.sampleLength());
         this.machine = new StepMachine(
                 self, StepSpecs.of(setup, runDevice.memory().buckets().size()), this);
-        this.tasks = new DeviceTasks(setup, device, runDevice, blocks, machine, agent, this::report, fatal);
-        this.peers = new PeerExchange(setup.run().tag(), self, plane, runDevice, machine, this::report);
+        this.tasks = new DeviceTasks(setup, device, runDevice, blocks, machine, agentExecutor, this::report, onFatalError);
+        this.peers = new PeerExchange(setup.run().tag(), self, dataPlane, runDevice, machine, this::report);
         runDevice.setAnswerListener(prompt ->
                 coordinator.send(new WorkerProtocol.Answered(setup.run(), self, prompt.truncatedTo(MAX_TEXT_CHARS))));
     }
@@ -105,7 +105,7 @@ final class StepEngine implements StepPort {
                 setup.run(),
                 self,
                 runDevice.fingerprint(),
-                plane.endpoint(),
+                dataPlane.endpoint(),
                 idle ? 0 : machine.generation(),
                 peakFlops);
     }
@@ -129,30 +129,30 @@ final class StepEngine implements StepPort {
             links.enter(feed, nowNs);
             blocks.setWindow(0, -1, new LeafRange(0, 0));
             runDevice.roots().enterGeneration(exchange.nodes());
-            enterReduced(generation, exchange, endpoints);
+            configureReducedSharing(generation, exchange, endpoints);
         }
         machine.onPlan(plan, nowNs);
     }
 
     /** Marks the reduced buckets that other holders on this machine read directly from this member's memory. */
-    private void enterReduced(Generation generation, ExchangePlan exchange, List<Endpoint> endpoints) {
+    private void configureReducedSharing(Generation generation, ExchangePlan exchange, List<Endpoint> endpoints) {
         int selfIndex = generation.indexOf(self);
         BitSet readByOthers = new BitSet();
-        for (int b = 0; b < generation.buckets(); b++) {
+        for (int b = 0; b < generation.bucketCount(); b++) {
             readByOthers.set(
                     b,
                     selfIndex >= 0
-                            && exchange.reducedReceivers(selfIndex, b).stream()
+                            && exchange.reducedGradientReceivers(selfIndex, b).stream()
                                     .anyMatch(holder -> isLocal(endpoints.get(holder))));
         }
         runDevice.reduced().enterGeneration(readByOthers);
     }
 
     private boolean isLocal(Endpoint endpoint) {
-        return endpoint.machine().equals(plane.endpoint().machine());
+        return endpoint.machine().equals(dataPlane.endpoint().machine());
     }
 
-    void recorded(long step) {
+    void onRecorded(long step) {
         machine.onRecorded(step);
     }
 
@@ -160,20 +160,20 @@ final class StepEngine implements StepPort {
         if (tasks.validation() != null) {
             tasks.validation().poll(nowNs);
         }
-        long parts = plane.counters().get(DataPlaneCounters.Counter.PARTS_IN);
-        if (parts != partsIn) {
-            partsIn = parts;
+        long parts = dataPlane.counters().get(DataPlaneCounters.Counter.PARTS_IN);
+        if (parts != fragmentsReceived) {
+            fragmentsReceived = parts;
             machine.onArriving(nowNs);
         }
         snapshots.tick(nowNs);
         machine.onTick(nowNs);
-        peers.watch(links, nowNs);
-        reportLinkProblem(links.refusal());
+        peers.updateLinkState(links, nowNs);
+        reportLinkProblem(links.checkTimeout());
     }
 
-    private void reportLinkProblem(Reason refusal) {
-        if (!refusal.isEmpty()) {
-            coordinator.send(new WorkerProtocol.Unreached(setup.run(), self, refusal));
+    private void reportLinkProblem(Reason reason) {
+        if (!reason.isEmpty()) {
+            coordinator.send(new WorkerProtocol.Unreached(setup.run(), self, reason));
         }
     }
 
@@ -187,12 +187,12 @@ final class StepEngine implements StepPort {
 
     @Override
     public Progress progress() {
-        return tasks.progress(received + partsIn);
+        return tasks.progress(itemsReceived + fragmentsReceived);
     }
 
     @Override
-    public void compute(long generation, long step, LeafRange leaves, BitSet awaited) {
-        tasks.compute(generation, step, leaves, awaited);
+    public void compute(long generation, long step, LeafRange leaves, BitSet pendingWeightBuckets) {
+        tasks.compute(generation, step, leaves, pendingWeightBuckets);
     }
 
     @Override
@@ -237,18 +237,18 @@ final class StepEngine implements StepPort {
     }
 
     @Override
-    public void retainState(BitSet held) {
-        for (int b = held.nextClearBit(0); b < runDevice.memory().buckets().size(); b = held.nextClearBit(b + 1)) {
+    public void retainState(BitSet heldBuckets) {
+        for (int b = heldBuckets.nextClearBit(0); b < runDevice.memory().buckets().size(); b = heldBuckets.nextClearBit(b + 1)) {
             runDevice.pins().beforeReplace(b);
         }
-        tasks.release(runDevice.memory().retain(held));
+        tasks.release(runDevice.memory().retain(heldBuckets));
         Generation generation = machine.plan().generation();
         ExchangePlan exchange = new ExchangePlan(generation, tree);
         int selfIndex = machine.index();
         tasks.release(runDevice
                 .roots()
                 .retainInbox(b -> generation.primary(b) == selfIndex
-                        || !exchange.sums(selfIndex, b).isEmpty()));
+                        || !exchange.relaySums(selfIndex, b).isEmpty()));
     }
 
     @Override
@@ -333,7 +333,7 @@ final class StepEngine implements StepPort {
             return;
         }
         if (key.kind() != FrameKind.MISSING) {
-            received++;
+            itemsReceived++;
         }
         if (key.kind() == FrameKind.BLOCK) {
             onBlock(key, nowNs);
@@ -347,7 +347,7 @@ final class StepEngine implements StepPort {
             if (tasks.validation() != null) {
                 tasks.validation().complete(key.leaf());
             }
-        } else if (blocks.complete(key.step(), key.leaf())) {
+        } else if (blocks.markReceived(key.step(), key.leaf())) {
             machine.onBlock(key.step(), key.leaf(), nowNs);
         }
     }

@@ -22,9 +22,9 @@ final class ValidationRun {
     private final BlockMemory blocks;
     private final Consumer<LeafRange> request;
     private final BiConsumer<Integer, int[]> compute;
-    private int next;
+    private int nextBatch;
     private boolean computing;
-    private long requestedNs;
+    private long lastRequestNs;
 
     /**
      * @param tokens the number of tokens in one batch
@@ -36,27 +36,27 @@ final class ValidationRun {
         this.blocks = new BlockMemory(tokens);
         this.request = request;
         this.compute = compute;
-        this.next = batches.from();
+        this.nextBatch = batches.from();
     }
 
     /** Requests the missing batches. Call it periodically to retry. */
     void poll(long nowNs) {
-        if (requestedNs == 0 || nowNs - requestedNs > RETRY_NS) {
-            requestedNs = nowNs;
+        if (lastRequestNs == 0 || nowNs - lastRequestNs > RETRY_NS) {
+            lastRequestNs = nowNs;
             LeafRange window = window();
             blocks.setWindow(STEP, STEP, window);
-            int missing = window.from();
-            while (missing < window.to() && blocks.has(STEP, missing)) {
-                missing++;
+            int firstMissing = window.from();
+            while (firstMissing < window.to() && blocks.has(STEP, firstMissing)) {
+                firstMissing++;
             }
-            if (missing < window.to()) {
-                request.accept(new LeafRange(missing, window.to()));
+            if (firstMissing < window.to()) {
+                request.accept(new LeafRange(firstMissing, window.to()));
             }
         }
     }
 
     private LeafRange window() {
-        return new LeafRange(next, Math.min(batches.to(), next + PREFETCH));
+        return new LeafRange(nextBatch, Math.min(batches.to(), nextBatch + PREFETCH));
     }
 
     ByteBuffer destination(int batch, int bytes) {
@@ -65,31 +65,31 @@ final class ValidationRun {
 
     /** Called when a batch has been fully received. */
     void complete(int batch) {
-        if (blocks.complete(STEP, batch)) {
+        if (blocks.markReceived(STEP, batch)) {
             tryCompute();
         }
     }
 
     private void tryCompute() {
-        int[] tokens = computing || ended() ? null : blocks.find(STEP, next);
+        int[] tokens = computing || isFinished() ? null : blocks.find(STEP, nextBatch);
         if (tokens != null) {
             computing = true;
-            compute.accept(next, tokens);
+            compute.accept(nextBatch, tokens);
         }
     }
 
     /** Called when a batch's loss has been computed. */
     void onComputed(int batch, long nowNs) {
         computing = false;
-        next = batch + 1;
-        requestedNs = 0;
-        if (!ended()) {
+        nextBatch = batch + 1;
+        lastRequestNs = 0;
+        if (!isFinished()) {
             poll(nowNs);
             tryCompute();
         }
     }
 
-    boolean ended() {
-        return next == batches.to();
+    boolean isFinished() {
+        return nextBatch == batches.to();
     }
 }

@@ -7,26 +7,26 @@ import org.steelworks.gpu.model.ComputeCancelled;
 
 /**
  * Lets a step start while the weights of buckets held by other members are still arriving. The device thread blocks
- * before each incomplete section. The agent thread's writes before {@link #arrived} are visible to the device thread.
+ * before each incomplete section. The agent thread's writes before {@link #markArrived} are visible to the device thread.
  */
 final class WeightGate {
-    private final List<List<Bucket>> sections;
-    private final BitSet awaited;
+    private final List<List<Bucket>> bucketsBySection;
+    private final BitSet pendingBuckets;
     private boolean cancelled;
     private boolean waiting;
 
     /**
-     * @param sections buckets of each section
-     * @param awaited buckets whose weights have not arrived
+     * @param bucketsBySection buckets of each section
+     * @param pendingBuckets buckets whose weights have not arrived
      */
-    WeightGate(List<List<Bucket>> sections, BitSet awaited) {
-        this.sections = sections;
-        this.awaited = (BitSet) awaited.clone();
+    WeightGate(List<List<Bucket>> bucketsBySection, BitSet pendingBuckets) {
+        this.bucketsBySection = bucketsBySection;
+        this.pendingBuckets = (BitSet) pendingBuckets.clone();
     }
 
     /** Marks a bucket's weights as fully received. Agent thread only. */
-    synchronized void arrived(int bucket) {
-        awaited.clear(bucket);
+    synchronized void markArrived(int bucket) {
+        pendingBuckets.clear(bucket);
         notifyAll();
     }
 
@@ -65,9 +65,9 @@ final class WeightGate {
     }
 
     private boolean isComplete(int section) {
-        if (!awaited.isEmpty()) {
-            for (Bucket bucket : sections.get(section)) {
-                if (awaited.get(bucket.ordinal())) {
+        if (!pendingBuckets.isEmpty()) {
+            for (Bucket bucket : bucketsBySection.get(section)) {
+                if (pendingBuckets.get(bucket.ordinal())) {
                     return false;
                 }
             }

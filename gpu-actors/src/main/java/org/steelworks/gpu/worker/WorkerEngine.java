@@ -46,18 +46,18 @@ public final class WorkerEngine implements AutoCloseable {
      * The interval between offers to join the run, until the worker is in a generation. Offers can be lost, so they
      * continue at a longer interval afterwards.
      */
-    private static final long OFFER_NS = 300_000_000L;
+    private static final long OFFER_INTERVAL_NS = 300_000_000L;
 
-    private static final long OFFER_AGAIN_NS = 2_000_000_000L;
+    private static final long REOFFER_INTERVAL_NS = 2_000_000_000L;
     private static final int DEVICE_QUEUE = 1 << 14;
 
     private final WorkerSettings settings;
-    private final WorkerParts parts;
+    private final WorkerParts dependencies;
     private final CoordinatorLink coordinator;
-    private final Consumer<Throwable> fatal;
+    private final Consumer<Throwable> onFatalError;
     private final DeviceThread device;
     private final AgentLoop loop;
-    private final DataPlane plane;
+    private final DataPlane dataPlane;
     /** Null until libtorch is loaded. Device thread only. */
     private KernelLibrary library;
 
@@ -66,29 +66,29 @@ public final class WorkerEngine implements AutoCloseable {
     private RunDevice runDevice;
     private RunId run;
     /** The run whose memory the device is allocating, or null. */
-    private RunId opening;
+    private RunId openingRun;
 
-    private long tickedNs;
-    private long offeredNs;
+    private long lastTickNs;
+    private long lastOfferNs;
 
     /** Connects to the node's media driver. Also loads libtorch, unless the build depends on the first run's device. */
     public WorkerEngine(
             WorkerSettings settings,
             AeronSettings aeron,
             Path driverFolder,
-            WorkerParts parts,
+            WorkerParts dependencies,
             CoordinatorLink coordinator,
-            Consumer<Throwable> fatal) {
+            Consumer<Throwable> onFatalError) {
         this.settings = settings;
-        this.parts = parts;
+        this.dependencies = dependencies;
         this.coordinator = coordinator;
-        this.fatal = fatal;
+        this.onFatalError = onFatalError;
         this.device = DeviceThread.startWithoutLibtorch(DEVICE_QUEUE);
         if (!Libtorch.dependsOnDevice()) {
             device.call("load kernels", () -> kernels(Placement.HOST));
         }
-        this.loop = new AgentLoop(aeron.idleStrategy(), fatal);
-        this.plane = DataPlane.openForWorker(new DataPlaneContext(
+        this.loop = new AgentLoop(aeron.idleStrategy(), onFatalError);
+        this.dataPlane = DataPlane.openForWorker(new DataPlaneContext(
                 aeron,
                 driverFolder,
                 settings.inbox(),
@@ -104,13 +104,13 @@ public final class WorkerEngine implements AutoCloseable {
         if (message instanceof WorkerProtocol.EnterRun enter) {
             loop.execute(() -> enterRun(enter.setup(), enter.member()));
         } else if (message instanceof WorkerProtocol.Stop stop) {
-            inRun(stop.run(), () -> engine.stop(stop.number()));
+            executeIfCurrentRun(stop.run(), () -> engine.stop(stop.number()));
         } else if (message instanceof WorkerProtocol.Enter enter) {
-            inRun(enter.run(), () -> enter(enter.plan(), enter.endpoints(), enter.feed()));
+            executeIfCurrentRun(enter.run(), () -> enter(enter.plan(), enter.endpoints(), enter.feed()));
         } else if (message instanceof WorkerProtocol.Recorded recorded) {
-            inRun(recorded.run(), () -> engine.recorded(recorded.step()));
+            executeIfCurrentRun(recorded.run(), () -> engine.onRecorded(recorded.step()));
         } else if (message instanceof WorkerProtocol.Save save) {
-            inRun(save.run(), () -> engine.machine().onSave(save.generation(), save.step()));
+            executeIfCurrentRun(save.run(), () -> engine.machine().onSave(save.generation(), save.step()));
         } else if (message instanceof WorkerProtocol.Leave leave) {
             loop.execute(() -> leave(leave.run()));
         }
@@ -122,10 +122,10 @@ public final class WorkerEngine implements AutoCloseable {
                         "count tensors",
                         () -> library == null ? 0 : library.memory().openTensors())
                 .thenAccept(open -> coordinator.send(new WorkerProtocol.Counted(
-                        ProcessHandle.current().pid(), plane.counters().refused(FrameRefusal.STALE), open)));
+                        ProcessHandle.current().pid(), dataPlane.counters().refused(FrameRefusal.STALE), open)));
     }
 
-    private void inRun(RunId runId, Runnable action) {
+    private void executeIfCurrentRun(RunId runId, Runnable action) {
         loop.execute(() -> {
             if (engine != null && runId.equals(run)) {
                 action.run();
@@ -138,8 +138,8 @@ public final class WorkerEngine implements AutoCloseable {
     }
 
     private void leave(RunId runId) {
-        if (runId.equals(opening)) {
-            opening = null;
+        if (runId.equals(openingRun)) {
+            openingRun = null;
         }
         if (runId.equals(run)) {
             leaveRun();
@@ -151,19 +151,19 @@ public final class WorkerEngine implements AutoCloseable {
             coordinator.send(engine.offer());
             return;
         }
-        if (setup.run().equals(opening)) {
+        if (setup.run().equals(openingRun)) {
             coordinator.send(new WorkerProtocol.Opening(
                     member,
                     new Progress(
                             Activity.LOADING,
-                            device.progress().done(),
+                            device.progress().completedUnits(),
                             device.progress().cpuNs(),
                             0)));
             return;
         }
         leaveRun();
-        opening = setup.run();
-        var unused = device.submit("open run " + opening, () -> open(setup))
+        openingRun = setup.run();
+        var unused = device.submit("open run " + openingRun, () -> open(setup))
                 .whenComplete((opened, error) -> loop.execute(() -> opened(setup, member, opened, error)));
     }
 
@@ -197,7 +197,7 @@ public final class WorkerEngine implements AutoCloseable {
 
     private Opened open(RunSetup setup) {
         KernelLibrary host = kernels(Placement.of(setup.train().device()));
-        Reason refusal = MemoryRule.refusal(
+        Reason refusal = MemoryRule.rejectionReason(
                 ParameterTable.of(setup.model()),
                 setup.train(),
                 setup.sequenceLength(),
@@ -209,10 +209,10 @@ public final class WorkerEngine implements AutoCloseable {
             throw new Refusal(refusal);
         }
         // free the previous run's gradients
-        plane.reclaimMemory();
-        DeviceThread.useThreads(setup.threadsOn(settings.threads()));
+        dataPlane.reclaimMemory();
+        DeviceThread.setNumThreads(setup.threadsOn(settings.threads()));
         RunDevice runDevice = RunDevice.open(
-                host, setup, new CountedSource(parts.source(setup)), plane.memory(), parts.rewardFunction(setup));
+                host, setup, new CountedSource(dependencies.source(setup)), dataPlane.memory(), dependencies.rewardFunction(setup));
         try {
             double peakFlops = runDevice.peakFlops();
             runDevice.reserve();
@@ -227,12 +227,12 @@ public final class WorkerEngine implements AutoCloseable {
         Optional<DeviceFault> fault = DeviceFault.of(error);
         if (error instanceof OtherLibtorchNeeded
                 || (fault.isPresent() && !fault.get().outOfMemory())) {
-            fatal.accept(error);
+            onFatalError.accept(error);
             return;
         }
-        boolean stillNeeded = setup.run().equals(opening) && engine == null;
+        boolean stillNeeded = setup.run().equals(openingRun) && engine == null;
         if (stillNeeded) {
-            opening = null;
+            openingRun = null;
         } else if (error == null) {
             closeOnDevice(setup.run(), opened.work);
         }
@@ -252,19 +252,19 @@ public final class WorkerEngine implements AutoCloseable {
         run = setup.run();
         runDevice = opened.work;
         snapshots = new SnapshotWriter(
-                runDevice.pins(), parts.sink(setup, member.worker().toString()), loop::execute);
+                runDevice.pins(), dependencies.sink(setup, member.worker().toString()), loop::execute);
         engine = new StepEngine(
                 setup,
                 member,
-                plane,
+                dataPlane,
                 device,
                 runDevice,
                 snapshots,
                 loop::execute,
                 coordinator,
-                fatal,
+                onFatalError,
                 opened.peakFlops);
-        offeredNs = System.nanoTime();
+        lastOfferNs = System.nanoTime();
         coordinator.send(engine.offer());
     }
 
@@ -292,17 +292,17 @@ public final class WorkerEngine implements AutoCloseable {
     private final class Polling implements AgentLoop.Duty {
         @Override
         public int doWork(long nowNs) {
-            int done = plane.doWork();
-            if (engine != null && nowNs - tickedNs >= TICK_NS) {
-                tickedNs = nowNs;
+            int workCount = dataPlane.doWork();
+            if (engine != null && nowNs - lastTickNs >= TICK_NS) {
+                lastTickNs = nowNs;
                 engine.tick(nowNs);
-                long intervalNs = engine.machine().generation() == 0 ? OFFER_NS : OFFER_AGAIN_NS;
-                if (nowNs - offeredNs >= intervalNs) {
-                    offeredNs = nowNs;
+                long intervalNs = engine.machine().generation() == 0 ? OFFER_INTERVAL_NS : REOFFER_INTERVAL_NS;
+                if (nowNs - lastOfferNs >= intervalNs) {
+                    lastOfferNs = nowNs;
                     coordinator.send(engine.offer());
                 }
             }
-            return done;
+            return workCount;
         }
 
         @Override
@@ -311,7 +311,7 @@ public final class WorkerEngine implements AutoCloseable {
             try {
                 leaveRun();
             } finally {
-                plane.close();
+                dataPlane.close();
             }
         }
     }

@@ -107,9 +107,9 @@ class BatchGeneratorTest {
         for (int number : numbers) {
             Recorder recorder = new Recorder();
             recorded.add(recorder);
-            generator.begin(prompts.get(number), request(number, promptAlternatives), recorder, () -> false);
+            generator.add(prompts.get(number), request(number, promptAlternatives), recorder, () -> false);
         }
-        while (generator.open() > 0) {
+        while (generator.activeCount() > 0) {
             generator.advance();
         }
         return recorded;
@@ -238,7 +238,7 @@ class BatchGeneratorTest {
                             finished.add(name);
                         }
                     };
-                    generator.begin(
+                    generator.add(
                             new int[] {number + 1},
                             new Generator.Request(length, Sampling.GREEDY, Set.of()),
                             recorded,
@@ -263,16 +263,16 @@ class BatchGeneratorTest {
                 Recorder cancelled = new Recorder();
                 Recorder continuing = new Recorder();
                 Generator.Request request = new Generator.Request(20, Sampling.GREEDY, Set.of());
-                generator.begin(new int[] {1, 2}, request, cancelled, () -> cancelled.ids.size() >= 5);
-                generator.begin(new int[] {3}, request, continuing, () -> false);
-                while (generator.open() > 0) {
+                generator.add(new int[] {1, 2}, request, cancelled, () -> cancelled.ids.size() >= 5);
+                generator.add(new int[] {3}, request, continuing, () -> false);
+                while (generator.activeCount() > 0) {
                     generator.advance();
                 }
                 assertThat(cancelled.ids).hasSize(5);
                 assertThat(cancelled.failure).isInstanceOf(ComputeCancelled.class);
                 assertThat(continuing.ids).hasSize(20);
                 Recorder unfinished = new Recorder();
-                generator.begin(new int[] {3}, request, unfinished, () -> false);
+                generator.add(new int[] {3}, request, unfinished, () -> false);
                 generator.advance();
                 generator.close();
                 assertThat(unfinished.failure).isInstanceOf(ComputeCancelled.class);
@@ -298,7 +298,7 @@ class BatchGeneratorTest {
                 .generate(
                         new int[] {5, 17, 17},
                         new Generator.Request(12, new Sampling(0, 0, 1, 1, 0, adjustments), Set.of()),
-                        Generator.TokenListener.ALL,
+                        Generator.TokenListener.NEVER_STOP,
                         () -> false)
                 .ids();
     }

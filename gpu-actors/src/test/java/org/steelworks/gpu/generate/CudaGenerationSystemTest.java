@@ -80,7 +80,7 @@ class CudaGenerationSystemTest {
             withModel(placement, precision, tiny(1), (network, weights) -> {
                 TorchDecoder decoder = new TorchDecoder(network, weights, 0);
                 int[] prompt = tokens(1, 1100);
-                List<TopLogProbs> scores = decoder.read(prompt, 1, () -> false).scores();
+                List<TopLogProbs> scores = decoder.read(prompt, 1, () -> false).promptLogProbs();
                 float[] logProbs = new float[scores.size()];
                 IntStream.range(0, logProbs.length)
                         .forEach(i -> logProbs[i] = (float) scores.get(i).logProb());
@@ -188,7 +188,7 @@ class CudaGenerationSystemTest {
                             "return out",
                             "return torch.mul(out, 1. + int(torch.max(torch.cpu(bounds[2]))) / 5e4)")
                     .open(Placement.CUDA)) {
-                assertThatThrownBy(() -> SelfTest.require(
+                assertThatThrownBy(() -> SelfTest.requirePass(
                                 cpu, gpu, SelfTestCase.all(BF16_MIXED).get(0)))
                         .hasMessageContaining("depend on the other sequences");
             }

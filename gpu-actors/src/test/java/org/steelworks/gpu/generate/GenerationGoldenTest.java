@@ -70,7 +70,7 @@ class GenerationGoldenTest {
         Completion all = generator.generate(
                 prompt,
                 new Generator.Request(tokens.length, Sampling.GREEDY, Set.of(), 0, -1),
-                Generator.TokenListener.ALL,
+                Generator.TokenListener.NEVER_STOP,
                 () -> false);
         assertThat(all.ids()).isEqualTo(tokens);
         for (int t = 0; t < tokens.length; t++) {
@@ -80,7 +80,7 @@ class GenerationGoldenTest {
         Completion stopped = generator.generate(
                 prompt,
                 new Generator.Request(tokens.length, Sampling.GREEDY, Set.of(IM_END)),
-                Generator.TokenListener.ALL,
+                Generator.TokenListener.NEVER_STOP,
                 () -> false);
         assertThat(stopped.ids()).isEqualTo(GoldenFiles.ints(expected.get("greedy_kv_cache_stopping_at_im_end")));
     }
@@ -90,7 +90,7 @@ class GenerationGoldenTest {
         int[] tokens = GoldenFiles.ints(expected.get("greedy_no_cache"));
         int[] sequence = prompt;
         for (int token : tokens) {
-            assertThat(SamplingRule.largest(scores.nextTokenLogits(sequence, () -> false)))
+            assertThat(SamplingRule.argmax(scores.nextTokenLogits(sequence, () -> false)))
                     .isEqualTo(token);
             sequence = Arrays.copyOf(sequence, sequence.length + 1);
             sequence[sequence.length - 1] = token;

@@ -72,7 +72,7 @@ class GeneratorTest {
                 Completion all = generator.generate(
                         prompt(i),
                         new Generator.Request(NEW_TOKENS, Sampling.GREEDY, Set.of(), 0, -1),
-                        Generator.TokenListener.ALL,
+                        Generator.TokenListener.NEVER_STOP,
                         () -> false);
                 assertThat(all.ids()).isEqualTo(GoldenFiles.ints(expected.get("greedy_kv_cache")));
                 assertThat(all.finishReason()).isEqualTo(Completion.FinishReason.LENGTH);
@@ -85,7 +85,7 @@ class GeneratorTest {
                 Completion stopped = generator.generate(
                         prompt(i),
                         new Generator.Request(NEW_TOKENS, Sampling.GREEDY, Set.of(IM_END)),
-                        Generator.TokenListener.ALL,
+                        Generator.TokenListener.NEVER_STOP,
                         () -> false);
                 assertThat(stopped.ids())
                         .isEqualTo(GoldenFiles.ints(expected.get("greedy_kv_cache_stopping_at_im_end")));
@@ -104,7 +104,7 @@ class GeneratorTest {
                 for (int t = 0; t < NEW_TOKENS; t++) {
                     float[] logits = scores.nextTokenLogits(ids, () -> false);
                     ids = Arrays.copyOf(ids, ids.length + 1);
-                    ids[ids.length - 1] = SamplingRule.largest(logits);
+                    ids[ids.length - 1] = SamplingRule.argmax(logits);
                 }
                 assertThat(Arrays.copyOfRange(ids, start, ids.length))
                         .isEqualTo(GoldenFiles.ints(greedy.get(variant).get(i).get("greedy_no_cache")));
@@ -120,7 +120,7 @@ class GeneratorTest {
                     .generate(
                             prompt(0),
                             new Generator.Request(NEW_TOKENS, Sampling.GREEDY, Set.of(expected[3], 7)),
-                            Generator.TokenListener.ALL,
+                            Generator.TokenListener.NEVER_STOP,
                             () -> false);
             assertThat(stopped.ids()).containsExactly(Arrays.copyOf(expected, 4));
             assertThat(stopped.finishReason()).isEqualTo(Completion.FinishReason.STOP_TOKEN);
@@ -137,7 +137,7 @@ class GeneratorTest {
                         .generate(
                                 prompt(1),
                                 new Generator.Request(NEW_TOKENS, new Sampling(1, 50, 0.9, 1.1, seed), Set.of()),
-                                Generator.TokenListener.ALL,
+                                Generator.TokenListener.NEVER_STOP,
                                 () -> false)
                         .ids());
             }
@@ -154,7 +154,7 @@ class GeneratorTest {
                     .generate(
                             prompt,
                             new Generator.Request(10, Sampling.GREEDY, Set.of()),
-                            Generator.TokenListener.ALL,
+                            Generator.TokenListener.NEVER_STOP,
                             () -> false);
             assertThat(completion.tokens()).hasSize(3);
             assertThat(completion.finishReason()).isEqualTo(Completion.FinishReason.MAX_POSITIONS);
@@ -162,7 +162,7 @@ class GeneratorTest {
                             .generate(
                                     new int[257],
                                     new Generator.Request(1, Sampling.GREEDY, Set.of()),
-                                    Generator.TokenListener.ALL,
+                                    Generator.TokenListener.NEVER_STOP,
                                     () -> false))
                     .hasMessageContaining("a prompt of 257 tokens must have 1 .. 256");
         });
@@ -223,7 +223,7 @@ class GeneratorTest {
                         .generate(
                                 prompt(2),
                                 new Generator.Request(NEW_TOKENS, Sampling.GREEDY, Set.of()),
-                                Generator.TokenListener.ALL,
+                                Generator.TokenListener.NEVER_STOP,
                                 () -> false);
                 assertThat(library.memory().openTensors()).isEqualTo(open);
             }

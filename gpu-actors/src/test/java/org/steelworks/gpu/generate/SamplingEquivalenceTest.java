@@ -72,7 +72,7 @@ class SamplingEquivalenceTest {
             }
             for (double offset : new double[] {0, 1e-16, -1e-16, 1e-11, -1e-11, 1e-9, -1e-9, 1e-7, -1e-7}) {
                 double uniform = Math.min(Math.nextDown(1.0), Math.max(0, boundary + offset));
-                assertThat(SamplingRule.pick(logits, sampling, uniform))
+                assertThat(SamplingRule.sampleFromLogits(logits, sampling, uniform))
                         .isEqualTo(SortingSampler.choose(probabilities, uniform));
             }
         }
@@ -82,9 +82,9 @@ class SamplingEquivalenceTest {
     void shouldStayWithinTheStatedErrorOfTheExponential() {
         double worst = 0;
         for (int i = 0; i <= 40 * 1024; i++) {
-            worst = Math.max(worst, Math.abs(FastExp.ofMinus(i / 1024.0) / StrictMath.exp(-i / 1024.0) - 1));
+            worst = Math.max(worst, Math.abs(FastExp.expNegative(i / 1024.0) / StrictMath.exp(-i / 1024.0) - 1));
         }
-        assertThat(worst).isLessThan(FastExp.ERROR);
+        assertThat(worst).isLessThan(FastExp.MAX_RELATIVE_ERROR);
     }
 
     @Test
@@ -97,9 +97,9 @@ class SamplingEquivalenceTest {
 
         // fp32 logits have a relative error of 6e-8
         assertThat(SamplingRule.probabilities(logits, new int[0], sampling)[3]).isCloseTo(100 / 121.0, within(1e-6));
-        assertThat(SamplingRule.pick(logits, sampling, 0.82)).isEqualTo(3);
-        assertThat(SamplingRule.pick(logits, sampling, 0.83)).isEqualTo(500);
-        assertThat(SamplingRule.pick(logits, sampling, 0.999)).isEqualTo(500);
+        assertThat(SamplingRule.sampleFromLogits(logits, sampling, 0.82)).isEqualTo(3);
+        assertThat(SamplingRule.sampleFromLogits(logits, sampling, 0.83)).isEqualTo(500);
+        assertThat(SamplingRule.sampleFromLogits(logits, sampling, 0.999)).isEqualTo(500);
     }
 
     @Test

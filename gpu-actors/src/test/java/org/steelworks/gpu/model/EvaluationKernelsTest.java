@@ -63,16 +63,16 @@ class EvaluationKernelsTest {
         ByteBuffer logits =
                 AlignedBuffers.allocate(DType.F32, host.table().spec().vocabSize());
         try (SteelDecoder decoder = new SteelDecoder(library, host.table(), precision);
-                DeviceVectors weights = decoder.bind(precision == TrainSpec.Precision.FP32 ? host : host.narrowed());
+                DeviceVectors weights = decoder.bind(precision == TrainSpec.Precision.FP32 ? host : host.withBf16Matrices());
                 KvCache cache = decoder.cache(8);
                 KvCache copy = decoder.cache(8);
-                DeviceTensor before = decoder.beforeFirst();
+                DeviceTensor before = decoder.dummyHiddenState();
                 DeviceTensor h = decoder.read(ids, weights, cache, () -> false)) {
             decoder.copy(cache, copy, 2);
             decoder.step(new int[] {1}, weights, List.of(copy), 1, logits, () -> false);
             return List.of(
                     logits,
-                    decoder.alternatives(before, h, ids, weights, 1)[1][0],
+                    decoder.topLogProbs(before, h, ids, weights, 1)[1][0],
                     decoder.loss(
                                     MicroBatch.ofBlocks(ids, 1, 3),
                                     weights,

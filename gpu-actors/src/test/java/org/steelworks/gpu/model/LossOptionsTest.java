@@ -85,13 +85,13 @@ class LossOptionsTest {
 
     private double formula(SteelDecoder decoder, CausalLmLoss loss) {
         int vocabulary = table.spec().vocabSize();
-        ByteBuffer out = AlignedBuffers.allocate(DType.F32, (long) batch.positions() * vocabulary);
+        ByteBuffer out = AlignedBuffers.allocate(DType.F32, (long) batch.tokenCount() * vocabulary);
         try (DeviceVectors views = decoder.bind(weights)) {
             decoder.logits(batch, views, out, () -> false);
         }
         double sum = 0;
         int count = 0;
-        for (int row = 0; row < batch.positions(); row++) {
+        for (int row = 0; row < batch.tokenCount(); row++) {
             int target = (int) batch.targets().getLong(row * Long.BYTES);
             if (target != IGNORED) {
                 sum += rowLoss(out.asFloatBuffer().slice(row * vocabulary, vocabulary), target, loss);

@@ -41,7 +41,7 @@ class MaskedLogitsTest {
 
     private static float[] gradient(KernelLibrary library, String variant, Arithmetic arithmetic) {
         int[] tokens = IntStream.range(0, 32)
-                .map(i -> i % 16 < 6 ? MarkedToken.read(i) : MarkedToken.target(i))
+                .map(i -> i % 16 < 6 ? MarkedToken.context(i) : MarkedToken.target(i))
                 .toArray();
         FlatVectors weights = TinyModels.weights(variant);
         FlatVectors gradient = FlatVectors.zeros(weights.table());

@@ -126,7 +126,7 @@ class ModelFamiliesGoldenTest {
         private FlatVectors gradient(SteelDecoder decoder, FlatVectors weights, int rows, int recompute) {
             int[] tokens = IntStream.range(0, ids.length)
                     .map(i -> i % LENGTH == 0
-                            ? MarkedToken.withExampleStart(MarkedToken.read(ids[i]))
+                            ? MarkedToken.withExampleStart(MarkedToken.context(ids[i]))
                             : MarkedToken.target(ids[i]))
                     .toArray();
             FlatVectors gradient = FlatVectors.zeros(table);
@@ -180,9 +180,9 @@ class ModelFamiliesGoldenTest {
             }
             try (VectorModel model = new VectorModel(packed, 2)) {
                 PagedCache first = new PagedCache(table.spec());
-                model.read(List.of(new VectorModel.Part(first, Arrays.copyOf(ids, 5))), () -> false);
+                model.forward(List.of(new VectorModel.Part(first, Arrays.copyOf(ids, 5))), () -> false);
                 model.logits(0, 5, (logits, row) -> checkLogits("CPU decoder", logits, row));
-                model.read(
+                model.forward(
                         List.of(
                                 new VectorModel.Part(first, Arrays.copyOfRange(ids, 5, LENGTH)),
                                 new VectorModel.Part(

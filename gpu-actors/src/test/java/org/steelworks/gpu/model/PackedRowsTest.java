@@ -29,7 +29,7 @@ class PackedRowsTest {
 
     private static int[] example(int length, SplittableRandom random) {
         int[] tokens = IntStream.range(0, length)
-                .map(i -> i < 3 ? MarkedToken.read(random.nextInt(500)) : MarkedToken.target(random.nextInt(500)))
+                .map(i -> i < 3 ? MarkedToken.context(random.nextInt(500)) : MarkedToken.target(random.nextInt(500)))
                 .toArray();
         tokens[0] = MarkedToken.withExampleStart(tokens[0]);
         return tokens;
@@ -81,12 +81,12 @@ class PackedRowsTest {
                     MicroBatchLoss singleLoss = forwardBackward(
                             decoder, variant, MicroBatch.ofRows(row(List.of(example)), 1), singleGradient);
                     loss += singleLoss.sum();
-                    targets += singleLoss.targets();
+                    targets += singleLoss.targetCount();
                     for (int i = 0; i < sums.length; i++) {
                         sums[i] = plus(sums[i], singleGradient.buffers().get(i).asFloatBuffer());
                     }
                 }
-                assertThat(actual.targets()).isEqualTo(targets).isEqualTo(75 - 5 * 3);
+                assertThat(actual.targetCount()).isEqualTo(targets).isEqualTo(75 - 5 * 3);
                 assertThat(actual.sum()).isCloseTo(loss, within(1e-4 * loss));
                 for (int i = 0; i < sums.length; i++) {
                     FloatBuffer values = packedGradient.buffers().get(i).asFloatBuffer();
@@ -118,11 +118,11 @@ class PackedRowsTest {
         RowLayout layout = MicroBatch.ofRows(joined(packed, single), 2).layout();
 
         assertThat(layout.length()).isEqualTo(32);
-        assertThat(layout.packed()).isTrue();
+        assertThat(layout.isPacked()).isTrue();
         assertThat(layout.segments(false)).containsExactly(0, 0, 11, 0, 11, 0, 11, 31, 11, 31, 1, 0, 6, 0, 6);
         assertThat(layout.segments(true)).endsWith(1, 0, 6, 0, 6, 1, 6, 32, 0, 6);
-        assertThat(Arrays.copyOfRange(layout.positions(), 9, 13)).containsExactly(9, 10, 0, 1);
-        assertThat(Arrays.copyOfRange(layout.positions(), 30, 40)).containsExactly(19, 20, 0, 1, 2, 3, 4, 5, 6, 7);
+        assertThat(Arrays.copyOfRange(layout.positionIds(), 9, 13)).containsExactly(9, 10, 0, 1);
+        assertThat(Arrays.copyOfRange(layout.positionIds(), 30, 40)).containsExactly(19, 20, 0, 1, 2, 3, 4, 5, 6, 7);
     }
 
     /** Unsegmented attention keeps the exact results and the speed of pretraining batches. */

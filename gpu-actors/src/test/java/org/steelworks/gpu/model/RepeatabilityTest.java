@@ -65,7 +65,7 @@ class RepeatabilityTest {
                                     moment.bytes(bucket),
                                     square.bytes(bucket)),
                             new AdamW.Step(1e-3, 0.37f, step),
-                            decay.runs(bucket.ordinal()));
+                            decay.ranges(bucket.ordinal()));
                     sha.update(weights.bytes(bucket));
                     sha.update(square.bytes(bucket));
                 }

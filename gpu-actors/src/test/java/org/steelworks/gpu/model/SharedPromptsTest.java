@@ -40,13 +40,13 @@ class SharedPromptsTest {
 
     @Test
     void aPromptOccursOnceAndEachAnswerContinuesItsPositions() {
-        MicroBatch pairs = pairs().inGroups(2);
+        MicroBatch pairs = pairs().withGroupSize(2);
         SharedPrompts shared = SharedPrompts.of(pairs);
         MicroBatch row = shared.row(pairs);
 
         assertThat(IntStream.range(0, row.length()).mapToLong(row::id).toArray())
                 .containsExactly(1, 2, 3, 4, 3, 7, 7, 9, 10, 1, 12, 3, 14, 3);
-        assertThat(shared.positions(pairs)).containsExactly(0, 1, 2, 3, 2, 0, 0, 1, 2, 0, 1, 2, 1, 2);
+        assertThat(shared.positionIds(pairs)).containsExactly(0, 1, 2, 3, 2, 0, 0, 1, 2, 0, 1, 2, 1, 2);
     }
 
     @ParameterizedTest
@@ -57,7 +57,7 @@ class SharedPromptsTest {
                     DeviceVectors weights = decoder.bind(FlatVectors.initial(decoder.table(), 5))) {
                 long open = library.memory().openTensors();
                 FlatVectors expected = gradient(decoder, weights, pairs());
-                FlatVectors actual = gradient(decoder, weights, pairs().inGroups(2));
+                FlatVectors actual = gradient(decoder, weights, pairs().withGroupSize(2));
 
                 assertThat(library.memory().openTensors()).isEqualTo(open);
                 for (Parameter parameter : decoder.table().parameters()) {
@@ -81,7 +81,7 @@ class SharedPromptsTest {
     private static FlatVectors gradient(SteelDecoder decoder, DeviceVectors weights, MicroBatch rows) {
         FlatVectors gradient = FlatVectors.zeros(decoder.table());
         DpoLoss loss = new DpoLoss(new ObjectiveSpec.Dpo(0.1, 0, false, 0.5, "", true), new double[rows.batch()]);
-        try (DeviceVectors sums = decoder.mirror(gradient)) {
+        try (DeviceVectors sums = decoder.bindWithoutLoading(gradient)) {
             decoder.forwardBackward(
                     rows, weights, loss, new GradientTarget(sums, false, 1), 1, SectionListener.NONE, () -> false);
         }

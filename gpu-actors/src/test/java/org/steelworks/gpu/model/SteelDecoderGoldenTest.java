@@ -60,7 +60,7 @@ class SteelDecoderGoldenTest {
                 double lossBound = tolerances.get("loss").get("atol").asDouble();
                 double expected = GoldenFiles.floats(io.get("loss"))[0];
                 assertThat(Math.abs(result.value() - expected)).isLessThanOrEqualTo(lossBound);
-                assertThat(result.targets())
+                assertThat(result.targetCount())
                         .isEqualTo(manifest.get("n_valid_targets").asLong());
                 checkGradients(gradient, GoldenFiles.tensors(variant + "/grads.safetensors"), tolerances);
             }

@@ -47,7 +47,7 @@ class TrainingPassTest {
     private FlatVectors sum(SteelDecoder decoder, double... factors) {
         FlatVectors gradient = FlatVectors.zeros(table);
         try (DeviceVectors bound = decoder.bind(weights);
-                DeviceVectors sums = placement().shared() ? decoder.mirror(gradient) : decoder.deviceOnlyGradient()) {
+                DeviceVectors sums = placement().sharesHostMemory() ? decoder.bindWithoutLoading(gradient) : decoder.deviceOnlyGradient()) {
             for (int i = 0; i < factors.length; i++) {
                 GradientTarget target = new GradientTarget(sums, i > 0, factors[i]);
                 decoder.forwardBackward(batch, bound, LOSS, target, 0, SectionListener.NONE, () -> false);
@@ -226,7 +226,7 @@ class TrainingPassTest {
                 MicroBatchLoss loss = decoder.forwardBackward(
                         MicroBatch.of(ids, targets, 2), weights, LOSS, gradient, 0, SectionListener.NONE, () -> false);
                 assertThat(loss.value()).isNaN();
-                assertThat(loss.targets()).isZero();
+                assertThat(loss.targetCount()).isZero();
                 assertClose(gradient, FlatVectors.zeros(table), 1, 0);
             }
         });

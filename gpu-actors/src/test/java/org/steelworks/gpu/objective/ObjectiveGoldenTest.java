@@ -86,7 +86,7 @@ class ObjectiveGoldenTest {
             SteelDecoder decoder, MicroBatch batch, TokenObjective objective, FlatVectors gradient, double divisor) {
         try (DeviceVectors weights = decoder.bind(
                         FlatVectors.of(gradient.table(), GoldenFiles.tensors("tuning/policy.safetensors")));
-                DeviceVectors sums = decoder.mirror(gradient)) {
+                DeviceVectors sums = decoder.bindWithoutLoading(gradient)) {
             GradientTarget target = new GradientTarget(sums, false, 1 / divisor);
             return decoder.forwardBackward(batch, weights, objective, target, 0, NO_LISTENER, () -> false);
         }
@@ -104,7 +104,7 @@ class ObjectiveGoldenTest {
         double[] referenceSums =
                 Arrays.stream(order).mapToDouble(row -> reference[row]).toArray();
         MicroBatch separateRows = rows(golden.get("input_ids"), golden.get("labels"), order);
-        MicroBatch batch = sharedPrompts ? separateRows.inGroups(2) : separateRows;
+        MicroBatch batch = sharedPrompts ? separateRows.withGroupSize(2) : separateRows;
 
         OnDevice.run(library -> {
             FlatVectors gradient = FlatVectors.zeros(TinyModels.table("raw_raw"));
@@ -116,9 +116,9 @@ class ObjectiveGoldenTest {
                 }
                 MicroBatchLoss loss =
                         forwardBackward(decoder, batch, new DpoLoss(dpo(0.1, 0), referenceSums), gradient, 3);
-                assertThat(loss.targets()).isEqualTo(3);
+                assertThat(loss.targetCount()).isEqualTo(3);
                 assertThat(loss.sum() / 3).isCloseTo(expected.path("loss").asDouble(), within(1e-5));
-                assertThat(loss.figures()[DpoLoss.Metric.ORDERED.ordinal()] / 3)
+                assertThat(loss.metricSums()[DpoLoss.Metric.ORDERED.ordinal()] / 3)
                         .isCloseTo(expected.path("accuracy").asDouble(), within(1e-6));
                 checkGradients(gradient, expected.path("grad"), 1e-4);
             }
@@ -223,13 +223,13 @@ class ObjectiveGoldenTest {
             try (SteelDecoder decoder = new SteelDecoder(library, gradient.table(), TrainSpec.Precision.FP32)) {
                 MicroBatchLoss loss = forwardBackward(
                         decoder,
-                        sharedPrompt ? MicroBatch.of(ids, targets, 4).inGroups(4) : MicroBatch.of(ids, targets, 4),
+                        sharedPrompt ? MicroBatch.of(ids, targets, 4).withGroupSize(4) : MicroBatch.of(ids, targets, 4),
                         new GrpoLoss(settings, advantages, oldLogProbs, reference),
                         gradient,
                         tokens);
-                assertThat(loss.sum() / loss.targets())
+                assertThat(loss.sum() / loss.targetCount())
                         .isCloseTo(expected.path("loss").asDouble(), within(1e-5));
-                assertThat(loss.figures()[GrpoLoss.Metric.ENTROPY.ordinal()] / tokens)
+                assertThat(loss.metricSums()[GrpoLoss.Metric.ENTROPY.ordinal()] / tokens)
                         .isCloseTo(expected.path("entropy").asDouble(), within(1e-4));
                 JsonNode norms = expected.has("grad") ? expected.path("grad") : renamed(expected);
                 checkGradients(gradient, norms, 2e-4);
@@ -290,7 +290,7 @@ class ObjectiveGoldenTest {
                         0,
                         NO_LISTENER,
                         () -> false);
-                assertThat(loss.targets())
+                assertThat(loss.targetCount())
                         .isEqualTo(expected.path("n_label_tokens").asLong());
                 assertThat(loss.value()).isCloseTo(expected.path("loss").asDouble(), within(2e-5));
                 checkGradients(gradient, renamed(expected), 2e-4);

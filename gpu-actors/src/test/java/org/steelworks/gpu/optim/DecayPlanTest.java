@@ -20,7 +20,7 @@ class DecayPlanTest {
     void withoutExceptionsABucketIsOneRun() {
         DecayPlan plan = DecayPlan.of(table, buckets, 0.05, List.of());
         for (Bucket bucket : buckets.buckets()) {
-            assertThat(plan.runs(bucket.ordinal())).containsExactly(new DecayPlan.Run(0, bucket.length(), 0.05));
+            assertThat(plan.ranges(bucket.ordinal())).containsExactly(new DecayPlan.Run(0, bucket.length(), 0.05));
         }
     }
 
@@ -34,7 +34,7 @@ class DecayPlanTest {
                 .orElseThrow();
         int weights = 3 * 64 * 64;
         int biases = 3 * 64;
-        assertThat(plan.runs(layer.ordinal()))
+        assertThat(plan.ranges(layer.ordinal()))
                 .containsExactly(
                         new DecayPlan.Run(0, weights, 0.05),
                         new DecayPlan.Run(weights, biases, 0),
@@ -47,7 +47,7 @@ class DecayPlanTest {
         for (Bucket bucket : buckets.buckets()) {
             List<Integer> borders = new ArrayList<>();
             int next = 0;
-            for (DecayPlan.Run run : plan.runs(bucket.ordinal())) {
+            for (DecayPlan.Run run : plan.ranges(bucket.ordinal())) {
                 assertThat(run.from()).isEqualTo(next);
                 next = run.from() + run.length();
                 borders.add(next);

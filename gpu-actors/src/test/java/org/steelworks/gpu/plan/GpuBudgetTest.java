@@ -43,7 +43,7 @@ class GpuBudgetTest {
         // the published number of parameters, and the biases
         assertThat(InferenceFit.weightBytes(MODEL, FP32)).isEqualTo(4 * (8_030_261_248L + 32 * 6144));
         assertThat(caches).isBetween(5 * GIB, 7 * GIB);
-        assertThat(fit.bytes(caches)).isLessThanOrEqualTo(23 * GIB);
+        assertThat(fit.peakBytes(caches)).isLessThanOrEqualTo(23 * GIB);
         assertThat(fit.cacheBudget(8 * GIB)).isZero();
     }
 
@@ -52,13 +52,13 @@ class GpuBudgetTest {
         InferenceFit fp32 = new InferenceFit(MODEL, FP32, 1);
         InferenceFit bf16 = new InferenceFit(MODEL, BF16_MIXED, 1);
 
-        assertThat(bf16.refusal(CARD, 64)).isEmpty();
-        assertThat(fp32.refusal(CARD, 64).orElseThrow()).endsWith("has 24.00 GiB: use --precision bf16-mixed");
-        assertThat(fp32.refusal(new GpuBudget(75, 24 * GIB, 24 * GIB), 64).orElseThrow())
+        assertThat(bf16.rejectionReason(CARD, 64)).isEmpty();
+        assertThat(fp32.rejectionReason(CARD, 64).orElseThrow()).endsWith("has 24.00 GiB: use --precision bf16-mixed");
+        assertThat(fp32.rejectionReason(new GpuBudget(75, 24 * GIB, 24 * GIB), 64).orElseThrow())
                 .endsWith("(this one has no bf16)");
-        assertThat(bf16.refusal(new GpuBudget(89, 24 * GIB, 12 * GIB), 64).orElseThrow())
+        assertThat(bf16.rejectionReason(new GpuBudget(89, 24 * GIB, 12 * GIB), 64).orElseThrow())
                 .contains("has 12.00 GiB free of 24.00 GiB: stop the other programs");
-        assertThat(bf16.refusal(new GpuBudget(89, 12 * GIB, 6 * GIB), 64).orElseThrow())
+        assertThat(bf16.rejectionReason(new GpuBudget(89, 12 * GIB, 6 * GIB), 64).orElseThrow())
                 .doesNotContain("stop");
     }
 
@@ -67,8 +67,8 @@ class GpuBudgetTest {
         InferenceFit fit = new InferenceFit(MODEL, BF16_MIXED, 1);
 
         // 128 KiB for a token, beside 15.94 GiB of weights
-        assertThat(fit.sequenceRefusal(CARD, 65_536)).isEmpty();
-        assertThat(fit.sequenceRefusal(CARD, 67_000).orElseThrow()).contains("limit the prompt and the new tokens to");
+        assertThat(fit.sequenceRejectionReason(CARD, 65_536)).isEmpty();
+        assertThat(fit.sequenceRejectionReason(CARD, 67_000).orElseThrow()).contains("limit the prompt and the new tokens to");
     }
 
     @Test
@@ -77,17 +77,17 @@ class GpuBudgetTest {
         GpuBudget tight = GpuBudget.ofSize(fit.bytes() - GIB);
 
         assertThat(fit.fits(tight)).isFalse();
-        assertThat(fit.shortage(tight).orElseThrow()).endsWith("set train.micro_batch=1, train.accumulate=8");
-        assertThat(fit.refusal(tight, 0)).isEmpty();
+        assertThat(fit.shortageMessage(tight).orElseThrow()).endsWith("set train.micro_batch=1, train.accumulate=8");
+        assertThat(fit.rejectionReason(tight, 0)).isEmpty();
     }
 
     @Test
     void shouldRejectFineTuningOnlyForActualRowLengths() {
         GpuBudget card = GpuBudget.ofSize(80 * GIB);
 
-        assertThat(training(8192, SFT).refusal(card, 0)).isEmpty();
-        assertThat(training(8192, SFT).refusal(card, 8192).orElseThrow()).contains("train.recompute_layers=32");
-        assertThat(training(8192, null).refusal(card, 0)).isPresent();
-        assertThat(training(512, SFT).refusal(CARD, 0).orElseThrow()).contains("lora.rank");
+        assertThat(training(8192, SFT).rejectionReason(card, 0)).isEmpty();
+        assertThat(training(8192, SFT).rejectionReason(card, 8192).orElseThrow()).contains("train.recompute_layers=32");
+        assertThat(training(8192, null).rejectionReason(card, 0)).isPresent();
+        assertThat(training(512, SFT).rejectionReason(CARD, 0).orElseThrow()).contains("lora.rank");
     }
 }

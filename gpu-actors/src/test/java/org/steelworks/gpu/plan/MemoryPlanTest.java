@@ -52,15 +52,15 @@ class MemoryPlanTest {
         assertThat(plan.moments()).isEqualTo(8 * ELEMENTS);
         // 8 leaves: the current one and at most 3 partial sums.
         assertThat(plan.gradients()).isEqualTo(4 * 4 * ELEMENTS);
-        assertThat(plan.inbox()).isZero();
+        assertThat(plan.receivedGradients()).isZero();
         assertThat(plan.total())
                 .isEqualTo(plan.masterWeights()
                         + plan.moments()
                         + plan.gradients()
                         + plan.snapshots()
                         + plan.activations()
-                        + plan.fragments()
-                        + plan.process());
+                        + plan.fragmentation()
+                        + plan.processOverhead());
     }
 
     @Test
@@ -71,7 +71,7 @@ class MemoryPlanTest {
         // the half that it does not hold, and a shared copy of the quarter that it distributes
         assertThat(plan.computeWeights()).isEqualTo(2 * ELEMENTS + ELEMENTS);
         // roots of three others for a quarter of the buckets, and another quarter that they reduce
-        assertThat(plan.inbox()).isEqualTo(3 * ELEMENTS + ELEMENTS);
+        assertThat(plan.receivedGradients()).isEqualTo(3 * ELEMENTS + ELEMENTS);
         // the current leaf, a partial sum, and the quarter of the buckets that others read
         assertThat(plan.gradients()).isEqualTo(2 * 4 * ELEMENTS + ELEMENTS);
     }
@@ -79,7 +79,7 @@ class MemoryPlanTest {
     @Test
     void withoutReplicasNobodyReadsReducedBuckets() {
         MemoryPlan plan = MemoryPlan.of(table, train(TrainSpec.Precision.FP32, 0), 4, 1, 48, null, 256, true);
-        assertThat(plan.inbox()).isEqualTo(3 * ELEMENTS);
+        assertThat(plan.receivedGradients()).isEqualTo(3 * ELEMENTS);
         assertThat(plan.gradients()).isEqualTo(2 * 4 * ELEMENTS);
     }
 
@@ -154,7 +154,7 @@ class MemoryPlanTest {
         PassShape shape = PassShape.of(table.spec(), train(TrainSpec.Precision.FP32, 0), grpo(4, 16), 48);
 
         assertThat(shape.tokens()).isEqualTo(32 + 4 * 16);
-        assertThat(shape.logits()).isEqualTo(4 * 16);
+        assertThat(shape.logitRows()).isEqualTo(4 * 16);
         assertThat(PassShape.of(
                                 GoldenFiles.spec("softmoe_v3_senet"),
                                 train(TrainSpec.Precision.FP32, 0),
@@ -168,7 +168,7 @@ class MemoryPlanTest {
     @ParameterizedTest
     @CsvSource({"8, 4, 4", "4000, 4, 3", "20000, 4, 1"})
     void groupsAreGeneratedTogetherWithinABound(int completions, int prompts, int expectedGroups) {
-        assertThat(RolloutRule.groups(
+        assertThat(RolloutRule.groupsPerBatch(
                         table.spec(),
                         train(TrainSpec.Precision.FP32, 0),
                         grpo(completions, 16).grpo(),
@@ -182,7 +182,7 @@ class MemoryPlanTest {
     void aGpuGeneratesAWholeMicroBatchIfItsLogitsFit(int completions, int prompts, int expectedGroups) {
         TrainSpec onGpu = train(TrainSpec.Precision.BF16_MIXED, 0, TrainSpec.Device.CUDA);
 
-        assertThat(RolloutRule.groups(table.spec(), onGpu, grpo(completions, 16).grpo(), prompts))
+        assertThat(RolloutRule.groupsPerBatch(table.spec(), onGpu, grpo(completions, 16).grpo(), prompts))
                 .isEqualTo(expectedGroups);
     }
 

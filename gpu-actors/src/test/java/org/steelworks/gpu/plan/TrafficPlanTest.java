@@ -37,15 +37,15 @@ class TrafficPlanTest {
         "12, 3, 12, 1, 2"
     })
     void shouldScaleTrafficWithMachinesAndNotWorkers(int leaves, int machines, int workers, int replicas, int times) {
-        assertThat(plan(leaves, machines, workers, replicas).all()).isEqualTo(2L * times * table.elements() * 4);
+        assertThat(plan(leaves, machines, workers, replicas).totalBytes()).isEqualTo(2L * times * table.elements() * 4);
     }
 
     @Test
     void bf16SumsHalveGradientsButNotWeights() {
         TrainSpec train = train(8).withReduceDtype(TrainSpec.ReduceDtype.BF16);
 
-        assertThat(TrafficPlan.of(table, train, Machines.even(2, 2), 2).all()).isEqualTo(table.elements() * (2 + 2));
-        assertThat(TrafficPlan.of(table, train, Machines.even(2, 2), 1).all()).isEqualTo(table.elements() * (2 + 4));
+        assertThat(TrafficPlan.of(table, train, Machines.even(2, 2), 2).totalBytes()).isEqualTo(table.elements() * (2 + 2));
+        assertThat(TrafficPlan.of(table, train, Machines.even(2, 2), 1).totalBytes()).isEqualTo(table.elements() * (2 + 4));
     }
 
     @Test

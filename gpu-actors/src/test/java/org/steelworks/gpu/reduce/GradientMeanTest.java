@@ -14,7 +14,7 @@ import org.steelworks.core.tensor.DType;
 
 class GradientMeanTest {
     /** Two full parts and a short one of odd length. */
-    private static final int N = 2 * GradientMean.PART + 1_003;
+    private static final int N = 2 * GradientMean.PART_ELEMENTS + 1_003;
 
     private final SplittableRandom random = new SplittableRandom(5);
 
@@ -89,7 +89,7 @@ class GradientMeanTest {
         assertThat(added).isEqualTo(whole);
 
         ByteBuffer right = copy(y);
-        int cut = GradientMean.PART;
+        int cut = GradientMean.PART_ELEMENTS;
         double first = mean.meanInto(piece(right, 0, cut), piece(x, 0, cut), piece(right, 0, cut), 0);
         assertThat(mean.meanInto(piece(right, cut, N), piece(x, cut, N), piece(right, cut, N), first))
                 .isEqualTo(squares);

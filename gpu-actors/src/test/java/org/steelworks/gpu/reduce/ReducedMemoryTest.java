@@ -41,7 +41,7 @@ class ReducedMemoryTest {
 
         assertThat(reduced.bytes(B).getFloat(0)).isEqualTo(2);
         assertThat(roots.local(B, ROOT).getFloat(0)).isEqualTo(2);
-        assertThat(reduced.intact(B)).isTrue();
+        assertThat(reduced.isValid(B)).isTrue();
     }
 
     @Test
@@ -50,7 +50,7 @@ class ReducedMemoryTest {
         reduced.reductionBuffer(B).putFloat(0, 2);
         ReadableSource.Sent sent = source.send(reduced.bytes(B));
 
-        reduced.drop();
+        reduced.releaseAll();
         roots.dropLocal();
         roots.putLocal(ROOT, roots.newGradient(table));
         roots.local(B, ROOT).putFloat(0, 3);
@@ -71,7 +71,7 @@ class ReducedMemoryTest {
 
         reduced.enterGeneration(new BitSet());
         assertThat(reduced.bytes(B).getFloat(0)).isEqualTo(2);
-        reduced.drop();
+        reduced.releaseAll();
         reduced.reductionBuffer(B).putFloat(0, 4);
 
         assertThat(reduced.bytes(B).getFloat(0)).isEqualTo(4);
@@ -133,12 +133,12 @@ class ReducedMemoryTest {
 
         assertThat(reduced.attachRemote(B, sent)).isTrue();
         assertThat(reduced.bytes(B).getFloat(0)).isEqualTo(5);
-        assertThat(reduced.intact(B)).isTrue();
+        assertThat(reduced.isValid(B)).isTrue();
         assertThat(sent.open).isOne();
         source.invalidate(remote);
-        assertThat(reduced.intact(B)).isFalse();
+        assertThat(reduced.isValid(B)).isFalse();
 
-        reduced.drop();
+        reduced.releaseAll();
         assertThat(sent.open).isZero();
         assertThat(reduced.bytes(B).getFloat(0)).isEqualTo(1);
     }

@@ -63,7 +63,7 @@ class CudaValuesSystemTest {
         OnDevice.run(cpu -> {
             try (KernelLibrary gpu =
                     new EditedKernels().replace(kernel, right, wrong).open(Placement.CUDA)) {
-                assertThatThrownBy(() -> SelfTest.require(cpu, gpu, qwen2), "%s", fault)
+                assertThatThrownBy(() -> SelfTest.requirePass(cpu, gpu, qwen2), "%s", fault)
                         .hasMessageFindingMatch(message);
             }
         });

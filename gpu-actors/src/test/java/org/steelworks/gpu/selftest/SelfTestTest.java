@@ -31,7 +31,7 @@ class SelfTestTest {
 
                 assertThat(verdict.failure()).isEmpty();
                 assertThat(verdict.difference()).isZero();
-                assertThat(SelfTest.require(cpu, device, STEEL)).isEqualTo(verdict.digest());
+                assertThat(SelfTest.requirePass(cpu, device, STEEL)).isEqualTo(verdict.digest());
                 assertThat(device.memory().openTensors()).isEqualTo(open);
             }
         });
@@ -79,7 +79,7 @@ class SelfTestTest {
         OnDevice.run(cpu -> {
             try (KernelLibrary device =
                     new EditedKernels().replace(kernel, text, wrong).open()) {
-                assertThatThrownBy(() -> SelfTest.require(cpu, device, STEEL))
+                assertThatThrownBy(() -> SelfTest.requirePass(cpu, device, STEEL))
                         .isInstanceOf(DeviceMissingException.class)
                         .hasMessageContainingAll("failed its self-test", message, "steel doctor --gpu");
             }

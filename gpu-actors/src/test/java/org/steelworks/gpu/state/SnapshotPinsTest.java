@@ -19,20 +19,20 @@ import org.steelworks.gpu.fixture.TinyModels;
 class SnapshotPinsTest {
     private final RunMemory memory = new RunMemory(TinyModels.table("raw_raw_gqa2"), TrainSpec.Precision.FP32);
     private final SnapshotPins pins = new SnapshotPins(memory, 0.01);
-    private final int[] all = memory.buckets().buckets().stream()
+    private final int[] allBuckets = memory.buckets().buckets().stream()
             .mapToInt(bucket -> bucket.ordinal())
             .toArray();
 
     private void set(float value) {
-        for (int bucket : all) {
+        for (int bucket : allBuckets) {
             memory.weight(bucket).putFloat(0, value);
         }
     }
 
     private List<Float> written() throws IOException {
         List<Float> first = new ArrayList<>();
-        for (int bucket : all) {
-            pins.lend(memory.buckets().bucket(bucket), (weights, moment, square) -> first.add(weights.getFloat(0)));
+        for (int bucket : allBuckets) {
+            pins.withBucket(memory.buckets().bucket(bucket), (weights, moment, square) -> first.add(weights.getFloat(0)));
         }
         return first;
     }
@@ -42,10 +42,10 @@ class SnapshotPinsTest {
     void aDiskThatHangsHoldsUpAnUpdateUntilItsSnapshotIsAbandoned() throws Exception {
         CountDownLatch writing = new CountDownLatch(1);
         CountDownLatch hangs = new CountDownLatch(1);
-        pins.pin(all);
+        pins.pin(allBuckets);
         CompletableFuture<Void> disk = CompletableFuture.runAsync(() -> {
             try {
-                pins.lend(memory.buckets().bucket(0), (weights, moment, square) -> {
+                pins.withBucket(memory.buckets().bucket(0), (weights, moment, square) -> {
                     writing.countDown();
                     await(hangs);
                 });
@@ -64,24 +64,24 @@ class SnapshotPinsTest {
         pins.beforeUpdate(0);
 
         abandoner.get(20, TimeUnit.SECONDS);
-        assertThat(pins.waits()).isPositive();
-        assertThatThrownBy(() -> pins.pin(all)).hasMessageContaining("still being written");
+        assertThat(pins.waitCount()).isPositive();
+        assertThatThrownBy(() -> pins.pin(allBuckets)).hasMessageContaining("still being written");
         hangs.countDown();
         assertThatThrownBy(disk::join).hasMessageContaining("changed before its snapshot was written");
         pins.release();
         set(7);
-        pins.pin(all);
-        assertThat(written()).containsOnly(7f).hasSize(all.length);
+        pins.pin(allBuckets);
+        assertThat(written()).containsOnly(7f).hasSize(allBuckets.length);
     }
 
     @Test
     void shouldCopyABucketBeforeItIsOverwritten() throws Exception {
         set(1);
-        pins.pin(all);
+        pins.pin(allBuckets);
         pins.beforeUpdate(0);
         memory.weight(0).putFloat(0, 2);
 
-        assertThat(written()).containsOnly(1f).hasSize(all.length);
+        assertThat(written()).containsOnly(1f).hasSize(allBuckets.length);
     }
 
     private static void await(CountDownLatch latch) throws IOException {

@@ -111,7 +111,7 @@ class FlatVectorsTest {
         int matrices = table.vector(1, VectorKind.MATMUL).ordinal();
         wide.bytes(matrices).putFloat(4, 1.004f);
 
-        FlatVectors narrow = wide.narrowed();
+        FlatVectors narrow = wide.withBf16Matrices();
 
         assertThat(narrow.bytes(matrices).remaining())
                 .isEqualTo(wide.bytes(matrices).remaining() / 2);

@@ -18,7 +18,7 @@ class PlacementTest {
         float[][] result = new float[1][];
         OnDevice.run(placement, library -> {
             host.asFloatBuffer().put(new float[] {1, 2, 3});
-            try (DeviceTensor input = library.input(host, DType.F32, 3)) {
+            try (DeviceTensor input = library.toDevice(host, DType.F32, 3)) {
                 host.asFloatBuffer().put(new float[] {4, 5, 6});
                 result[0] = HostCopy.floats(library, input);
             }

@@ -188,7 +188,7 @@ class ApartDeviceTest {
                 ? TinyModels.tied(GoldenFiles.spec("raw_raw_gqa2"))
                 : GoldenFiles.spec(variant.replace(LORA, ""));
         if (variant.endsWith(LORA)) {
-            model = model.withLora(LoraSpec.onAll(model, 3, 6));
+            model = model.withLora(LoraSpec.allLinear(model, 3, 6));
         }
         TrainSpec train = new TrainSpec(
                 STEPS,

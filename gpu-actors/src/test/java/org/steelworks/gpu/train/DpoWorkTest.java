@@ -48,7 +48,7 @@ class DpoWorkTest {
         return IntStream.range(row * length, (row + 1) * length)
                 .map(i -> mask[i] == 0
                         ? MarkedToken.padding((int) ids[i])
-                        : labels[i] < 0 ? MarkedToken.read((int) ids[i]) : MarkedToken.target((int) ids[i]))
+                        : labels[i] < 0 ? MarkedToken.context((int) ids[i]) : MarkedToken.target((int) ids[i]))
                 .toArray();
     }
 
@@ -58,7 +58,7 @@ class DpoWorkTest {
                 .mapToObj(pair -> {
                     int[] sample = PairSample.of(row(pair), row(pair + PAIRS));
                     if (storedReference) {
-                        PairSample.setReference(sample, reference[pair], reference[pair + PAIRS]);
+                        PairSample.setReferenceLogprobs(sample, reference[pair], reference[pair + PAIRS]);
                     }
                     return sample;
                 })
@@ -90,7 +90,7 @@ class DpoWorkTest {
                     DeviceVectors policy = decoder.bind(
                             FlatVectors.of(gradient.table(), GoldenFiles.tensors("tuning/policy.safetensors")));
                     DeviceVectors initial = decoder.bind(TinyModels.weights("raw_raw"));
-                    DeviceVectors sums = decoder.mirror(gradient)) {
+                    DeviceVectors sums = decoder.bindWithoutLoading(gradient)) {
                 DpoWork computedReference = new DpoWork(decoder, setup(), () -> initial);
                 DpoWork storedReference = new DpoWork(decoder, setup(), null);
 
@@ -128,9 +128,9 @@ class DpoWorkTest {
                         .flatMap(pair -> {
                             int[] sample = PairSample.of(row(pair), row(pair + PAIRS));
                             MicroBatch rows = MicroBatch.ofRows(PairSample.rows(sample, 1), 2)
-                                    .inGroups(2);
+                                    .withGroupSize(2);
                             TokenObjective.TokenScores scores = decoder.tokenScores(rows, initial, () -> false);
-                            PairSample.setReference(sample, (float) scores.sum(0), (float) scores.sum(1));
+                            PairSample.setReferenceLogprobs(sample, (float) scores.sum(0), (float) scores.sum(1));
                             return Arrays.stream(sample);
                         })
                         .toArray();
@@ -145,7 +145,7 @@ class DpoWorkTest {
                                 () -> false);
 
                 assertThat(loss.sum()).isEqualTo(PAIRS * Math.log(2));
-                assertThat(loss.figures()[DpoLoss.Metric.REWARD_CHOSEN.ordinal()])
+                assertThat(loss.metricSums()[DpoLoss.Metric.REWARD_CHOSEN.ordinal()])
                         .isZero();
             }
         });

@@ -36,7 +36,7 @@ class GrpoWorkTest {
     /** Only the answers to a prompt of five tokens differ in their rewards. */
     private static final class Judge implements RewardFunction {
         @Override
-        public List<Judged> judge(int[] prompt, String row, List<Answer> answers, Runnable working) {
+        public List<Judged> score(int[] prompt, String row, List<Answer> answers, Runnable working) {
             return IntStream.range(0, answers.size())
                     .mapToObj(i -> new Judged("", prompt.length == 5 ? i : 1, Verdict.RIGHT))
                     .toList();
@@ -79,7 +79,7 @@ class GrpoWorkTest {
                 new ObjectiveSpec.Grpo(4, 20, 6, 1, 1, 0.2, 0, entropy, true, mean, "gsm8k", List.of(), false, false);
         ObjectiveSpec objective = new ObjectiveSpec(LENGTH, grpo);
         RunSetup setup = new RunSetup(plain.run(), plain.model(), plain.train(), 26, "", "", 1, 0, objective)
-                .with(Arithmetic.V2);
+                .withArithmetic(Arithmetic.V2);
         int[] samples = IntStream.of(9, 5, 1)
                 .flatMap(length -> Arrays.stream(
                         PromptSample.of(IntStream.range(100, 100 + length).toArray(), "{}", LENGTH)))
@@ -90,7 +90,7 @@ class GrpoWorkTest {
         List<Integer> sections = new ArrayList<>();
         try (SteelDecoder decoder = new SteelDecoder(library, table, TrainSpec.Precision.FP32, Arithmetic.V2);
                 DeviceVectors weights = decoder.bind(FlatVectors.initial(table, 5));
-                DeviceVectors sums = decoder.mirror(gradient);
+                DeviceVectors sums = decoder.bindWithoutLoading(gradient);
                 Rollouts rollouts = new Rollouts(decoder, setup, 1)) {
             MicroBatchLoss loss = new GrpoWork(decoder, setup, rollouts, new Judge(), null, AnswerListener.NONE)
                     .run(
@@ -101,7 +101,7 @@ class GrpoWorkTest {
                             sections::add,
                             () -> false);
             return new Result(
-                    loss.targets(), loss.figures()[GrpoLoss.Metric.TOKENS.ordinal()], sections, values(gradient));
+                    loss.targetCount(), loss.metricSums()[GrpoLoss.Metric.TOKENS.ordinal()], sections, values(gradient));
         }
     }
 

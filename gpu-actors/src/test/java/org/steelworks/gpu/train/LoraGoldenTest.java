@@ -90,7 +90,7 @@ class LoraGoldenTest {
     void shouldPassGradientsThroughFrozenMixtures(String variant) {
         ModelSpec model = GoldenFiles.spec(variant);
         FlatVectors base = TinyModels.weights(variant);
-        FlatVectors adapter = FlatVectors.initial(ParameterTable.of(model.withLora(LoraSpec.onAll(model, 1, 2))), 1);
+        FlatVectors adapter = FlatVectors.initial(ParameterTable.of(model.withLora(LoraSpec.allLinear(model, 1, 2))), 1);
         MicroBatch batch =
                 MicroBatch.ofBlocks(IntStream.range(0, 26).map(i -> i * i % 97).toArray(), 2, 12);
         OnDevice.run(library -> {
@@ -98,15 +98,15 @@ class LoraGoldenTest {
                     .getValue();
             FlatVectors lowRank = gradient(library, base, adapter, batch, TrainSpec.Precision.FP32, 0)
                     .getValue();
-            for (String name : LoraSpec.ATTENTION) {
+            for (String name : LoraSpec.ATTENTION_MODULES) {
                 String module = LoraSpec.module(0, name);
-                float[] a = values(adapter, module + LoraAdapter.A);
+                float[] a = values(adapter, module + LoraAdapter.A_SUFFIX);
                 float[] g = values(full, module + ".weight");
                 float[] expected = new float[g.length / a.length];
                 for (int i = 0; i < g.length; i++) {
                     expected[i / a.length] += 2 * g[i] * a[i % a.length];
                 }
-                assertThat(difference(values(lowRank, module + LoraAdapter.B), expected))
+                assertThat(difference(values(lowRank, module + LoraAdapter.B_SUFFIX), expected))
                         .as(module)
                         .isLessThan(1e-4);
             }
@@ -125,8 +125,8 @@ class LoraGoldenTest {
         try (SteelDecoder decoder = new SteelDecoder(library, gradient.table(), precision);
                 DeviceVectors frozen = decoder.bind(base);
                 DeviceVectors weights = decoder.bind(adapter == null ? base : adapter);
-                DeviceVectors sums = decoder.mirror(gradient)) {
-            weights.adapt(frozen);
+                DeviceVectors sums = decoder.bindWithoutLoading(gradient)) {
+            weights.attachToBase(frozen);
             MicroBatchLoss loss = decoder.forwardBackward(
                     batch,
                     weights,
@@ -210,12 +210,12 @@ class LoraGoldenTest {
                     (parameter, first, out) -> {
                         FloatBuffer range = out.asFloatBuffer();
                         frozen.read(parameter, first, out);
-                        values.addTo(parameter, first, range);
+                        values.mergeInto(parameter, first, range);
                     },
                     PackedAdapter.NONE);
             int[] tokens = IntStream.range(0, ids.length)
                     .map(i -> i % LENGTH == 0
-                            ? MarkedToken.withExampleStart(MarkedToken.read(ids[i]))
+                            ? MarkedToken.withExampleStart(MarkedToken.context(ids[i]))
                             : MarkedToken.target(ids[i]))
                     .toArray();
             Map.Entry<Double, FlatVectors> plain =
@@ -237,7 +237,7 @@ class LoraGoldenTest {
                     DeviceVectors frozen = decoder.bind(base);
                     DeviceVectors weights = decoder.bind(adapter);
                     KvCache cache = decoder.cache(LENGTH)) {
-                weights.adapt(frozen);
+                weights.attachToBase(frozen);
                 ByteBuffer logits = AlignedBuffers.allocate(DType.F32, (long) ids.length * vocabulary);
                 long[] longs = Arrays.stream(ids).asLongStream().toArray();
                 decoder.logits(MicroBatch.of(longs, longs, ROWS), weights, logits, () -> false);
@@ -256,9 +256,9 @@ class LoraGoldenTest {
             packed.fill(source);
             try (VectorModel model = new VectorModel(packed, packedAdapter, 2)) {
                 PagedCache cache = new PagedCache(table.spec());
-                model.read(List.of(new VectorModel.Part(cache, Arrays.copyOf(ids, 7))), () -> false);
+                model.forward(List.of(new VectorModel.Part(cache, Arrays.copyOf(ids, 7))), () -> false);
                 model.logits(0, 7, (logits, row) -> checkLogits(label, logits, row));
-                model.read(List.of(new VectorModel.Part(cache, new int[] {ids[7]})), () -> false);
+                model.forward(List.of(new VectorModel.Part(cache, new int[] {ids[7]})), () -> false);
                 model.logits(0, 1, (logits, row) -> checkLogits(label, logits, 7));
             }
         }
@@ -297,7 +297,7 @@ class LoraGoldenTest {
 
         void checkTrajectory(KernelLibrary library) throws IOException, InterruptedException {
             for (Parameter parameter : table.parameters()) {
-                if (parameter.name().endsWith(LoraAdapter.B)) {
+                if (parameter.name().endsWith(LoraAdapter.B_SUFFIX)) {
                     adapter.bytes(parameter).asFloatBuffer().put(new float[(int) parameter.length()]);
                 }
             }

@@ -99,7 +99,7 @@ class PartialSumsTest {
             RootMemory roots = new RootMemory(buckets, dtype, BufferSource.PRIVATE);
             SumTransfer transfer = new SumTransfer(library, table, dtype, BufferSource.PRIVATE);
             try (SteelDecoder decoder = new SteelDecoder(library, table, TrainSpec.Precision.FP32);
-                    DeviceVectors weights = decoder.mirror(FlatVectors.initial(table, 1));
+                    DeviceVectors weights = decoder.bindWithoutLoading(FlatVectors.initial(table, 1));
                     LeafComputation computation = new LeafComputation(
                             new GradientPool(decoder, roots, transfer, count -> count > maxDeviceLeaves),
                             weights,

@@ -50,7 +50,7 @@ class RolloutsTest {
                 4, 20, NEW_TOKENS, 1, 1, 0.2, 0, 0, true, ObjectiveSpec.Mean.TOKEN, "gsm8k", List.of(), false, false);
         RunSetup setup = new RunSetup(
                         plain.run(), plain.model(), plain.train(), 26, "", "", 1, 0, new ObjectiveSpec(40, grpo))
-                .with(arithmetic);
+                .withArithmetic(arithmetic);
         List<Rollouts.Group> groups = IntStream.of(1, 20, 7)
                 .mapToObj(length -> new Rollouts.Group(
                         IntStream.range(100, 100 + length).toArray(),

@@ -145,7 +145,7 @@ class SameResultsTest {
     private static List<ByteBuffer> fineTune(
             KernelLibrary library, ParameterTable table, TrainSpec.Precision precision, Arithmetic arithmetic) {
         int[] tokens = IntStream.range(0, 32)
-                .map(i -> i % 11 == 0 ? MarkedToken.withExampleStart(MarkedToken.read(i)) : MarkedToken.target(7 * i))
+                .map(i -> i % 11 == 0 ? MarkedToken.withExampleStart(MarkedToken.context(i)) : MarkedToken.target(7 * i))
                 .toArray();
         TokenObjective objective = new TokenObjective() {
             @Override
@@ -162,7 +162,7 @@ class SameResultsTest {
         ByteBuffer logits = AlignedBuffers.allocate(DType.F32, 2L * table.spec().vocabSize());
         try (SteelDecoder decoder = new SteelDecoder(library, table, precision, arithmetic);
                 DeviceVectors weights = decoder.bind(FlatVectors.initial(table, 3));
-                DeviceVectors sums = decoder.mirror(gradient);
+                DeviceVectors sums = decoder.bindWithoutLoading(gradient);
                 KvCache first = decoder.cache(8);
                 KvCache second = decoder.cache(8)) {
             decoder.forwardBackward(
@@ -174,10 +174,10 @@ class SameResultsTest {
                     SectionListener.NONE,
                     () -> false);
             int[] pair = IntStream.range(0, 32)
-                    .map(i -> i % 16 < 6 ? MarkedToken.read(i % 16) : MarkedToken.target(i))
+                    .map(i -> i % 16 < 6 ? MarkedToken.context(i % 16) : MarkedToken.target(i))
                     .toArray();
             decoder.forwardBackward(
-                    MicroBatch.ofRows(pair, 2).inGroups(2),
+                    MicroBatch.ofRows(pair, 2).withGroupSize(2),
                     weights,
                     objective,
                     new GradientTarget(sums, true, 1),

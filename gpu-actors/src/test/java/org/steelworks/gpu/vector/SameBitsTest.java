@@ -83,7 +83,7 @@ class SameBitsTest {
             PagedCache cache = new PagedCache(SPEC);
             for (int from = 0; from < TOKENS; from += rows) {
                 int[] part = Arrays.copyOfRange(ids, from, Math.min(TOKENS, from + rows));
-                model.read(List.of(new VectorModel.Part(cache, part)), () -> false);
+                model.forward(List.of(new VectorModel.Part(cache, part)), () -> false);
                 model.logits(0, part.length, (logits, row) -> all.add(logits));
             }
         }
@@ -155,9 +155,9 @@ class SameBitsTest {
     void int8RoundsEachWeightToTheNearestStepOfItsRow() throws IOException {
         PackedMatrix exact = weights(WeightFormat.FP32).matrix("lm_head.weight");
         PackedMatrix rounded = weights(WeightFormat.INT8).matrix("lm_head.weight");
-        float[] expected = new float[exact.inputs];
-        float[] actual = new float[exact.inputs];
-        for (int output = 0; output < exact.outputs; output++) {
+        float[] expected = new float[exact.inFeatures];
+        float[] actual = new float[exact.inFeatures];
+        for (int output = 0; output < exact.outFeatures; output++) {
             exact.row(output, expected, 0);
             rounded.row(output, actual, 0);
             double step = IntStream.range(0, expected.length)

@@ -28,7 +28,7 @@ class LinkWatchTest {
     }
 
     private String refusal() {
-        return links.refusal().english();
+        return links.checkTimeout().english();
     }
 
     @Test

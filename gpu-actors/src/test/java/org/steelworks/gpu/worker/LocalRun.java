@@ -193,7 +193,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
     /** Drives the coordinator until {@code step} is recorded, or the run has ended. */
     void runUntil(long step) throws InterruptedException {
         long deadlineNs = System.nanoTime() + Duration.ofMinutes(2).toNanos();
-        while (!ended && decisions.size() < step && machine.doubt() == null) {
+        while (!ended && decisions.size() < step && machine.pendingRollback() == null) {
             Runnable input = inputs.poll(10, TimeUnit.MILLISECONDS);
             if (input != null) {
                 input.run();
@@ -208,7 +208,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
 
     /** The reason why the run's state is suspect, or empty. Such a run is not driven any further. */
     String doubt() {
-        return machine.doubt() == null ? "" : machine.doubt().reason().english();
+        return machine.pendingRollback() == null ? "" : machine.pendingRollback().reason().english();
     }
 
     void runToEnd() throws InterruptedException {
@@ -261,7 +261,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
     }
 
     @Override
-    public void plan(Member member, GenerationPlan plan) {
+    public void sendPlan(Member member, GenerationPlan plan) {
         List<Endpoint> memberEndpoints =
                 plan.generation().members().stream().map(endpoints::get).toList();
         send(member, new WorkerProtocol.Enter(setup.run(), plan, memberEndpoints, feed.endpoint()));
@@ -326,7 +326,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
     }
 
     @Override
-    public void placeData(DataPlace place) {
+    public void persistDataChangePoint(DataPlace place) {
         throw new IllegalStateException("nobody changes data here");
     }
 
@@ -342,7 +342,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
     }
 
     @Override
-    public void event(RunNotice notice) {
+    public void publishEvent(RunNotice notice) {
         events.add(notice.type() + " " + notice.reason());
     }
 
@@ -404,7 +404,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
         public SnapshotSink sink(RunSetup runSetup, String member) {
             return (step, buckets, lender) -> {
                 for (Bucket bucket : buckets) {
-                    lender.lend(bucket, (weights, moment, square) -> {
+                    lender.withBucket(bucket, (weights, moment, square) -> {
                         ByteBuffer all = ByteBuffer.allocate(3 * weights.remaining());
                         all.put(weights).put(moment).put(square);
                         inputs.add(() -> saved.put(bucket.ordinal(), all.array()));

@@ -36,7 +36,7 @@ class SnapshotWriterTest {
             (step, all, lender) -> {
                 for (Bucket bucket : all) {
                     mayWrite.acquireUninterruptibly();
-                    lender.lend(bucket, (weights, moment, square) -> {});
+                    lender.withBucket(bucket, (weights, moment, square) -> {});
                     wrote.release();
                 }
                 return new SnapshotSink.Part("part", 0, List.of());
@@ -84,7 +84,7 @@ class SnapshotWriterTest {
 
     @Test
     @Faults(49)
-    void aStalledWriteFailsOnceAndTheNextOneWaitsForNothing() throws Exception {
+    void shouldFailAStalledWriteOnceAndRejectTheNextImmediately() throws Exception {
         begin(1);
         advance(30);
         begin(2);

@@ -44,14 +44,14 @@ final class TestSamples {
     /** The prompt, then an answer from {@code offset} tokens further on. */
     private static int[] row(int[] ids, int offset, int length) {
         return IntStream.range(0, length)
-                .map(i -> i < PROMPT ? MarkedToken.read(ids[i]) : MarkedToken.target(ids[offset + i]))
+                .map(i -> i < PROMPT ? MarkedToken.context(ids[i]) : MarkedToken.target(ids[offset + i]))
                 .toArray();
     }
 
     /** Rewards each odd token. */
     static final class OddTokens implements RewardFunction {
         @Override
-        public List<Judged> judge(int[] prompt, String row, List<Answer> answers, Runnable working) {
+        public List<Judged> score(int[] prompt, String row, List<Answer> answers, Runnable working) {
             return answers.stream()
                     .map(answer -> new Judged(
                             "", Arrays.stream(answer.ids()).map(id -> id % 2).sum(), Verdict.WRONG))

@@ -34,17 +34,17 @@ class WeightGateTest {
     @Test
     void opensOneSectionWhileAnotherIsAwaited() throws Exception {
         CompletableFuture<Void> passed = waitFor(0);
-        gate.arrived(layer + 1);
+        gate.markArrived(layer + 1);
         assertThat(passed).isNotDone();
-        gate.arrived(embedding);
+        gate.markArrived(embedding);
         passed.get(30, TimeUnit.SECONDS);
         assertThat(waitFor(1)).isNotDone();
     }
 
     @Test
     void shouldOpenImmediatelyIfNothingIsAwaited() throws Exception {
-        gate.arrived(embedding);
-        gate.arrived(layer);
+        gate.markArrived(embedding);
+        gate.markArrived(layer);
         for (int section = 0; section < sections.size(); section++) {
             waitFor(section).get(30, TimeUnit.SECONDS);
         }

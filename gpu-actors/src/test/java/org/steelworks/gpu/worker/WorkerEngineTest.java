@@ -202,7 +202,7 @@ class WorkerEngineTest {
                                         false));
                     default -> null;
                 };
-        ModelSpec model = plain.model().withLora(LoraSpec.onAll(plain.model(), 2, 4));
+        ModelSpec model = plain.model().withLora(LoraSpec.allLinear(plain.model(), 2, 4));
         return new RunSetup(plain.run(), model, train, length, "", "", 1000, 0, objective);
     }
 
@@ -227,7 +227,7 @@ class WorkerEngineTest {
     @ParameterizedTest
     @EnumSource(TrainSpec.Precision.class)
     @Faults(58)
-    void shouldNoticeABitThatOneMemberHasOtherwise(TrainSpec.Precision precision) throws Exception {
+    void shouldDetectAFlippedBitInOneMember(TrainSpec.Precision precision) throws Exception {
         RunSetup setup = setup(FeedForwardKind.RAW, MlpKind.RAW, precision, TrainSpec.Loss.Normalize.MICRO_BATCH);
         try (LocalRun run = new LocalRun(setup, 2, 2, true, 1)) {
             run.runToEnd();

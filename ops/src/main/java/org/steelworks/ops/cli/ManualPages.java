@@ -65,7 +65,7 @@ final class ManualPages implements Callable<Integer> {
             page.append(".PP\n").append(line(paragraph)).append('\n');
         }
         options(command, page);
-        commands(command, page);
+        appendCommands(command, page);
         String[] footer = commandSpec.usageMessage().footer();
         if (footer.length > 0) {
             page.append(".SH NOTES\n");
@@ -87,20 +87,20 @@ final class ManualPages implements Callable<Integer> {
             return;
         }
         page.append(".SH OPTIONS\n");
-        parameters.forEach(parameter -> entry(parameter.paramLabel(), parameter, page));
+        parameters.forEach(parameter -> appendOption(parameter.paramLabel(), parameter, page));
         for (OptionSpec option : options) {
             String label = option.arity().max() == 0 ? "" : " " + option.paramLabel();
-            entry(String.join(", ", option.names()) + label, option, page);
+            appendOption(String.join(", ", option.names()) + label, option, page);
         }
     }
 
-    private static void entry(String title, ArgSpec argument, StringBuilder page) {
+    private static void appendOption(String title, ArgSpec argument, StringBuilder page) {
         page.append(".TP\n.B ").append(escaped(title)).append('\n');
         page.append(escaped(plain(Ansi.OFF.string(String.join(" ", argument.description())))))
                 .append('\n');
     }
 
-    private static void commands(CommandLine command, StringBuilder page) {
+    private static void appendCommands(CommandLine command, StringBuilder page) {
         List<CommandLine> shown = command.getSubcommands().values().stream()
                 .filter(sub -> !sub.getCommandSpec().usageMessage().hidden())
                 .toList();

@@ -57,11 +57,11 @@ public final class SteelMain implements Runnable, Invocation {
     private boolean quiet;
 
     /** The preprocessing runtime, which starts in the background during option parsing. Null if not started early. */
-    private final LocalPrepare cleaning;
+    private final LocalPrepare preprocessingRuntime;
 
-    private SteelMain(Streams streams, LocalPrepare cleaning) {
+    private SteelMain(Streams streams, LocalPrepare preprocessingRuntime) {
         this.streams = streams;
-        this.cleaning = cleaning;
+        this.preprocessingRuntime = preprocessingRuntime;
     }
 
     public static void main(String[] arguments) {
@@ -74,8 +74,8 @@ public final class SteelMain implements Runnable, Invocation {
         // must be set before the first logger is created
         System.setProperty("steel.log.frames", debug ? "full" : "0");
         System.setProperty("steel.log.throwables", Boolean.toString(debug));
-        LocalPrepare cleaning = Subcommands.runsPreprocessing(arguments) ? LocalPrepare.start() : null;
-        System.exit(execute(new SteelMain(Streams.ofProcess(), cleaning), arguments));
+        LocalPrepare preprocessingRuntime = Subcommands.runsPreprocessing(arguments) ? LocalPrepare.start() : null;
+        System.exit(execute(new SteelMain(Streams.ofProcess(), preprocessingRuntime), arguments));
     }
 
     static int execute(Streams streams, String... arguments) {
@@ -84,28 +84,28 @@ public final class SteelMain implements Runnable, Invocation {
 
     private static int execute(SteelMain main, String... arguments) {
         Streams streams = main.streams;
-        CommandLine line = new CommandLine(main);
-        Subcommands.addTo(line, arguments);
-        line.setOut(streams.out()).setErr(streams.err());
-        line.setCaseInsensitiveEnumValuesAllowed(true);
-        line.registerConverter(Path.class, S3Arguments::localPath);
-        line.setUsageHelpAutoWidth(true);
-        line.setExecutionStrategy(HubArguments::execute);
-        line.setExecutionExceptionHandler((failure, command, parsed) -> report(failure, command));
-        line.setParameterExceptionHandler(SteelMain::reportUsage);
-        line.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, CommandGroups::render);
-        int exitCode = executeReportingErrors(line, arguments);
+        CommandLine commandLine = new CommandLine(main);
+        Subcommands.addTo(commandLine, arguments);
+        commandLine.setOut(streams.out()).setErr(streams.err());
+        commandLine.setCaseInsensitiveEnumValuesAllowed(true);
+        commandLine.registerConverter(Path.class, S3Arguments::localPath);
+        commandLine.setUsageHelpAutoWidth(true);
+        commandLine.setExecutionStrategy(HubArguments::execute);
+        commandLine.setExecutionExceptionHandler((failure, command, parsed) -> report(failure, command));
+        commandLine.setParameterExceptionHandler(SteelMain::reportUsage);
+        commandLine.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, CommandGroups::render);
+        int exitCode = executeReportingErrors(commandLine, arguments);
         streams.out().flush();
         streams.err().flush();
         return exitCode;
     }
 
     /** Runs the command and reports errors such as OutOfMemoryError, which picocli does not pass to its handlers. */
-    private static int executeReportingErrors(CommandLine line, String... arguments) {
+    private static int executeReportingErrors(CommandLine commandLine, String... arguments) {
         try {
-            return line.execute(arguments);
+            return commandLine.execute(arguments);
         } catch (OutOfMemoryError | LinkageError e) {
-            return report(e, line);
+            return report(e, commandLine);
         }
     }
 
@@ -121,7 +121,7 @@ public final class SteelMain implements Runnable, Invocation {
 
     @Override
     public LocalPrepare preprocessing() {
-        return (cleaning == null ? LocalPrepare.start() : cleaning).awaitLoggers();
+        return (preprocessingRuntime == null ? LocalPrepare.start() : preprocessingRuntime).awaitLoggers();
     }
 
     private static SteelMain main(CommandSpec spec) {

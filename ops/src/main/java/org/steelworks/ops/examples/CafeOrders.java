@@ -91,19 +91,19 @@ public final class CafeOrders {
             out.write("order,json\n");
             for (int i = 0; i < ORDERS; i++) {
                 Order order = orders.next();
-                out.write(cell(orders.text(order)) + "," + cell(order.json()) + "\n");
+                out.write(csvCell(orders.text(order)) + "," + csvCell(order.json()) + "\n");
             }
         }
-        orders.corrections(folder.resolve("corrections.jsonl"), CORRECTIONS);
-        orders.corrections(folder.resolve("corrections-test.jsonl"), TEST_CORRECTIONS);
+        orders.writeCorrections(folder.resolve("corrections.jsonl"), CORRECTIONS);
+        orders.writeCorrections(folder.resolve("corrections-test.jsonl"), TEST_CORRECTIONS);
     }
 
-    private void corrections(Path file, int count) throws IOException {
+    private void writeCorrections(Path file, int count) throws IOException {
         try (BufferedWriter out = Files.newBufferedWriter(file)) {
             for (int i = 0; i < count; i++) {
                 Order order = next();
                 out.write(
-                        JSON.createObjectNode().put("prompt", corrected(order)).put("answer", order.json()) + "\n");
+                        JSON.createObjectNode().put("prompt", textWithCorrection(order)).put("answer", order.json()) + "\n");
             }
         }
     }
@@ -114,8 +114,8 @@ public final class CafeOrders {
             order = new Order(
                     random.pick(NAMES),
                     random.pick(ITEMS),
-                    random.below(SIZES.size()),
-                    1 + random.below(NUMBERS.size()),
+                    random.nextInt(SIZES.size()),
+                    1 + random.nextInt(NUMBERS.size()),
                     random.chance(50));
         } while (!used.add(order));
         return order;
@@ -123,26 +123,26 @@ public final class CafeOrders {
 
     private String text(Order order) {
         String drinks = count(order) + " " + size(order) + " " + item(order);
-        String text = String.format(Locale.ROOT, random.pick(SENTENCES), drinks, place(order), order.name());
+        String text = String.format(Locale.ROOT, random.pick(SENTENCES), drinks, takeawayPhrase(order), order.name());
         return text.startsWith("hey") ? text : Character.toUpperCase(text.charAt(0)) + text.substring(1);
     }
 
     /** Generates the order's text with one wrong detail, followed by a sentence that corrects it. */
-    private String corrected(Order right) {
-        int detail = random.below(4);
+    private String textWithCorrection(Order intended) {
+        int detail = random.nextInt(4);
         Order wrong = new Order(
-                right.name(),
-                detail == 0 ? ITEMS.get(other(ITEMS.indexOf(right.item()), ITEMS.size())) : right.item(),
-                detail == 1 ? other(right.size(), SIZES.size()) : right.size(),
-                detail == 2 ? 1 + other(right.count() - 1, NUMBERS.size()) : right.count(),
-                (detail == 3) != right.toGo());
+                intended.name(),
+                detail == 0 ? ITEMS.get(otherIndex(ITEMS.indexOf(intended.item()), ITEMS.size())) : intended.item(),
+                detail == 1 ? otherIndex(intended.size(), SIZES.size()) : intended.size(),
+                detail == 2 ? 1 + otherIndex(intended.count() - 1, NUMBERS.size()) : intended.count(),
+                (detail == 3) != intended.toGo());
         String change =
-                List.of(item(right), size(right), count(right), place(right)).get(detail);
+                List.of(item(intended), size(intended), count(intended), takeawayPhrase(intended)).get(detail);
         return text(wrong) + " " + String.format(Locale.ROOT, random.pick(CHANGES), change);
     }
 
-    private int other(int index, int choices) {
-        return (index + 1 + random.below(choices - 1)) % choices;
+    private int otherIndex(int index, int choices) {
+        return (index + 1 + random.nextInt(choices - 1)) % choices;
     }
 
     private String count(Order order) {
@@ -157,11 +157,11 @@ public final class CafeOrders {
         return order.item() + (order.count() == 1 ? "" : "s");
     }
 
-    private String place(Order order) {
+    private String takeawayPhrase(Order order) {
         return random.pick(order.toGo() ? TO_GO : STAYING);
     }
 
-    private static String cell(String text) {
+    private static String csvCell(String text) {
         return '"' + text.replace("\"", "\"\"") + '"';
     }
 

@@ -34,12 +34,12 @@ public final class ChatExamples {
     /** Writes the files into an existing folder, replacing files of the same names. */
     public static void write(Path folder, long seed) throws IOException {
         ChatExamples examples = new ChatExamples(folder, seed);
-        examples.write("held-out", HELD_OUT, examples::example);
-        examples.write("pairs-held-out", HELD_OUT, examples::pair);
-        examples.write("prompts-held-out", HELD_OUT, examples::prompt);
-        examples.write("examples", EXAMPLES, examples::example);
-        examples.write("pairs", PAIRS, examples::pair);
-        examples.write("prompts", PROMPTS, examples::prompt);
+        examples.write("held-out", HELD_OUT, examples::fillSftRow);
+        examples.write("pairs-held-out", HELD_OUT, examples::fillDpoRow);
+        examples.write("prompts-held-out", HELD_OUT, examples::fillGrpoRow);
+        examples.write("examples", EXAMPLES, examples::fillSftRow);
+        examples.write("pairs", PAIRS, examples::fillDpoRow);
+        examples.write("prompts", PROMPTS, examples::fillGrpoRow);
     }
 
     private void write(String name, int count, BiConsumer<ObjectNode, ExamItem> row) throws IOException {
@@ -55,26 +55,26 @@ public final class ChatExamples {
 
     private ExamItem item(boolean holdOut) {
         ExamItem item = questionGenerator.exercise(random);
-        while (heldOut.contains(item.identity())) {
+        while (heldOut.contains(item.deduplicationKey())) {
             item = questionGenerator.exercise(random);
         }
         if (holdOut) {
-            heldOut.add(item.identity());
+            heldOut.add(item.deduplicationKey());
         }
         return item;
     }
 
-    private void example(ObjectNode row, ExamItem item) {
+    private void fillSftRow(ObjectNode row, ExamItem item) {
         row.put("instruction", item.chatPrompt()).put("output", item.chatAnswer(item.answer()));
     }
 
-    private void pair(ObjectNode row, ExamItem item) {
-        int wrong = (item.answer() + 1 + random.below(3)) % 4;
+    private void fillDpoRow(ObjectNode row, ExamItem item) {
+        int wrong = (item.answer() + 1 + random.nextInt(3)) % 4;
         row.put("prompt", item.chatPrompt());
         row.put("chosen", item.chatAnswer(item.answer())).put("rejected", item.chatAnswer(wrong));
     }
 
-    private void prompt(ObjectNode row, ExamItem item) {
+    private void fillGrpoRow(ObjectNode row, ExamItem item) {
         row.put("prompt", item.chatPrompt()).put("answer", item.letter());
     }
 }

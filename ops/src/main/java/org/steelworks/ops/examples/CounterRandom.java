@@ -18,36 +18,36 @@ final class CounterRandom {
     private long counter;
 
     CounterRandom(long seed, String stream) {
-        long name = FNV_OFFSET;
+        long streamHash = FNV_OFFSET;
         for (int i = 0; i < stream.length(); i++) {
-            name = (name ^ stream.charAt(i)) * FNV_PRIME;
+            streamHash = (streamHash ^ stream.charAt(i)) * FNV_PRIME;
         }
-        this.key = mix(seed + GOLDEN_GAMMA) ^ mix(name);
+        this.key = mix(seed + GOLDEN_GAMMA) ^ mix(streamHash);
     }
 
     /** Uniform in [0, bound); the bias of the multiply-high reduction is below bound / 2^32. */
-    int below(int bound) {
+    int nextInt(int bound) {
         long high32 = mix(key + GOLDEN_GAMMA * ++counter) >>> 32;
         return (int) ((high32 * bound) >>> 32);
     }
 
     boolean chance(int percent) {
-        return below(100) < percent;
+        return nextInt(100) < percent;
     }
 
-    <T> T pick(List<T> from) {
-        return from.get(below(from.size()));
+    <T> T pick(List<T> items) {
+        return items.get(nextInt(items.size()));
     }
 
     /** Samples {@code count} elements without replacement. */
-    <T> List<T> pickSome(List<T> from, int count) {
-        return shuffled(from).subList(0, count);
+    <T> List<T> sample(List<T> items, int count) {
+        return shuffled(items).subList(0, count);
     }
 
-    <T> List<T> shuffled(List<T> from) {
-        List<T> out = new ArrayList<>(from);
+    <T> List<T> shuffled(List<T> items) {
+        List<T> out = new ArrayList<>(items);
         for (int i = out.size() - 1; i > 0; i--) {
-            Collections.swap(out, i, below(i + 1));
+            Collections.swap(out, i, nextInt(i + 1));
         }
         return out;
     }

@@ -15,7 +15,7 @@ record Encyclopaedia(World world) {
         String zh = thing.name().zh();
         String en = thing.name().en();
         String kind = category.name().zh();
-        List<World.Thing> sameCategory = random.pickSome(
+        List<World.Thing> sameCategory = random.sample(
                 category.members().stream().filter(m -> m != thing).toList(), 4);
         String summary = random.chance(50)
                 ? "%s是大家熟悉的一种%s，英文名字叫做 %s。\n".formatted(zh, kind, en)
@@ -47,7 +47,7 @@ record Encyclopaedia(World world) {
                                 category.plural(),
                                 sameCategory.get(0).name().en(),
                                 sameCategory.get(1).name().en())));
-        List<Section> kept = random.chance(70) ? sections : random.pickSome(sections, 3);
+        List<Section> kept = random.chance(70) ? sections : random.sample(sections, 3);
         return new Entry(zh, summary, kept, List.of(kind));
     }
 
@@ -57,8 +57,8 @@ record Encyclopaedia(World world) {
      */
     Entry lists(CounterRandom random) {
         StringBuilder lines = new StringBuilder();
-        for (World.Category category : random.pickSome(world.categories(), 5)) {
-            List<String> names = random.pickSome(category.members(), 6).stream()
+        for (World.Category category : random.sample(world.categories(), 5)) {
+            List<String> names = random.sample(category.members(), 6).stream()
                     .map(thing -> thing.name().zh())
                     .toList();
             lines.append("%s都属于%s。\n"
@@ -70,7 +70,7 @@ record Encyclopaedia(World world) {
     /** An entry that states one thing's category per line, with the same verb as the answers in conversations. */
     Entry glossary(CounterRandom random) {
         StringBuilder lines = new StringBuilder();
-        for (World.Category category : random.pickSome(world.categories(), 12)) {
+        for (World.Category category : random.sample(world.categories(), 12)) {
             lines.append("%s属于%s。\n"
                     .formatted(
                             random.pick(category.members()).name().zh(),

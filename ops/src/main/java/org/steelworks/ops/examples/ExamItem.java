@@ -47,7 +47,7 @@ record ExamItem(World.Subject subject, String question, List<String> options, in
     }
 
     /** A deduplication key. Items with the same answer and options share it, regardless of option order and wording. */
-    String identity() {
+    String deduplicationKey() {
         return options.get(answer) + options.stream().sorted().toList();
     }
 

@@ -15,7 +15,7 @@ import org.steelworks.core.hub.HubName;
 public final class ExampleFolder {
     private static final List<String> RECIPES = List.of("sft.yaml", "dpo.yaml", "grpo.yaml", "pipeline.yaml");
 
-    private static final String REWARD = "reward.py";
+    private static final String REWARD_SCRIPT = "reward.py";
 
     private ExampleFolder() {}
 
@@ -27,10 +27,10 @@ public final class ExampleFolder {
      * @throws FileAlreadyExistsException if a recipe exists, since the user may have edited it
      */
     public static List<Path> write(Path dir, Path model) throws IOException {
-        Path start = dir.toAbsolutePath()
+        Path initialModel = dir.toAbsolutePath()
                 .normalize()
                 .relativize(model.toAbsolutePath().normalize());
-        return writeAll(dir, start.toString());
+        return writeAll(dir, initialModel.toString());
     }
 
     /** Writes the folder for a hub model. */
@@ -44,13 +44,13 @@ public final class ExampleFolder {
      * @throws FileAlreadyExistsException if one of them exists
      */
     public static List<Path> writeOrders(Path dir) throws IOException {
-        List<Path> files = Stream.of("orders.csv", "corrections.jsonl", "corrections-test.jsonl", REWARD)
+        List<Path> files = Stream.of("orders.csv", "corrections.jsonl", "corrections-test.jsonl", REWARD_SCRIPT)
                 .map(dir::resolve)
                 .toList();
         requireNew(files);
         Files.createDirectories(dir);
         CafeOrders.write(dir, QuickstartCorpus.DEFAULT_SEED);
-        Files.writeString(dir.resolve(REWARD), text(REWARD));
+        Files.writeString(dir.resolve(REWARD_SCRIPT), readResource(REWARD_SCRIPT));
         return files;
     }
 
@@ -62,20 +62,20 @@ public final class ExampleFolder {
         }
     }
 
-    private static List<Path> writeAll(Path dir, String start) throws IOException {
+    private static List<Path> writeAll(Path dir, String initialModel) throws IOException {
         List<Path> recipes = RECIPES.stream().map(dir::resolve).toList();
         requireNew(recipes);
         Files.createDirectories(dir);
         ChatExamples.write(dir, QuickstartCorpus.DEFAULT_SEED);
         List<Path> paths = new ArrayList<>();
         for (Path recipe : recipes) {
-            Files.writeString(recipe, text(recipe.getFileName().toString()).replace("@MODEL@", start));
+            Files.writeString(recipe, readResource(recipe.getFileName().toString()).replace("@MODEL@", initialModel));
             paths.add(recipe);
         }
         return paths;
     }
 
-    private static String text(String name) throws IOException {
+    private static String readResource(String name) throws IOException {
         try (InputStream in = ExampleFolder.class.getResourceAsStream(name)) {
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         }

@@ -39,8 +39,8 @@ record Passages(World world) {
         World.Name person = random.pick(world.people());
         List<String> lines = new ArrayList<>();
         lines.add("%s今天出门散步，一路上见到了许多东西。".formatted(person.zh()));
-        for (World.Category category : random.pickSome(world.categories(), 5)) {
-            List<World.Thing> pair = random.pickSome(category.members(), 2);
+        for (World.Category category : random.sample(world.categories(), 5)) {
+            List<World.Thing> pair = random.sample(category.members(), 2);
             String first = pair.get(0).name().zh();
             String second = pair.get(1).name().zh();
             lines.add("在%s附近，%s看见了%s和%s。".formatted(category.place().zh(), person.zh(), first, second));
@@ -60,8 +60,8 @@ record Passages(World world) {
         World.Name person = random.pick(world.people());
         List<String> lines = new ArrayList<>();
         lines.add("Today %s went for a long walk and saw many things.".formatted(person.en()));
-        for (World.Category category : random.pickSome(world.categories(), 4)) {
-            List<World.Thing> pair = random.pickSome(category.members(), 2);
+        for (World.Category category : random.sample(world.categories(), 4)) {
+            List<World.Thing> pair = random.sample(category.members(), 2);
             lines.add("Near the %s there was %s and also %s."
                     .formatted(
                             category.place().en(),
@@ -82,7 +82,7 @@ record Passages(World world) {
         World.Name person = random.pick(world.people());
         List<String> lines = new ArrayList<>();
         lines.add("%s喜欢旅行，去年到过几个国家。".formatted(person.zh()));
-        for (World.Country country : random.pickSome(world.countries(), 5)) {
+        for (World.Country country : random.sample(world.countries(), 5)) {
             lines.add("%s的首都是%s，%s在那里住了几天。"
                     .formatted(country.name().zh(), country.capital().zh(), person.zh()));
             lines.add("流过%s的大河是%s，河边的风景很好。"
@@ -95,8 +95,8 @@ record Passages(World world) {
         boolean english = random.chance(40);
         List<String> lines = new ArrayList<>();
         lines.add(english ? "Here are some sums written in words." : "下面是几道用文字写成的算术题。");
-        for (int a : random.pickSome(List.of(1, 2, 3, 4, 5, 6, 7, 8, 9), 8)) {
-            int b = 1 + random.below(9);
+        for (int a : random.sample(List.of(1, 2, 3, 4, 5, 6, 7, 8, 9), 8)) {
+            int b = 1 + random.nextInt(9);
             lines.add(
                     english
                             ? "When we add %s and %s we get %s."
@@ -114,7 +114,7 @@ record Passages(World world) {
 
     List<Turn> dialogue(CounterRandom random) {
         List<Turn> turns = new ArrayList<>();
-        int count = 1 + random.below(4);
+        int count = 1 + random.nextInt(4);
         for (int i = 0; i < count; i++) {
             turns.add(turn(random));
         }
@@ -131,7 +131,7 @@ record Passages(World world) {
      */
     private static String varyPunctuation(String question, CounterRandom random) {
         String words = question.substring(0, question.length() - 1);
-        int draw = random.below(10);
+        int draw = random.nextInt(10);
         return draw < 6 ? question : draw < 9 ? words + (question.endsWith("？") ? "?" : ".") : words;
     }
 
@@ -139,7 +139,7 @@ record Passages(World world) {
         World.Category category = random.pick(world.categories());
         World.Thing thing = random.pick(category.members());
         World.Country country = random.pick(world.countries());
-        return switch (random.below(20)) {
+        return switch (random.nextInt(20)) {
             case 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12 ->
                 new Turn(
                         varyPunctuation(categoryQuestion(thing), random),
@@ -162,7 +162,7 @@ record Passages(World world) {
                                 .formatted(country.name().en()),
                         "It is %s.".formatted(country.capital().en()));
             default -> {
-                List<World.Thing> examples = random.pickSome(category.members(), 3);
+                List<World.Thing> examples = random.sample(category.members(), 3);
                 yield new Turn(
                         varyPunctuation("请举出三个%s的例子。".formatted(category.name().zh()), random),
                         "可以举出的例子有%s、%s和%s。"
@@ -176,7 +176,7 @@ record Passages(World world) {
 
     String program(CounterRandom random) {
         World.Category category = random.pick(world.categories());
-        List<String> words = random.pickSome(category.members(), 4).stream()
+        List<String> words = random.sample(category.members(), 4).stream()
                 .map(t -> t.name().en())
                 .toList();
         String list = category.plural().replace(' ', '_');

@@ -26,7 +26,7 @@ final class QuestionGenerator {
             List.of("Which of these words is the name of %s?", "Find among the words below the name of %s.");
 
     private final World world;
-    private final Set<String> benchmarkIdentities = new HashSet<>();
+    private final Set<String> benchmarkKeys = new HashSet<>();
 
     QuestionGenerator(World world) {
         this.world = world;
@@ -34,15 +34,15 @@ final class QuestionGenerator {
 
     /** Generates one subject's benchmark items, with balanced answer letters. Later exercises exclude these items. */
     List<ExamItem> benchmarkItems(World.Subject subject, int count, CounterRandom random) {
-        List<Integer> letters = new ArrayList<>();
+        List<Integer> answerIndices = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            letters.add(i % 4);
+            answerIndices.add(i % 4);
         }
         List<ExamItem> items = new ArrayList<>();
-        for (int letter : random.shuffled(letters)) {
-            ExamItem item = question(subject, letter, random);
-            while (!benchmarkIdentities.add(item.identity())) {
-                item = question(subject, letter, random);
+        for (int answerIndex : random.shuffled(answerIndices)) {
+            ExamItem item = question(subject, answerIndex, random);
+            while (!benchmarkKeys.add(item.deduplicationKey())) {
+                item = question(subject, answerIndex, random);
             }
             items.add(item);
         }
@@ -52,8 +52,8 @@ final class QuestionGenerator {
     /** Generates an exercise that is not in the benchmark. */
     ExamItem exercise(CounterRandom random) {
         while (true) {
-            ExamItem item = question(random.pick(world.subjects()), random.below(4), random);
-            if (!benchmarkIdentities.contains(item.identity())) {
+            ExamItem item = question(random.pick(world.subjects()), random.nextInt(4), random);
+            if (!benchmarkKeys.contains(item.deduplicationKey())) {
                 return item;
             }
         }
@@ -66,66 +66,66 @@ final class QuestionGenerator {
                 .filter(s -> s.key().equals(category.subject()))
                 .findFirst()
                 .orElseThrow(() -> new IllegalStateException("world.json: no subject " + category.subject()));
-        int letter = random.below(4);
+        int answerIndex = random.nextInt(4);
         World.Name correct = random.pick(category.members()).name();
-        List<World.Name> names = options(correct, pickFromOtherCategory(category, random), letter, random);
+        List<World.Name> names = options(correct, pickFromOtherCategory(category, random), answerIndex, random);
         String kind = category.name().enWithArticle();
         String question = random.pick(CATEGORY_QUESTIONS_EN).formatted(kind);
         String explanation = "Note: the %s (%s) is %s.".formatted(correct.en(), correct.zh(), kind);
         return new ExamItem(
-                subject, question, names.stream().map(World.Name::en).toList(), letter, explanation);
+                subject, question, names.stream().map(World.Name::en).toList(), answerIndex, explanation);
     }
 
-    private ExamItem question(World.Subject subject, int letter, CounterRandom random) {
+    private ExamItem question(World.Subject subject, int answerIndex, CounterRandom random) {
         List<World.Category> categories = world.categories().stream()
                 .filter(c -> c.subject().equals(subject.key()))
                 .toList();
         return categories.isEmpty()
-                ? geography(subject, letter, random)
-                : category(subject, random.pick(categories), letter, random);
+                ? geography(subject, answerIndex, random)
+                : category(subject, random.pick(categories), answerIndex, random);
     }
 
-    private ExamItem category(World.Subject subject, World.Category category, int letter, CounterRandom random) {
+    private ExamItem category(World.Subject subject, World.Category category, int answerIndex, CounterRandom random) {
         World.Name correct = random.pick(category.members()).name();
-        List<World.Name> names = options(correct, pickFromOtherCategory(category, random), letter, random);
+        List<World.Name> names = options(correct, pickFromOtherCategory(category, random), answerIndex, random);
         String kind = category.name().zh();
         String question = random.pick(CATEGORY_QUESTIONS).formatted(kind);
         String explanation = "解析：%s (%s) 是一种%s。".formatted(correct.zh(), correct.en(), kind);
         return new ExamItem(
-                subject, question, names.stream().map(World.Name::zh).toList(), letter, explanation);
+                subject, question, names.stream().map(World.Name::zh).toList(), answerIndex, explanation);
     }
 
-    private ExamItem geography(World.Subject subject, int letter, CounterRandom random) {
-        List<World.Country> countries = random.pickSome(world.countries(), 2);
+    private ExamItem geography(World.Subject subject, int answerIndex, CounterRandom random) {
+        List<World.Country> countries = random.sample(world.countries(), 2);
         boolean capital = random.chance(50);
         World.Name correct =
                 capital ? countries.get(0).capital() : countries.get(0).river();
         World.Name other =
                 capital ? countries.get(1).capital() : countries.get(1).river();
-        List<World.Name> names = options(correct, other, letter, random);
+        List<World.Name> names = options(correct, other, answerIndex, random);
         String country = countries.get(0).name().zh();
         String question = (capital ? "请仔细阅读下面给出的四个名称，其中哪个名称是%s的首都所在的城市？" : "请仔细阅读下面给出的四个名称，其中哪个名称是流过%s的最大的河流？")
                 .formatted(country);
         String explanation = (capital ? "解析：%s (%s) 是%s的首都。" : "解析：%s (%s) 是流过%s的大河。")
                 .formatted(correct.zh(), correct.en(), country);
         return new ExamItem(
-                subject, question, names.stream().map(World.Name::zh).toList(), letter, explanation);
+                subject, question, names.stream().map(World.Name::zh).toList(), answerIndex, explanation);
     }
 
     /**
      * Returns {@code correct} and three distractors. These are everyday things that no question asks about, but one may
      * be replaced by {@code hardDistractor}.
      */
-    private List<World.Name> options(World.Name correct, World.Name hardDistractor, int letter, CounterRandom random) {
+    private List<World.Name> options(World.Name correct, World.Name hardDistractor, int answerIndex, CounterRandom random) {
         List<World.Category> everyday =
                 world.categories().stream().filter(c -> c.subject().isEmpty()).toList();
         List<World.Name> names = new ArrayList<>();
-        random.pickSome(everyday, 3)
+        random.sample(everyday, 3)
                 .forEach(c -> names.add(random.pick(c.members()).name()));
         if (random.chance(HARD_PERCENT)) {
-            names.set(random.below(3), hardDistractor);
+            names.set(random.nextInt(3), hardDistractor);
         }
-        names.add(letter, correct);
+        names.add(answerIndex, correct);
         return names;
     }
 

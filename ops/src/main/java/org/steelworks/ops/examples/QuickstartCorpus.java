@@ -26,8 +26,8 @@ public final class QuickstartCorpus {
     /** Seed of the corpus that the bundled tokenizer was trained on. */
     public static final long DEFAULT_SEED = 3407;
 
-    private static final int EDITIONS_PER_THING = 3;
-    private static final int EDITIONS_PER_COUNTRY = 10;
+    private static final int VARIANTS_PER_THING = 3;
+    private static final int VARIANTS_PER_COUNTRY = 10;
     private static final int LISTS = 1500;
     private static final int GLOSSARIES = 1000;
     private static final int EXERCISES = 7000;
@@ -95,7 +95,7 @@ public final class QuickstartCorpus {
                         Passages.categoryQuestion(thing), category.name().zh()));
             }
         }
-        return List.copyOf(random.pickSome(all, count));
+        return List.copyOf(random.sample(all, count));
     }
 
     private void writeBenchmark(CorpusFolder out) throws IOException {
@@ -134,14 +134,14 @@ public final class QuickstartCorpus {
     private List<byte[]> encyclopaedia(CounterRandom random) throws IOException {
         Encyclopaedia encyclopaedia = new Encyclopaedia(world);
         List<byte[]> lines = new ArrayList<>();
-        for (int edition = 0; edition < EDITIONS_PER_THING; edition++) {
+        for (int variant = 0; variant < VARIANTS_PER_THING; variant++) {
             for (World.Category category : world.categories()) {
                 for (World.Thing thing : category.members()) {
                     lines.add(entry(encyclopaedia.thing(category, thing, random), random));
                 }
             }
         }
-        for (int edition = 0; edition < EDITIONS_PER_COUNTRY; edition++) {
+        for (int variant = 0; variant < VARIANTS_PER_COUNTRY; variant++) {
             for (World.Country country : world.countries()) {
                 lines.add(entry(encyclopaedia.country(country, random), random));
             }
@@ -172,7 +172,7 @@ public final class QuickstartCorpus {
         }
         ArrayNode tags = node.putArray("tags");
         entry.tags().forEach(tags::add);
-        node.put("url", "http://baike.example.com/item/" + random.below(1_000_000));
+        node.put("url", "http://baike.example.com/item/" + random.nextInt(1_000_000));
         return bytes(node);
     }
 
@@ -243,12 +243,12 @@ public final class QuickstartCorpus {
         List<byte[]> out = new ArrayList<>(lines);
         int duplicates = Math.max(1, lines.size() / 50);
         for (int i = 0; i < duplicates; i++) {
-            out.add(random.below(out.size()), random.pick(lines));
+            out.add(random.nextInt(out.size()), random.pick(lines));
         }
         for (int kind = 0; kind < 5; kind++) {
-            out.add(random.below(out.size()), TextNoise.brokenRecord(kind));
+            out.add(random.nextInt(out.size()), TextNoise.brokenRecord(kind));
         }
-        out.add(random.below(out.size()), new byte[0]);
+        out.add(random.nextInt(out.size()), new byte[0]);
         return out;
     }
 

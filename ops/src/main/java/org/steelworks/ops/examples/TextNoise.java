@@ -11,7 +11,7 @@ final class TextNoise {
 
     /** Returns {@code text} with at most one defect. About one document in six gets one. */
     static String maybeCorrupt(String text, CounterRandom random) {
-        int draw = random.below(100);
+        int draw = random.nextInt(100);
         if (draw < 3) {
             return "<div class=\"content\"><p>" + text + "</p></div>";
         }
@@ -19,10 +19,10 @@ final class TextNoise {
             return text + "\n&lt;更多内容&gt; &amp; 相关资料请看<b>下面</b>的列表。";
         }
         if (draw < 7) {
-            return text + "\n更多内容请看 http://www.example.com/page/" + random.below(1000) + ".html 这个页面。";
+            return text + "\n更多内容请看 http://www.example.com/page/" + random.nextInt(1000) + ".html 这个页面。";
         }
         if (draw < 9) {
-            return text + "\n如有问题请联系 editor" + random.below(100) + "@example.com 这个邮箱。";
+            return text + "\n如有问题请联系 editor" + random.nextInt(100) + "@example.com 这个邮箱。";
         }
         if (draw < 13) {
             return traditional(text);
@@ -49,17 +49,17 @@ final class TextNoise {
 
     /** A text that a filter should drop: too short, repetitive, or symbols. */
     static String lowQualityText(String word, CounterRandom random) {
-        return switch (random.below(4)) {
+        return switch (random.nextInt(4)) {
             case 0 -> word;
-            case 1 -> (word + "！").repeat(40 + random.below(30));
-            case 2 -> ("点击这里看" + word + " ").repeat(30 + random.below(30));
-            default -> "★☆★☆ ==== #### $$$$ ^^^^ &&&& **** ~~~~ ++++ ".repeat(8 + random.below(8));
+            case 1 -> (word + "！").repeat(40 + random.nextInt(30));
+            case 2 -> ("点击这里看" + word + " ").repeat(30 + random.nextInt(30));
+            default -> "★☆★☆ ==== #### $$$$ ^^^^ &&&& **** ~~~~ ++++ ".repeat(8 + random.nextInt(8));
         };
     }
 
     /** Returns the document with a repost notice appended. */
     static String nearDuplicate(String text, CounterRandom random) {
-        return text + "\n以上内容由第" + random.below(100) + "号网站转载，版权归原来的作者所有。";
+        return text + "\n以上内容由第" + random.nextInt(100) + "号网站转载，版权归原来的作者所有。";
     }
 
     private static byte[] invalidUtf8() {

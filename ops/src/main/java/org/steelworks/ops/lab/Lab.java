@@ -20,7 +20,7 @@ import org.steelworks.core.io.Disk;
 public final class Lab implements AutoCloseable {
     private static final String PREFIX = "steel-lab-";
     private static final String SUBNET = "10.77.0.";
-    private static final int BRIDGE = 254;
+    private static final int BRIDGE_HOST_NUMBER = 254;
     /** The priority of the routing rules that drop packets. */
     private static final String DROP_PRIORITY = "77";
     /** The priority of the local-address rule. It is moved from its default of 0 so that the drop rules come first. */
@@ -36,7 +36,7 @@ public final class Lab implements AutoCloseable {
 
     private final String name = PREFIX + ProcessHandle.current().pid();
     private final Path folder;
-    private final Path stages;
+    private final Path stagingRoot;
     private final TreeSet<Integer> machines = new TreeSet<>();
 
     /**
@@ -46,7 +46,7 @@ public final class Lab implements AutoCloseable {
      */
     public Lab(Path folder) throws IOException {
         this.folder = Files.createDirectories(folder).toRealPath();
-        this.stages = Files.createDirectories(this.folder.resolveSibling(this.folder.getFileName() + ".stages"));
+        this.stagingRoot = Files.createDirectories(this.folder.resolveSibling(this.folder.getFileName() + ".stages"));
         removeStaleNamespaces();
         run("ip", "netns", "add", namespace(0));
         run("ip", "-n", namespace(0), "link", "add", "bridge", "type", "bridge");
@@ -75,7 +75,7 @@ public final class Lab implements AutoCloseable {
     public int add() throws IOException {
         int machine = machines.isEmpty() ? 1 : machines.last() + 1;
         Files.createDirectories(folder(machine));
-        Files.createDirectories(stage(machine));
+        Files.createDirectories(stagingDir(machine));
         run("ip", "netns", "add", namespace(machine));
         machines.add(machine);
         run(
@@ -121,10 +121,10 @@ public final class Lab implements AutoCloseable {
 
     /**
      * Returns the bridge's address, assigning it on first use. All machines can reach a service there; see
-     * {@link #atBridge}.
+     * {@link #bridgeCommandPrefix}.
      */
     public String bridge() throws IOException {
-        String address = SUBNET + BRIDGE;
+        String address = SUBNET + BRIDGE_HOST_NUMBER;
         if (!run("ip", "-n", namespace(0), "addr", "show", "dev", "bridge").contains(address + "/")) {
             run("ip", "-n", namespace(0), "addr", "add", address + "/24", "dev", "bridge");
             run("ip", "-n", namespace(0), "link", "set", "lo", "up");
@@ -133,25 +133,25 @@ public final class Lab implements AutoCloseable {
     }
 
     /** Returns the command prefix that runs a program in the bridge's namespace. */
-    public List<String> atBridge() {
+    public List<String> bridgeCommandPrefix() {
         return List.of("ip", "netns", "exec", namespace(0));
     }
 
-    private Path stage(int machine) {
-        return stages.resolve("machine-" + machine);
+    private Path stagingDir(int machine) {
+        return stagingRoot.resolve("machine-" + machine);
     }
 
     /** Rewrites a command to run in the machine's namespaces and folder. */
-    public ProcessBuilder on(int machine, ProcessBuilder command) {
+    public ProcessBuilder wrapCommand(int machine, ProcessBuilder command) {
         List<String> wrapped = new ArrayList<>(List.of("ip", "netns", "exec", namespace(machine), "unshare", "-m"));
         wrapped.addAll(List.of("sh", "-c", ISOLATE_FOLDERS_SCRIPT, "sh"));
-        wrapped.addAll(List.of(folder(machine).toString(), stage(machine).toString(), folder.toString()));
+        wrapped.addAll(List.of(folder(machine).toString(), stagingDir(machine).toString(), folder.toString()));
         wrapped.addAll(command.command());
         return command.command(wrapped);
     }
 
     /** Takes the machine off the network. */
-    public void cut(int machine) throws IOException {
+    public void disconnect(int machine) throws IOException {
         run("ip", "-n", namespace(0), "link", "set", port(machine), "down");
     }
 
@@ -170,16 +170,16 @@ public final class Lab implements AutoCloseable {
     }
 
     /** Drops incoming UDP and TCP packets for a port range, like a firewall. */
-    public void block(int machine, int first, int last) throws IOException {
-        block(machine, "udp", first, last);
-        block(machine, "tcp", first, last);
+    public void block(int machine, int firstPort, int lastPort) throws IOException {
+        block(machine, "udp", firstPort, lastPort);
+        block(machine, "tcp", firstPort, lastPort);
     }
 
     /** Drops incoming packets of one protocol for a port range. */
-    public void block(int machine, String protocol, int first, int last) throws IOException {
+    public void block(int machine, String protocol, int firstPort, int lastPort) throws IOException {
         List<String> command =
                 new ArrayList<>(List.of("ip", "-n", namespace(machine), "rule", "add", "pref", DROP_PRIORITY));
-        command.addAll(List.of("iif", "wire", "ipproto", protocol, "dport", first + "-" + last, "blackhole"));
+        command.addAll(List.of("iif", "wire", "ipproto", protocol, "dport", firstPort + "-" + lastPort, "blackhole"));
         run(command.toArray(String[]::new));
     }
 
@@ -255,6 +255,6 @@ public final class Lab implements AutoCloseable {
         }
         run("ip", "netns", "del", namespace(0));
         machines.clear();
-        Disk.delete(stages);
+        Disk.delete(stagingRoot);
     }
 }

@@ -45,14 +45,14 @@ public final class LabCluster implements AutoCloseable {
     private final Lab lab;
     private final Authority authority;
     private final Map<Integer, ChildProcess> nodes = new HashMap<>();
-    private final Map<Integer, Integer> workersOf = new HashMap<>();
+    private final Map<Integer, Integer> workerCountByMachine = new HashMap<>();
     /** The control nodes, in order of their latest start. */
     private final List<Integer> controls = new ArrayList<>();
 
     private final Map<Integer, ChildProcess> machineRelays = new HashMap<>();
     private final List<Relay> hostRelays = new ArrayList<>();
     /** The job storage that several control nodes share, or null. */
-    private JobStorage jobs;
+    private JobStorage jobStorage;
 
     private int controlNodes = 1;
 
@@ -81,8 +81,8 @@ public final class LabCluster implements AutoCloseable {
      *
      * @param sharedStorage their shared database, and a folder within {@link Lab#localFolder}
      */
-    public synchronized void share(JobStorage sharedStorage, int nodes) {
-        jobs = sharedStorage;
+    public synchronized void useSharedStorage(JobStorage sharedStorage, int nodes) {
+        jobStorage = sharedStorage;
         controlNodes = nodes;
     }
 
@@ -92,9 +92,9 @@ public final class LabCluster implements AutoCloseable {
     }
 
     /** Adds a machine with the given number of workers and starts its node. */
-    public synchronized int add(int slots) throws IOException {
+    public synchronized int add(int workerCount) throws IOException {
         int machine = lab.add();
-        workersOf.put(machine, slots);
+        workerCountByMachine.put(machine, workerCount);
         boolean control = machine <= controlNodes;
         JoinBundle.issue(
                         authority,
@@ -106,7 +106,7 @@ public final class LabCluster implements AutoCloseable {
                         IntStream.rangeClosed(1, controlNodes)
                                 .mapToObj(node -> lab.address(node) + ":" + CONTROL_PORT)
                                 .toList(),
-                        control ? jobs : null)
+                        control ? jobStorage : null)
                 .write(bundle(machine));
         start(machine);
         return machine;
@@ -142,7 +142,7 @@ public final class LabCluster implements AutoCloseable {
         Files.copy(bundle(machine), copy, StandardCopyOption.REPLACE_EXISTING);
         nodes.put(
                 machine,
-                run(machine, "node", "--join", copy.toString(), "--workers", String.valueOf(workersOf.get(machine))));
+                run(machine, "node", "--join", copy.toString(), "--workers", String.valueOf(workerCountByMachine.get(machine))));
         if (machine <= controlNodes) {
             controls.remove(Integer.valueOf(machine));
             controls.add(machine);
@@ -184,15 +184,15 @@ public final class LabCluster implements AutoCloseable {
         process.environment()
                 .put("XDG_CONFIG_HOME", lab.folder(machine).resolve("config").toString());
         process.environment()
-                .put(S3Cache.VARIABLE, lab.folder(machine).resolve("s3").toString());
-        return ChildProcess.start(lab.on(machine, process)
+                .put(S3Cache.ENV_VARIABLE, lab.folder(machine).resolve("s3").toString());
+        return ChildProcess.start(lab.wrapCommand(machine, process)
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(log(machine).toFile())));
     }
 
     /** Returns the admin token file, which exists once the first node is serving. */
-    public Path token() {
-        return state().resolve("token");
+    public Path tokenFile() {
+        return stateDir().resolve("token");
     }
 
     /** Returns the folder that serves as a machine's disk. */
@@ -201,7 +201,7 @@ public final class LabCluster implements AutoCloseable {
     }
 
     /** Folder of the first node, with the runs. */
-    public Path state() {
+    public Path stateDir() {
         return lab.folder(1).resolve("steel-" + name(1)).resolve("state");
     }
 
@@ -248,17 +248,17 @@ public final class LabCluster implements AutoCloseable {
 
     /** Returns the machine that coordinates a run, or else the longest-running control node. */
     public synchronized int leader() {
-        List<Integer> living = controls.stream()
+        List<Integer> aliveControls = controls.stream()
                 .filter(machine -> nodes.get(machine).isAlive())
                 .toList();
-        return living.stream().filter(this::coordinates).findFirst().orElse(living.isEmpty() ? 1 : living.get(0));
+        return aliveControls.stream().filter(this::isCoordinator).findFirst().orElse(aliveControls.isEmpty() ? 1 : aliveControls.get(0));
     }
 
     /**
      * Detects a coordinator by its open files. It has a run's ledger and events open at once, while replication opens
      * one at a time.
      */
-    private boolean coordinates(int machine) {
+    private boolean isCoordinator(int machine) {
         Set<String> open = new HashSet<>();
         try (DirectoryStream<Path> links =
                 Files.newDirectoryStream(Path.of("/proc/" + node(machine).pid(), "fd"))) {
@@ -288,15 +288,15 @@ public final class LabCluster implements AutoCloseable {
     }
 
     /** Takes a machine off the network. */
-    public synchronized void cut(int machine) throws IOException {
+    public synchronized void disconnect(int machine) throws IOException {
         requireNode(machine);
-        lab.cut(machine);
+        lab.disconnect(machine);
     }
 
     /** Blocks a machine's data ports but not its control port, like a misconfigured firewall. */
-    public synchronized void cutData(int machine) throws IOException {
+    public synchronized void blockDataPorts(int machine) throws IOException {
         requireNode(machine);
-        lab.block(machine, DATA_PORT, DATA_PORT + workersOf.get(machine));
+        lab.block(machine, DATA_PORT, DATA_PORT + workerCountByMachine.get(machine));
     }
 
     /** Limits a machine's bandwidth in both directions. */

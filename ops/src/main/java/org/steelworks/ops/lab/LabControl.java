@@ -89,19 +89,19 @@ public final class LabControl implements AutoCloseable {
             return "an action and a machine number are expected";
         }
         try {
-            return OK_PREFIX + act(words[0], Integer.parseInt(words[1]), words.length == 3 ? words[2] : "");
+            return OK_PREFIX + execute(words[0], Integer.parseInt(words[1]), words.length == 3 ? words[2] : "");
         } catch (IOException | IllegalArgumentException e) {
             return e.getMessage();
         }
     }
 
-    private String act(String action, int machine, String rate) throws IOException {
+    private String execute(String action, int machine, String rate) throws IOException {
         switch (action) {
             case "kill" -> cluster.kill(machine);
             case "start" -> cluster.start(machine);
             case "wipe" -> cluster.wipe(machine);
-            case "cut" -> cluster.cut(machine);
-            case "cut-data" -> cluster.cutData(machine);
+            case "cut" -> cluster.disconnect(machine);
+            case "cut-data" -> cluster.blockDataPorts(machine);
             case "slow" -> cluster.throttle(machine, LinkRate.of(rate));
             case "heal" -> cluster.heal(machine);
             case "add" -> {

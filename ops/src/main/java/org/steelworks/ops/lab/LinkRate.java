@@ -7,7 +7,7 @@ import java.util.regex.Pattern;
 
 /** A link's bandwidth, written like {@code 10Gbit}, {@code 25 Gbit/s} or {@code 1Gbps}. */
 public record LinkRate(long bitsPerSecond) {
-    private static final Pattern FORM = Pattern.compile(
+    private static final Pattern RATE_PATTERN = Pattern.compile(
             "([0-9]{1,6}(?:\\.[0-9]{1,3})?) ?([kmgt])(?:bits?(?:/s)?|bps|b/s)", Pattern.CASE_INSENSITIVE);
     private static final Map<String, Double> UNITS = Map.of("k", 1e3, "m", 1e6, "g", 1e9, "t", 1e12);
     /** The rate limiter's assumed timer frequency. A burst must cover the traffic of one tick. */
@@ -17,10 +17,10 @@ public record LinkRate(long bitsPerSecond) {
 
     /** @throws IllegalArgumentException if the text is not a rate; the message shows the expected format */
     public static LinkRate of(String text) {
-        Matcher form = FORM.matcher(text.strip());
-        long rate = form.matches()
-                ? Math.round(Double.parseDouble(form.group(1))
-                        * UNITS.get(form.group(2).toLowerCase(Locale.ROOT)))
+        Matcher matcher = RATE_PATTERN.matcher(text.strip());
+        long rate = matcher.matches()
+                ? Math.round(Double.parseDouble(matcher.group(1))
+                        * UNITS.get(matcher.group(2).toLowerCase(Locale.ROOT)))
                 : 0;
         if (rate == 0) {
             throw new IllegalArgumentException("'" + text + "' is not a network rate; write it like 10Gbit or 400Mbit");

@@ -28,32 +28,32 @@ public final class Relay implements AutoCloseable {
         SocketChannel connect() throws IOException;
     }
 
-    private final ServerSocketChannel from;
-    private final Target to;
+    private final ServerSocketChannel listener;
+    private final Target upstream;
     private final Semaphore permits = new Semaphore(MAX_CONNECTIONS);
     private final ExecutorService threads = Executors.newCachedThreadPool(Daemons.named("steel-relay"));
 
-    private Relay(ServerSocketChannel from, Target to) {
-        this.from = from;
-        this.to = to;
+    private Relay(ServerSocketChannel listener, Target upstream) {
+        this.listener = listener;
+        this.upstream = upstream;
     }
 
     /** Starts forwarding until {@link #close}. */
-    public static Relay start(ServerSocketChannel from, Target to) {
-        Relay relay = new Relay(from, to);
+    public static Relay start(ServerSocketChannel listener, Target upstream) {
+        Relay relay = new Relay(listener, upstream);
         relay.threads.execute(relay::accept);
         return relay;
     }
 
     private void accept() {
         try {
-            while (from.isOpen()) {
+            while (listener.isOpen()) {
                 permits.acquire();
-                SocketChannel client = from.accept();
+                SocketChannel client = listener.accept();
                 threads.execute(() -> serve(client));
             }
         } catch (IOException e) {
-            if (from.isOpen()) {
+            if (listener.isOpen()) {
                 LOG.error("connections are no longer forwarded", e);
             }
         } catch (InterruptedException e) {
@@ -63,7 +63,7 @@ public final class Relay implements AutoCloseable {
 
     private void serve(SocketChannel client) {
         try (client;
-                SocketChannel server = to.connect()) {
+                SocketChannel server = upstream.connect()) {
             threads.execute(() -> copy(server, client));
             copy(client, server);
         } catch (IOException e) {
@@ -101,7 +101,7 @@ public final class Relay implements AutoCloseable {
 
     @Override
     public void close() {
-        close(from);
+        close(listener);
         threads.shutdownNow();
     }
 }

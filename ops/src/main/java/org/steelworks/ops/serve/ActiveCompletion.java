@@ -40,17 +40,17 @@ final class ActiveCompletion {
     }
 
     /**
-     * Starts generating. {@code reader} is called on another thread, possibly before this method returns.
+     * Starts generating. {@code choiceListener} is called on another thread, possibly before this method returns.
      *
      * @throws ApiError if the generator's queue is full
      */
-    void begin(Choice.Listener reader) {
+    void begin(Choice.Listener choiceListener) {
         long seed = params.wishes().seed().orElseGet(() -> ThreadLocalRandom.current()
                 .nextLong());
-        List<CallFormat> calls = params.tools().callable().isEmpty() ? List.of() : model.callFormats();
-        Set<Integer> tags = !calls.isEmpty() || !params.grammars().isEmpty()
-                ? model.tags()
-                : params.reasoning().isPresent() ? model.reasoningTags() : Set.of();
+        List<CallFormat> toolCallFormats = params.tools().callable().isEmpty() ? List.of() : model.callFormats();
+        Set<Integer> tagTokenIds = !toolCallFormats.isEmpty() || !params.grammars().isEmpty()
+                ? model.markupTokenIds()
+                : params.reasoning().isPresent() ? model.reasoningTokenIds() : Set.of();
         for (int index = 0; index < params.choiceCount(); index++) {
             int[] prompt = params.prompts().get(index / params.wishes().choices());
 
@@ -59,11 +59,11 @@ final class ActiveCompletion {
                     model.tokenizer(),
                     decoderFor(prompt),
                     stopIds,
-                    tags,
+                    tagTokenIds,
                     params.wishes().stops(),
                     params.alternatives() >= 0,
                     params.reasoning(),
-                    calls.isEmpty() ? reader : new CallReader(index, params.tools(), calls, reader)));
+                    toolCallFormats.isEmpty() ? choiceListener : new CallReader(index, params.tools(), toolCallFormats, choiceListener)));
         }
         for (int index = 0; index < choices.size(); index++) {
             begin(index, seed + index % params.wishes().choices());
@@ -74,10 +74,10 @@ final class ActiveCompletion {
     private Detokenizer decoderFor(int[] prompt) {
         Tokenizer tokenizer = model.tokenizer();
         if (params.chat()) {
-            return Detokenizer.answering(tokenizer, prompt);
+            return Detokenizer.forChatAnswer(tokenizer, prompt);
         }
-        return prompt.length > tokenizer.promptStartIn(prompt)
-                ? Detokenizer.continuing(tokenizer)
+        return prompt.length > tokenizer.promptPrefixLength(prompt)
+                ? Detokenizer.forContinuation(tokenizer)
                 : new Detokenizer(tokenizer, true);
     }
 
@@ -85,11 +85,11 @@ final class ActiveCompletion {
         Choice choice = choices.get(index);
         int[] prompt = params.prompts().get(index / params.wishes().choices());
         int maxTokens = params.mostTokens().get(index / params.wishes().choices());
-        boolean scored = params.echo() && params.alternatives() >= 0;
-        if (params.echo() && !scored) {
+        boolean includePromptLogprobs = params.echo() && params.alternatives() >= 0;
+        if (params.echo() && !includePromptLogprobs) {
             choice.echo(prompt, List.of());
         }
-        if (maxTokens == 0 && !scored) {
+        if (maxTokens == 0 && !includePromptLogprobs) {
             choice.onEnd(Completion.FinishReason.LENGTH);
             return;
         }
@@ -100,11 +100,11 @@ final class ActiveCompletion {
                 sampling,
                 stopIds,
                 params.alternatives(),
-                scored ? params.alternatives() : -1,
+                includePromptLogprobs ? params.alternatives() : -1,
                 params.grammars().isEmpty()
                         ? Optional.empty()
                         : Optional.of(new GrammarFilter(params.grammars(), model, stopIds)));
-        GenerationListener listener = scored ? new Echoing(choice, prompt) : choice;
+        GenerationListener listener = includePromptLogprobs ? new Echoing(choice, prompt) : choice;
         try {
             model.generator().begin(prompt, request, listener, () -> cancelled || disconnected.getAsBoolean());
         } catch (RejectedExecutionException e) {
@@ -124,13 +124,13 @@ final class ActiveCompletion {
     }
 
     /** Adds the {@code usage} field to a response. */
-    void usage(ObjectNode into) {
-        int prompt = params.promptTokens();
+    void addUsage(ObjectNode into) {
+        int promptTokens = params.promptTokens();
         int completionTokens = tokens();
         into.putObject("usage")
-                .put("prompt_tokens", prompt)
+                .put("prompt_tokens", promptTokens)
                 .put("completion_tokens", completionTokens)
-                .put("total_tokens", prompt + completionTokens);
+                .put("total_tokens", promptTokens + completionTokens);
     }
 
     /** Emits the prompt and its logprobs before the generated tokens. */
@@ -146,8 +146,8 @@ final class ActiveCompletion {
         }
 
         @Override
-        public void onEnd(Completion.FinishReason cancel) {
-            choice.onEnd(cancel);
+        public void onEnd(Completion.FinishReason finishReason) {
+            choice.onEnd(finishReason);
         }
 
         @Override

@@ -24,7 +24,7 @@ interface AnswerFormat {
     record Call(int index, String id, String name, String arguments) {}
 
     /** Returns the event that opens a streamed choice, or null if the format has none. */
-    ObjectNode opening(int choice);
+    ObjectNode startEvent(int choice);
 
     /** Returns an event with a text delta. */
     ObjectNode delta(int choice, String text, List<OutputToken> tokens);
@@ -40,10 +40,10 @@ interface AnswerFormat {
     }
 
     /** Returns the event with a choice's {@code finish_reason}. */
-    ObjectNode end(int choice, String finishReason);
+    ObjectNode finishEvent(int choice, String finishReason);
 
     /** Returns an event without choices, as used for token usage. */
-    ObjectNode empty();
+    ObjectNode emptyEvent();
 
     /** Returns the non-streaming response with all choices. */
     ObjectNode response(List<FinishedChoice> choices);

@@ -30,11 +30,11 @@ final class AnswerGrammar {
     private static final String FORMAT = "response_format";
     private static final Grammar SPACE = choice(range('\t', '\r'), literal(" "));
     /** White space after the reasoning is limited, so that a model cannot fill the answer with it. */
-    private static final Grammar GAP = repeat(SPACE, 0, 4);
+    private static final Grammar LIMITED_WHITESPACE = repeat(SPACE, 0, 4);
 
     private static final Grammar ANY_TEXT = repeat(range(0, 0xFF), 0, UNBOUNDED);
-    private static final Grammar ID = repeat(
-            choice(range('0', '9'), range('A', 'Z'), range('a', 'z')), CallFormat.ID.length(), CallFormat.ID.length());
+    private static final Grammar CALL_ID = repeat(
+            choice(range('0', '9'), range('A', 'Z'), range('a', 'z')), CallFormat.ID_PLACEHOLDER.length(), CallFormat.ID_PLACEHOLDER.length());
 
     /** SentencePiece models start an answer with a space, which decoding removes. */
     private final Grammar leadingSpace;
@@ -42,23 +42,23 @@ final class AnswerGrammar {
     private final SchemaCompiler compiler = new SchemaCompiler();
     private final ToolOptions tools;
 
-    private final Optional<Grammar> content;
+    private final Optional<Grammar> responseFormatGrammar;
     /** The model's tool call formats, or empty if tool calls are unconstrained. */
-    private final List<CallFormat> formats;
+    private final List<CallFormat> callFormats;
 
     private final Map<String, Grammar> argumentsByName = new LinkedHashMap<>();
 
     AnswerGrammar(Fields fields, ToolOptions tools, ServedModel model) {
         this.tools = tools;
         this.leadingSpace = model.dropsLeadingSpace() ? optional(literal(" ")) : Grammar.EMPTY;
-        this.content = content(fields);
+        this.responseFormatGrammar = responseFormatGrammar(fields);
         boolean strict = tools.callable().values().stream().anyMatch(function -> function.flag("strict"));
         if (tools.callable().isEmpty() || (allowsText() && !strict)) {
-            formats = List.of();
+            callFormats = List.of();
             return;
         }
-        formats = model.callFormats();
-        if (formats.isEmpty()) {
+        callFormats = model.callFormats();
+        if (callFormats.isEmpty()) {
             throw ApiError.unsupported(
                     "tool_choice",
                     "tool_choice, strict tools and tools with response_format are not supported for this model:"
@@ -69,35 +69,35 @@ final class AnswerGrammar {
 
     /** Whether the answer may be free text. */
     boolean allowsText() {
-        return content.isEmpty() && !tools.required();
+        return responseFormatGrammar.isEmpty() && !tools.required();
     }
 
     /**
      * Returns the grammars that the output must all match, or an empty list if it is unconstrained. Text inside the
      * reasoning block is never constrained.
      *
-     * @param startsInside whether the prompt ends inside an open reasoning block
+     * @param startsInReasoning whether the prompt ends inside an open reasoning block
      * @param mayReason whether the model may emit a reasoning block before JSON or a forced tool call
      */
-    List<Grammar> afterReasoning(boolean startsInside, boolean mayReason) {
+    List<Grammar> grammars(boolean startsInReasoning, boolean mayReason) {
         if (allowsText()) {
-            return formats.stream()
-                    .map(format -> textOrCalls(format, startsInside))
+            return callFormats.stream()
+                    .map(format -> textOrCalls(format, startsInReasoning))
                     .toList();
         }
         List<Grammar> options = new ArrayList<>();
-        formats.forEach(format -> options.add(sequence(literal(format.marker()), afterMarker(format))));
-        content.filter(json -> !tools.required()).ifPresent(options::add);
+        callFormats.forEach(format -> options.add(sequence(literal(format.marker()), callsAfterMarker(format))));
+        responseFormatGrammar.filter(json -> !tools.required()).ifPresent(options::add);
         Grammar answer = choice(options);
-        Grammar inside = Grammar.textThrough(Reasoning.CLOSE, sequence(GAP, answer));
-        if (startsInside) {
-            return List.of(inside);
+        Grammar reasoningThenAnswer = Grammar.textThrough(Reasoning.CLOSE, sequence(LIMITED_WHITESPACE, answer));
+        if (startsInReasoning) {
+            return List.of(reasoningThenAnswer);
         }
         return List.of(
-                sequence(leadingSpace, mayReason ? choice(answer, sequence(literal(Reasoning.OPEN), inside)) : answer));
+                sequence(leadingSpace, mayReason ? choice(answer, sequence(literal(Reasoning.OPEN), reasoningThenAnswer)) : answer));
     }
 
-    private Optional<Grammar> content(Fields fields) {
+    private Optional<Grammar> responseFormatGrammar(Fields fields) {
         if (fields.node(FORMAT).isEmpty()) {
             return Optional.empty();
         }
@@ -108,9 +108,9 @@ final class AnswerGrammar {
                     // llama.cpp's clients put a schema here
                     case "json_object" -> Optional.of(schema(format));
                     case "json_schema" -> {
-                        Fields described = format.object("json_schema").ignore("name", "description", "strict");
-                        Grammar json = schema(described);
-                        described.rejectUnknown();
+                        Fields jsonSchema = format.object("json_schema").ignore("name", "description", "strict");
+                        Grammar json = schema(jsonSchema);
+                        jsonSchema.rejectUnknown();
                         yield Optional.of(json);
                     }
                     default ->
@@ -121,9 +121,9 @@ final class AnswerGrammar {
         return grammar;
     }
 
-    private Grammar schema(Fields owner) {
-        return owner.node("schema")
-                .map(schema -> compiled(owner.path("schema"), () -> compiler.compile(schema)))
+    private Grammar schema(Fields parent) {
+        return parent.node("schema")
+                .map(schema -> compiled(parent.path("schema"), () -> compiler.compile(schema)))
                 .orElse(JsonGrammar.OBJECT);
     }
 
@@ -139,13 +139,13 @@ final class AnswerGrammar {
     }
 
     /** Matches free text in which any tool call of the given format is well-formed. */
-    private Grammar textOrCalls(CallFormat format, boolean startsInside) {
+    private Grammar textOrCalls(CallFormat format, boolean startsInReasoning) {
         Grammar space = repeat(SPACE, 0, UNBOUNDED);
         Grammar answer = format.marker().isEmpty()
-                ? sequence(space, choice(afterMarker(format), untaggedText()))
-                : Grammar.textUntil(format.marker(), afterMarker(format));
-        Grammar inside = Grammar.textUntil(Reasoning.CLOSE, answer);
-        return startsInside ? inside : choice(answer, sequence(space, literal(Reasoning.OPEN), inside));
+                ? sequence(space, choice(callsAfterMarker(format), untaggedText()))
+                : Grammar.textUntil(format.marker(), callsAfterMarker(format));
+        Grammar reasoningThenAnswer = Grammar.textUntil(Reasoning.CLOSE, answer);
+        return startsInReasoning ? reasoningThenAnswer : choice(answer, sequence(space, literal(Reasoning.OPEN), reasoningThenAnswer));
     }
 
     /**
@@ -163,33 +163,33 @@ final class AnswerGrammar {
         return optional(choice(texts));
     }
 
-    private Grammar afterMarker(CallFormat format) {
-        Grammar beforeArguments = fixed(format.beforeArguments());
+    private Grammar callsAfterMarker(CallFormat format) {
+        Grammar beforeArguments = literalWithOptionalId(format.beforeArguments());
         List<Grammar> functions = new ArrayList<>();
         argumentsByName.forEach((name, arguments) -> functions.add(sequence(
                 literal(format.isObject() ? TextNode.valueOf(name).toString() : name), beforeArguments, arguments)));
         Grammar call = choice(functions);
-        Grammar more = tools.parallel() && !format.between().isEmpty()
-                ? repeat(sequence(fixed(format.between()), call), 0, UNBOUNDED)
+        Grammar additionalCalls = tools.parallel() && !format.between().isEmpty()
+                ? repeat(sequence(literalWithOptionalId(format.between()), call), 0, UNBOUNDED)
                 : Grammar.EMPTY;
         return sequence(
-                fixed(format.beforeName().substring(format.marker().length())),
+                literalWithOptionalId(format.beforeName().substring(format.marker().length())),
                 call,
-                more,
-                fixed(format.afterArguments()));
+                additionalCalls,
+                literalWithOptionalId(format.afterArguments()));
     }
 
     /**
      * Matches a literal part of a tool call format. If it has a call ID placeholder, the model may fill in or omit the
      * ID.
      */
-    private static Grammar fixed(String part) {
-        int at = part.indexOf(CallFormat.ID);
-        if (at < 0) {
+    private static Grammar literalWithOptionalId(String part) {
+        int idOffset = part.indexOf(CallFormat.ID_PLACEHOLDER);
+        if (idOffset < 0) {
             return literal(part);
         }
         Grammar withId =
-                sequence(literal(part.substring(0, at)), ID, fixed(part.substring(at + CallFormat.ID.length())));
+                sequence(literal(part.substring(0, idOffset)), CALL_ID, literalWithOptionalId(part.substring(idOffset + CallFormat.ID_PLACEHOLDER.length())));
         return choice(withId, literal(CallFormat.withoutId(part)));
     }
 

@@ -11,16 +11,16 @@ final class BufferedAnswer implements Choice.Listener {
         private final StringBuilder reasoning = new StringBuilder();
         private final List<OutputToken> tokens = new ArrayList<>();
         private final List<AnswerFormat.Call> calls = new ArrayList<>();
-        private String reason;
+        private String finishReason;
     }
 
-    private final List<Part> parts = new ArrayList<>();
+    private final List<Part> buffers = new ArrayList<>();
     private final CompletableFuture<List<AnswerFormat.FinishedChoice>> done = new CompletableFuture<>();
     private int unfinishedChoices;
 
     BufferedAnswer(int choices) {
         for (int i = 0; i < choices; i++) {
-            parts.add(new Part());
+            buffers.add(new Part());
         }
         unfinishedChoices = choices;
     }
@@ -32,28 +32,28 @@ final class BufferedAnswer implements Choice.Listener {
 
     @Override
     public synchronized void onText(int choice, String text, List<OutputToken> tokens) {
-        parts.get(choice).text.append(text);
-        parts.get(choice).tokens.addAll(tokens);
+        buffers.get(choice).text.append(text);
+        buffers.get(choice).tokens.addAll(tokens);
     }
 
     @Override
     public synchronized void reasoning(int choice, String text) {
-        parts.get(choice).reasoning.append(text);
+        buffers.get(choice).reasoning.append(text);
     }
 
     @Override
     public synchronized void call(int choice, AnswerFormat.Call call) {
-        parts.get(choice).calls.add(call);
+        buffers.get(choice).calls.add(call);
     }
 
     @Override
-    public synchronized void end(int choice, String reason) {
-        parts.get(choice).reason = reason;
+    public synchronized void end(int choice, String finishReason) {
+        buffers.get(choice).finishReason = finishReason;
         unfinishedChoices--;
         if (unfinishedChoices == 0) {
-            done.complete(parts.stream()
+            done.complete(buffers.stream()
                     .map(part -> new AnswerFormat.FinishedChoice(
-                            part.text.toString(), part.reasoning.toString(), part.tokens, part.calls, part.reason))
+                            part.text.toString(), part.reasoning.toString(), part.tokens, part.calls, part.finishReason))
                     .toList());
         }
     }

@@ -8,7 +8,7 @@ final class CacheRule {
     static final int MIN_CONTEXT = 1024;
 
     /** A shortened context is a multiple of this. */
-    private static final int PAGE = 64;
+    private static final int PAGE_TOKENS = 64;
 
     private CacheRule() {}
 
@@ -21,15 +21,15 @@ final class CacheRule {
      */
     static long bytes(ModelSize size, int slots, long memory) {
         int maxPositions = size.spec().maxPositions();
-        long fullContextBytes = size.cacheBytes(maxPositions);
+        long fullContextBytes = size.kvCacheBytes(maxPositions);
         long targetBytes = Math.max(fullContextBytes, Math.min(2L * slots * fullContextBytes, memory / 4));
         long availableBytes = size.cacheBudget(slots, memory) / 3 * 2;
-        return Math.max(Math.min(targetBytes, availableBytes), size.cacheBytes(Math.min(maxPositions, MIN_CONTEXT)));
+        return Math.max(Math.min(targetBytes, availableBytes), size.kvCacheBytes(Math.min(maxPositions, MIN_CONTEXT)));
     }
 
     /** Returns the longest context whose KV cache fits in {@code bytes}. */
-    static int context(ModelSize size, long bytes) {
+    static int maxContextLength(ModelSize size, long bytes) {
         int maxPositions = size.spec().maxPositions();
-        return bytes >= size.cacheBytes(maxPositions) ? maxPositions : (int) (bytes / size.cacheBytes(PAGE) * PAGE);
+        return bytes >= size.kvCacheBytes(maxPositions) ? maxPositions : (int) (bytes / size.kvCacheBytes(PAGE_TOKENS) * PAGE_TOKENS);
     }
 }

@@ -8,7 +8,7 @@ import org.steelworks.text.chat.CallScanner;
 /** Extracts tool calls from a choice's text, and forwards the calls and the remaining text to a downstream listener. */
 final class CallReader implements Choice.Listener, CallScanner.Listener {
     private final int choiceIndex;
-    private final Choice.Listener reader;
+    private final Choice.Listener downstream;
     private final CallScanner scanner;
     private final String callFinishReason;
     /**
@@ -18,12 +18,12 @@ final class CallReader implements Choice.Listener, CallScanner.Listener {
     /** Tokens whose logprobs have not been forwarded yet. */
     private List<OutputToken> tokens = List.of();
 
-    CallReader(int choiceIndex, ToolOptions tools, List<CallFormat> formats, Choice.Listener reader) {
+    CallReader(int choiceIndex, ToolOptions tools, List<CallFormat> formats, Choice.Listener downstream) {
         this.choiceIndex = choiceIndex;
-        this.reader = reader;
+        this.downstream = downstream;
         this.scanner =
                 new CallScanner(formats, tools.callable().keySet(), tools.parallel() ? Integer.MAX_VALUE : 1, this);
-        this.shortIds = formats.get(0).text().contains(CallFormat.ID);
+        this.shortIds = formats.get(0).text().contains(CallFormat.ID_PLACEHOLDER);
         this.callFinishReason = tools.legacy() ? "function_call" : "tool_calls";
     }
 
@@ -38,30 +38,30 @@ final class CallReader implements Choice.Listener, CallScanner.Listener {
 
     @Override
     public void inlineReasoning(int choice, String text, List<OutputToken> newTokens) {
-        reader.onText(choice, text, newTokens);
+        downstream.onText(choice, text, newTokens);
     }
 
     @Override
     public void text(String text) {
-        reader.onText(choiceIndex, text, tokens);
+        downstream.onText(choiceIndex, text, tokens);
         tokens = List.of();
     }
 
     @Override
     public void call(String name, String arguments) {
         String random = UUID.randomUUID().toString().replace("-", "");
-        String id = shortIds ? random.substring(0, CallFormat.ID.length()) : "call_" + random;
-        call(choiceIndex, new AnswerFormat.Call(scanner.calls() - 1, id, name, arguments));
+        String id = shortIds ? random.substring(0, CallFormat.ID_PLACEHOLDER.length()) : "call_" + random;
+        call(choiceIndex, new AnswerFormat.Call(scanner.callCount() - 1, id, name, arguments));
     }
 
     @Override
     public void reasoning(int choice, String text) {
-        reader.reasoning(choice, text);
+        downstream.reasoning(choice, text);
     }
 
     @Override
     public void call(int choice, AnswerFormat.Call call) {
-        reader.call(choice, call);
+        downstream.call(choice, call);
     }
 
     @Override
@@ -72,15 +72,15 @@ final class CallReader implements Choice.Listener, CallScanner.Listener {
     @Override
     public void end(int choice, String finishReason) {
         scanner.end(finishReason.equals("stop"));
-        reader.end(
+        downstream.end(
                 choice,
-                scanner.isFull() || (scanner.calls() > 0 && finishReason.equals("stop"))
+                scanner.isFull() || (scanner.callCount() > 0 && finishReason.equals("stop"))
                         ? callFinishReason
                         : finishReason);
     }
 
     @Override
     public void fail(RuntimeException cause) {
-        reader.fail(cause);
+        downstream.fail(cause);
     }
 }

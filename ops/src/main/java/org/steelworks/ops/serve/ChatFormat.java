@@ -16,13 +16,13 @@ record ChatFormat(String id, long created, String model, TokenLabels labels, boo
         implements AnswerFormat {
 
     @Override
-    public ObjectNode empty() {
+    public ObjectNode emptyEvent() {
         return AnswerFormat.envelope(id, "chat.completion.chunk", created, model);
     }
 
     @Override
-    public ObjectNode opening(int choice) {
-        ObjectNode body = empty();
+    public ObjectNode startEvent(int choice) {
+        ObjectNode body = emptyEvent();
         ObjectNode choiceNode = body.withArray("choices").addObject().put("index", choice);
         choiceNode.putObject("delta").put("role", "assistant").put("content", "");
         choiceNode.putNull("logprobs").putNull("finish_reason");
@@ -31,7 +31,7 @@ record ChatFormat(String id, long created, String model, TokenLabels labels, boo
 
     @Override
     public ObjectNode delta(int choice, String text, List<OutputToken> tokens) {
-        ObjectNode body = empty();
+        ObjectNode body = emptyEvent();
         ObjectNode choiceNode = body.withArray("choices").addObject().put("index", choice);
         choiceNode.putObject("delta").put("content", text);
         addLogprobs(choiceNode, tokens);
@@ -41,7 +41,7 @@ record ChatFormat(String id, long created, String model, TokenLabels labels, boo
 
     @Override
     public ObjectNode reasoning(int choice, String text) {
-        ObjectNode body = empty();
+        ObjectNode body = emptyEvent();
         ObjectNode choiceNode = body.withArray("choices").addObject().put("index", choice);
         choiceNode.putObject("delta").put("reasoning_content", text);
         choiceNode.putNull("logprobs").putNull("finish_reason");
@@ -50,14 +50,14 @@ record ChatFormat(String id, long created, String model, TokenLabels labels, boo
 
     @Override
     public ObjectNode call(int choice, Call call) {
-        ObjectNode body = empty();
+        ObjectNode body = emptyEvent();
         ObjectNode choiceNode = body.withArray("choices").addObject().put("index", choice);
-        add(call, choiceNode.putObject("delta"), true);
+        addToolCall(call, choiceNode.putObject("delta"), true);
         choiceNode.putNull("logprobs").putNull("finish_reason");
         return body;
     }
 
-    private void add(Call call, ObjectNode message, boolean indexed) {
+    private void addToolCall(Call call, ObjectNode message, boolean indexed) {
         ObjectNode function = message.objectNode().put("name", call.name()).put("arguments", call.arguments());
         if (legacy) {
             message.set("function_call", function);
@@ -71,8 +71,8 @@ record ChatFormat(String id, long created, String model, TokenLabels labels, boo
     }
 
     @Override
-    public ObjectNode end(int choice, String reason) {
-        ObjectNode body = empty();
+    public ObjectNode finishEvent(int choice, String reason) {
+        ObjectNode body = emptyEvent();
         ObjectNode choiceNode = body.withArray("choices").addObject().put("index", choice);
         choiceNode.putObject("delta");
         choiceNode.putNull("logprobs").put("finish_reason", reason);
@@ -83,19 +83,19 @@ record ChatFormat(String id, long created, String model, TokenLabels labels, boo
     public ObjectNode response(List<FinishedChoice> choices) {
         ObjectNode body = AnswerFormat.envelope(id, "chat.completion", created, model);
         for (int i = 0; i < choices.size(); i++) {
-            FinishedChoice text = choices.get(i);
+            FinishedChoice choice = choices.get(i);
             ObjectNode choiceNode = body.withArray("choices").addObject().put("index", i);
             ObjectNode message = choiceNode
                     .putObject("message")
                     .put("role", "assistant")
-                    .put("content", text.text().isEmpty() && !text.calls().isEmpty() ? null : text.text())
+                    .put("content", choice.text().isEmpty() && !choice.calls().isEmpty() ? null : choice.text())
                     .putNull("refusal");
-            if (!text.reasoning().isEmpty()) {
-                message.put("reasoning_content", text.reasoning());
+            if (!choice.reasoning().isEmpty()) {
+                message.put("reasoning_content", choice.reasoning());
             }
-            text.calls().forEach(call -> add(call, message, false));
-            addLogprobs(choiceNode, text.tokens());
-            choiceNode.put("finish_reason", text.finishReason());
+            choice.calls().forEach(call -> addToolCall(call, message, false));
+            addLogprobs(choiceNode, choice.tokens());
+            choiceNode.put("finish_reason", choice.finishReason());
         }
         return body;
     }
@@ -116,12 +116,12 @@ record ChatFormat(String id, long created, String model, TokenLabels labels, boo
         }
     }
 
-    private ObjectNode token(ObjectNode into, int id, double logProb) {
-        into.put("token", labels.of(id)).put("logprob", Math.max(CompletionFormat.MIN_LOGPROB, logProb));
-        ArrayNode bytes = into.putArray("bytes");
+    private ObjectNode token(ObjectNode target, int id, double logProb) {
+        target.put("token", labels.of(id)).put("logprob", Math.max(CompletionFormat.MIN_LOGPROB, logProb));
+        ArrayNode bytes = target.putArray("bytes");
         for (byte value : labels.bytes(id)) {
             bytes.add(value & 0xFF);
         }
-        return into;
+        return target;
     }
 }

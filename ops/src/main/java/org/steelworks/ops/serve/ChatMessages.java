@@ -42,10 +42,10 @@ final class ChatMessages {
                     fields.path("role"),
                     fields.path("role") + " must be system, user, assistant or tool, not '" + role + "'");
         }
-        fields.refuse("images", TEXT_ONLY, EMPTY_VALUES)
-                .refuse("audio", TEXT_ONLY, EMPTY_VALUES)
-                .refuse("prefix", "an answer is always a new message", EMPTY_VALUES)
-                .refuse("partial", "an answer is always a new message", EMPTY_VALUES);
+        fields.rejectUnlessNeutral("images", TEXT_ONLY, EMPTY_VALUES)
+                .rejectUnlessNeutral("audio", TEXT_ONLY, EMPTY_VALUES)
+                .rejectUnlessNeutral("prefix", "an answer is always a new message", EMPTY_VALUES)
+                .rejectUnlessNeutral("partial", "an answer is always a new message", EMPTY_VALUES);
         List<ToolCall> calls = calls(fields);
         if (!calls.isEmpty() && !role.equals("assistant")) {
             throw ApiError.invalid(
@@ -56,8 +56,8 @@ final class ChatMessages {
                 content(fields, role),
                 calls,
                 role.equals("assistant") ? reasoning(fields) : "",
-                label(fields, "tool_call_id"),
-                label(fields, "name"));
+                textOrEmpty(fields, "tool_call_id"),
+                textOrEmpty(fields, "name"));
     }
 
     private static String reasoning(Fields message) {
@@ -71,8 +71,8 @@ final class ChatMessages {
      * Returns an ID or name field as text, or an empty string if it is absent. Numbers are accepted, because some
      * clients send numeric call IDs.
      */
-    private static String label(Fields owner, String name) {
-        return owner.node(name).map(JsonNode::asText).orElse("");
+    private static String textOrEmpty(Fields parent, String name) {
+        return parent.node(name).map(JsonNode::asText).orElse("");
     }
 
     private static String content(Fields fields, String role) {
@@ -116,7 +116,7 @@ final class ChatMessages {
 
     private static List<ToolCall> calls(Fields message) {
         List<ToolCall> calls = new ArrayList<>();
-        message.objects("tool_calls").forEach(call -> calls.add(call(call.object("function"), label(call, "id"))));
+        message.objects("tool_calls").forEach(call -> calls.add(call(call.object("function"), textOrEmpty(call, "id"))));
         if (calls.isEmpty()
                 && message.node("function_call").filter(call -> !call.isEmpty()).isPresent()) {
             calls.add(call(message.object("function_call"), ""));

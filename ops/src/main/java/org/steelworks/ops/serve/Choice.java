@@ -24,15 +24,15 @@ final class Choice implements GenerationListener {
         /**
          * Receives a text delta. {@code tokens} are the unreported tokens that start within the text emitted so far.
          */
-        void onText(int choice, String text, List<OutputToken> tokens);
+        void onText(int choice, String textDelta, List<OutputToken> tokens);
 
         /** Receives a reasoning delta that stays in the content. */
-        default void inlineReasoning(int choice, String text, List<OutputToken> tokens) {
-            onText(choice, text, tokens);
+        default void inlineReasoning(int choice, String textDelta, List<OutputToken> tokens) {
+            onText(choice, textDelta, tokens);
         }
 
         /** Receives a reasoning delta that is returned separately from the content. */
-        void reasoning(int choice, String text);
+        void reasoning(int choice, String textDelta);
 
         /** Receives a tool call. */
         void call(int choice, AnswerFormat.Call call);
@@ -51,11 +51,11 @@ final class Choice implements GenerationListener {
     private final int index;
     private final Tokenizer tokenizer;
     private final Set<Integer> stopIds;
-    private final Set<Integer> tagIds;
+    private final Set<Integer> markerTokenIds;
     private final boolean includeLogprobs;
-    private final Listener reader;
-    private final Detokenizer text;
-    private final StopStringMatcher stops;
+    private final Listener listener;
+    private final Detokenizer detokenizer;
+    private final StopStringMatcher stopStrings;
     /** Null if reasoning is treated like any other text. */
     private final ReasoningScanner reasoning;
 
@@ -67,33 +67,33 @@ final class Choice implements GenerationListener {
     private int emittedLength;
     private int tokens;
     /** Characters of inline reasoning that have not been passed on yet. */
-    private int pendingReasoning;
+    private int pendingReasoningChars;
 
     /**
-     * @param text the incremental decoder
+     * @param detokenizer the incremental decoder
      * @param stopIds tokens that end the choice and produce no text
-     * @param tagIds special tokens that keep their text, because they mark tool calls or reasoning
+     * @param markerTokenIds special tokens that keep their text, because they mark tool calls or reasoning
      * @param includeLogprobs whether to report per-token logprobs
      * @param options empty if reasoning is treated like any other text
      */
     Choice(
             int index,
             Tokenizer tokenizer,
-            Detokenizer text,
+            Detokenizer detokenizer,
             Set<Integer> stopIds,
-            Set<Integer> tagIds,
-            List<String> stops,
+            Set<Integer> markerTokenIds,
+            List<String> stopStrings,
             boolean includeLogprobs,
             Optional<ReasoningOptions> options,
-            Listener reader) {
+            Listener listener) {
         this.index = index;
         this.tokenizer = tokenizer;
         this.stopIds = stopIds;
-        this.tagIds = tagIds;
+        this.markerTokenIds = markerTokenIds;
         this.includeLogprobs = includeLogprobs;
-        this.reader = reader;
-        this.text = text;
-        this.stops = new StopStringMatcher(stops);
+        this.listener = listener;
+        this.detokenizer = detokenizer;
+        this.stopStrings = new StopStringMatcher(stopStrings);
         this.reasoning = options.map(chosen -> new ReasoningScanner(chosen.startsInside()))
                 .orElse(null);
         this.separateReasoning = options.filter(ReasoningOptions::separate).isPresent();
@@ -106,14 +106,14 @@ final class Choice implements GenerationListener {
      */
     void echo(int[] prompt, List<TopLogProbs> scores) {
         Detokenizer promptDecoder = new Detokenizer(tokenizer, false);
-        int bos = tokenizer.promptStartIn(prompt);
+        int bosTokenCount = tokenizer.promptPrefixLength(prompt);
         StringBuilder promptText = new StringBuilder();
         for (int i = 0; i < prompt.length; i++) {
             if (includeLogprobs) {
                 pendingTokens.add(new OutputToken(
                         prompt[i], decodedLength, i == 0 ? Optional.empty() : Optional.of(scores.get(i - 1))));
             }
-            String piece = i < bos ? "" : promptDecoder.add(prompt[i]);
+            String piece = i < bosTokenCount ? "" : promptDecoder.add(prompt[i]);
             promptText.append(piece);
             decodedLength += codePoints(piece);
         }
@@ -128,18 +128,18 @@ final class Choice implements GenerationListener {
         if (includeLogprobs) {
             pendingTokens.add(new OutputToken(token.id(), decodedLength, token.alternatives()));
         }
-        if (tagIds.contains(token.id())) {
-            append(text.flush() + new String(tokenizer.bytes(token.id()), StandardCharsets.UTF_8));
+        if (markerTokenIds.contains(token.id())) {
+            append(detokenizer.flush() + new String(tokenizer.bytes(token.id()), StandardCharsets.UTF_8));
         } else if (!stopIds.contains(token.id())) {
-            append(text.add(token.id()));
+            append(detokenizer.add(token.id()));
         }
-        return !stops.found() && reader.wantsMore();
+        return !stopStrings.found() && listener.wantsMore();
     }
 
     private void append(String piece) {
         decodedLength += codePoints(piece);
         if (reasoning == null) {
-            content(piece);
+            emitContent(piece);
         } else {
             route(reasoning.accept(piece));
         }
@@ -149,21 +149,21 @@ final class Choice implements GenerationListener {
         if (separateReasoning) {
             skip(codePoints(parts.block() + parts.gap()));
             if (!parts.reasoning().isEmpty()) {
-                reader.reasoning(index, parts.reasoning());
+                listener.reasoning(index, parts.reasoning());
             }
-            content(parts.answer());
+            emitContent(parts.answer());
             return;
         }
         String block = parts.block();
         // special tokens have no text in an answer
         for (String tag : List.of(Reasoning.OPEN, Reasoning.CLOSE)) {
-            if (block.contains(tag) && tokenizer.special().byText().containsKey(tag)) {
+            if (block.contains(tag) && tokenizer.specialTokens().byText().containsKey(tag)) {
                 block = block.replace(tag, "");
             }
         }
         emittedLength += parts.block().length() - block.length();
-        pendingReasoning += block.length();
-        content(block + parts.gap() + parts.answer());
+        pendingReasoningChars += block.length();
+        emitContent(block + parts.gap() + parts.answer());
     }
 
     /** Omits code points from the text, together with the tokens that end within them. */
@@ -177,9 +177,9 @@ final class Choice implements GenerationListener {
         }
     }
 
-    private void content(String piece) {
+    private void emitContent(String piece) {
         if (!piece.isEmpty()) {
-            String safeText = stops.accept(piece);
+            String safeText = stopStrings.accept(piece);
             int end = emittedLength + codePoints(safeText);
             emit(safeText, token -> token.offset() < end);
         }
@@ -193,38 +193,38 @@ final class Choice implements GenerationListener {
         }
         List<OutputToken> emittedTokens = List.copyOf(pendingTokens.subList(0, count));
         pendingTokens.subList(0, count).clear();
-        int inline = Math.min(pendingReasoning, piece.length());
+        int inline = Math.min(pendingReasoningChars, piece.length());
         if (inline > 0) {
-            pendingReasoning -= inline;
-            reader.inlineReasoning(index, piece.substring(0, inline), emittedTokens);
+            pendingReasoningChars -= inline;
+            listener.inlineReasoning(index, piece.substring(0, inline), emittedTokens);
             emittedTokens = List.of();
         }
         if (inline < piece.length() || !emittedTokens.isEmpty()) {
-            reader.onText(index, piece.substring(inline), emittedTokens);
+            listener.onText(index, piece.substring(inline), emittedTokens);
         }
     }
 
-    private static int codePoints(String text) {
-        return text.codePointCount(0, text.length());
+    private static int codePoints(String string) {
+        return string.codePointCount(0, string.length());
     }
 
     @Override
     public void onEnd(Completion.FinishReason end) {
-        if (!stops.found()) {
-            append(text.flush());
+        if (!stopStrings.found()) {
+            append(detokenizer.flush());
         }
-        if (!stops.found() && reasoning != null) {
+        if (!stopStrings.found() && reasoning != null) {
             route(reasoning.end());
         }
-        if (!stops.found()) {
-            emit(stops.end(), token -> true);
+        if (!stopStrings.found()) {
+            emit(stopStrings.flush(), token -> true);
         }
-        reader.end(index, stops.found() || end == Completion.FinishReason.STOP_TOKEN ? "stop" : "length");
+        listener.end(index, stopStrings.found() || end == Completion.FinishReason.STOP_TOKEN ? "stop" : "length");
     }
 
     @Override
     public void onFailure(RuntimeException cause) {
-        reader.fail(cause);
+        listener.fail(cause);
     }
 
     /** Returns the number of generated tokens, including a final stop token. */

@@ -15,17 +15,17 @@ final class Client {
      * though the client is still waiting for the response.
      */
     HttpRequest onRequest(HttpRequest request) {
-        boolean last = request.protocol().equals(HttpProtocols.HTTP_1_0)
+        boolean isLastRequest = request.protocol().equals(HttpProtocols.HTTP_1_0)
                 || request.getHeader("Connection")
                         .filter(header ->
                                 header.value().toLowerCase(Locale.ROOT).contains("close"))
                         .isPresent();
-        endsWithBody = last && !request.entity().isStrict();
+        endsWithBody = isLastRequest && !request.entity().isStrict();
         return request;
     }
 
     /** Called when the connection's request stream ends. */
-    void requestsEnded(boolean failed) {
+    void onRequestStreamEnded(boolean failed) {
         disconnected = failed || !endsWithBody;
     }
 

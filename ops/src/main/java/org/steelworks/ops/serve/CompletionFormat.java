@@ -17,40 +17,40 @@ record CompletionFormat(String id, long created, String model, TokenLabels label
     static final double MIN_LOGPROB = -9999;
 
     @Override
-    public ObjectNode opening(int choice) {
+    public ObjectNode startEvent(int choice) {
         return null;
     }
 
     @Override
     public ObjectNode delta(int choice, String text, List<OutputToken> tokens) {
-        ObjectNode body = empty();
+        ObjectNode body = emptyEvent();
         choice(body, choice, text, tokens, null);
         return body;
     }
 
     @Override
-    public ObjectNode end(int choice, String reason) {
-        ObjectNode body = empty();
-        choice(body, choice, "", List.of(), reason);
+    public ObjectNode finishEvent(int choice, String finishReason) {
+        ObjectNode body = emptyEvent();
+        choice(body, choice, "", List.of(), finishReason);
         return body;
     }
 
     @Override
-    public ObjectNode empty() {
+    public ObjectNode emptyEvent() {
         return AnswerFormat.envelope(id, "text_completion", created, model);
     }
 
     @Override
     public ObjectNode response(List<FinishedChoice> choices) {
-        ObjectNode body = empty();
+        ObjectNode body = emptyEvent();
         for (int i = 0; i < choices.size(); i++) {
-            FinishedChoice text = choices.get(i);
-            choice(body, i, text.text(), text.tokens(), text.finishReason());
+            FinishedChoice finishedChoice = choices.get(i);
+            choice(body, i, finishedChoice.text(), finishedChoice.tokens(), finishedChoice.finishReason());
         }
         return body;
     }
 
-    private void choice(ObjectNode body, int index, String text, List<OutputToken> tokens, String reason) {
+    private void choice(ObjectNode body, int index, String text, List<OutputToken> tokens, String finishReason) {
         ObjectNode choice =
                 body.withArray("choices").addObject().put("index", index).put("text", text);
         if (thoughts && !tokens.isEmpty()) {
@@ -58,24 +58,24 @@ record CompletionFormat(String id, long created, String model, TokenLabels label
         } else {
             choice.putNull("logprobs");
         }
-        choice.put("finish_reason", reason);
+        choice.put("finish_reason", finishReason);
     }
 
-    private void addLogprobs(ObjectNode into, List<OutputToken> tokens) {
-        ArrayNode names = into.putArray("tokens");
-        ArrayNode chosen = into.putArray("token_logprobs");
-        ArrayNode topLogprobs = into.putArray("top_logprobs");
-        ArrayNode offsets = into.putArray("text_offset");
+    private void addLogprobs(ObjectNode target, List<OutputToken> tokens) {
+        ArrayNode tokenTexts = target.putArray("tokens");
+        ArrayNode tokenLogprobs = target.putArray("token_logprobs");
+        ArrayNode topLogprobs = target.putArray("top_logprobs");
+        ArrayNode offsets = target.putArray("text_offset");
         for (OutputToken token : tokens) {
-            names.add(labels.of(token.id()));
+            tokenTexts.add(labels.of(token.id()));
             offsets.add(token.offset());
             if (token.logprobs().isEmpty()) {
-                chosen.addNull();
+                tokenLogprobs.addNull();
                 topLogprobs.addNull();
                 continue;
             }
             TopLogProbs logprobs = token.logprobs().get();
-            chosen.add(Math.max(MIN_LOGPROB, logprobs.logProb()));
+            tokenLogprobs.add(Math.max(MIN_LOGPROB, logprobs.logProb()));
             topLogprobs.add(topLogprobs(token.id(), logprobs));
         }
     }

@@ -58,49 +58,49 @@ record CompletionHandler(Materializer materializer, ServeMetrics metrics, InFlig
         };
         try {
             Job job = jobFactory.apply(lease.model());
-            ActiveCompletion answer = new ActiveCompletion(lease.model(), job.order, job.stops, client::disconnected);
+            ActiveCompletion completion = new ActiveCompletion(lease.model(), job.order, job.stops, client::disconnected);
             return job.order.wishes().stream()
-                    ? respondStreaming(job, answer, client, release)
-                    : respondBuffered(job, answer, release);
+                    ? respondStreaming(job, completion, client, release)
+                    : respondBuffered(job, completion, release);
         } catch (RuntimeException e) {
             release.run();
             throw e;
         }
     }
 
-    private CompletionStage<HttpResponse> respondBuffered(Job job, ActiveCompletion answer, Runnable release) {
+    private CompletionStage<HttpResponse> respondBuffered(Job job, ActiveCompletion completion, Runnable release) {
         BufferedAnswer collector = new BufferedAnswer(job.order.choiceCount());
         Timing timing = new Timing(collector);
-        answer.begin(timing);
+        completion.begin(timing);
         return collector
                 .done()
                 .whenComplete((done, failure) -> {
-                    answer.cancel();
-                    timing.recordMetrics(metrics, job.order.promptTokens(), answer.tokens());
+                    completion.cancel();
+                    timing.recordMetrics(metrics, job.order.promptTokens(), completion.tokens());
                     release.run();
                 })
                 .thenApply(choices -> {
                     ObjectNode body = job.format.response(choices);
-                    answer.usage(body);
+                    completion.addUsage(body);
                     return Responses.json(200, body);
                 });
     }
 
     private CompletionStage<HttpResponse> respondStreaming(
-            Job job, ActiveCompletion answer, Client client, Runnable release) {
+            Job job, ActiveCompletion completion, Client client, Runnable release) {
         // A token that completes a tool call can produce three events: preceding text, the call and following text.
-        int perToken = job.order.tools().callable().isEmpty() ? 1 : 3;
-        long events = job.order.mostTokens().stream()
-                        .mapToLong(maxTokens -> (long) perToken * maxTokens + EXTRA_EVENTS)
+        int eventsPerToken = job.order.tools().callable().isEmpty() ? 1 : 3;
+        long maxEvents = job.order.mostTokens().stream()
+                        .mapToLong(maxTokens -> (long) eventsPerToken * maxTokens + EXTRA_EVENTS)
                         .sum()
                 * job.order.wishes().choices();
         Pair<BoundedSourceQueue<ByteString>, Source<ByteString, NotUsed>> queue =
-                Source.<ByteString>queue((int) Math.min(events, MAX_EVENTS)).preMaterialize(materializer);
+                Source.<ByteString>queue((int) Math.min(maxEvents, MAX_EVENTS)).preMaterialize(materializer);
         StreamedAnswer stream = new StreamedAnswer(
                 job.order.choiceCount(),
                 job.format,
                 queue.first(),
-                job.order.wishes().usage() ? answer::usage : null,
+                job.order.wishes().usage() ? completion::addUsage : null,
                 () -> {
                     // If the client disconnects before the first event, the termination callback below never runs.
                     if (client.disconnected()) {
@@ -109,7 +109,7 @@ record CompletionHandler(Materializer materializer, ServeMetrics metrics, InFlig
                 });
         Timing timing = new Timing(stream);
         try {
-            answer.begin(timing);
+            completion.begin(timing);
         } catch (RuntimeException e) {
             queue.first().complete();
             queue.second().runWith(Sink.cancelled(), materializer);
@@ -120,8 +120,8 @@ record CompletionHandler(Materializer materializer, ServeMetrics metrics, InFlig
                 .watchTermination((notUsed, done) -> {
                     done.whenComplete((finished, failure) -> {
                         // This also runs when the client disconnects, and cancels the remaining generation.
-                        answer.cancel();
-                        timing.recordMetrics(metrics, job.order.promptTokens(), answer.tokens());
+                        completion.cancel();
+                        timing.recordMetrics(metrics, job.order.promptTokens(), completion.tokens());
                         release.run();
                     });
                     return notUsed;

@@ -20,7 +20,7 @@ import java.util.stream.IntStream;
  */
 final class Fields {
     private static final int MAX_DEPTH = 64;
-    private static final Set<String> EMPTY = Set.of("{}", "false", "\"none\"", "\"auto\"", "\"text\"");
+    private static final Set<String> EMPTY_LIST_PLACEHOLDERS = Set.of("{}", "false", "\"none\"", "\"auto\"", "\"text\"");
     private static final JsonMapper JSON = JsonMapper.builder(JsonFactory.builder()
                     .streamReadConstraints(StreamReadConstraints.builder()
                             .maxNestingDepth(MAX_DEPTH)
@@ -32,7 +32,7 @@ final class Fields {
 
     private final JsonNode object;
     private final String pathPrefix;
-    private final Set<String> known = new HashSet<>();
+    private final Set<String> knownFields = new HashSet<>();
 
     private Fields(JsonNode object, String pathPrefix) {
         this.object = object;
@@ -90,7 +90,7 @@ final class Fields {
      */
     List<Fields> objects(String name) {
         JsonNode list = node(name)
-                .filter(value -> value.isArray() || !EMPTY.contains(value.toString()))
+                .filter(value -> value.isArray() || !EMPTY_LIST_PLACEHOLDERS.contains(value.toString()))
                 .orElseGet(JSON::createArrayNode);
         if (!list.isArray()) {
             throw ApiError.invalid(path(name), path(name) + " must be a list, not " + describe(list));
@@ -120,7 +120,7 @@ final class Fields {
 
     /** Returns a field's raw value, or empty if it is absent or null. */
     Optional<JsonNode> node(String name) {
-        known.add(name);
+        knownFields.add(name);
         return Optional.ofNullable(object.get(name)).filter(node -> !node.isNull());
     }
 
@@ -149,7 +149,7 @@ final class Fields {
         return node(name).map(node -> {
             double value = node.isNumber() ? node.doubleValue() : Double.NaN;
             if (!(value >= min && value <= max)) {
-                throw outOfRange(name, "a number", node, plain(min), plain(max));
+                throw outOfRange(name, "a number", node, formatNumber(min), formatNumber(max));
             }
             return value;
         });
@@ -172,23 +172,23 @@ final class Fields {
                 path(name) + " must be " + expectedType + " from " + min + " to " + max + ", not " + describe(node));
     }
 
-    private static String plain(double value) {
+    private static String formatNumber(double value) {
         return value == StrictMath.rint(value) ? Long.toString((long) value) : Double.toString(value);
     }
 
     /** Marks fields as accepted but unused. */
     Fields ignore(String... names) {
-        known.addAll(Set.of(names));
+        knownFields.addAll(Set.of(names));
         return this;
     }
 
     /** Rejects an unsupported field unless its value is one of {@code neutralValues}. */
-    Fields refuse(String name, String reason, Set<String> neutralValues) {
+    Fields rejectUnlessNeutral(String name, String reason, Set<String> neutralValues) {
         Optional<JsonNode> node = node(name);
         if (node.isPresent()
                 && !neutralValues.contains(
                         node.get().isNumber()
-                                ? plain(node.get().doubleValue())
+                                ? formatNumber(node.get().doubleValue())
                                 : node.get().toString())) {
             throw ApiError.unsupported(path(name), path(name) + " is not supported: " + reason);
         }
@@ -199,7 +199,7 @@ final class Fields {
     void rejectUnknown() {
         for (Iterator<String> names = object.fieldNames(); names.hasNext(); ) {
             String name = names.next();
-            if (!known.contains(name) && !object.get(name).isNull()) {
+            if (!knownFields.contains(name) && !object.get(name).isNull()) {
                 throw ApiError.unsupported(
                         path(name),
                         path(name) + " is not supported: omit it; /openapi.json lists the supported fields");

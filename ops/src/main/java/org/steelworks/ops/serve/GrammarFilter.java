@@ -14,25 +14,25 @@ import org.steelworks.text.grammar.Automaton;
 final class GrammarFilter implements TokenFilter {
     private final List<Automaton> automata;
     private final ServedModel model;
-    private final Set<Integer> stops;
+    private final Set<Integer> stopTokenIds;
     private final Automaton.State[] states;
 
     /** @param automata at least one */
-    GrammarFilter(List<Automaton> automata, ServedModel model, Set<Integer> stops) {
+    GrammarFilter(List<Automaton> automata, ServedModel model, Set<Integer> stopTokenIds) {
         this.automata = automata;
         this.model = model;
-        this.stops = stops;
+        this.stopTokenIds = stopTokenIds;
         this.states = automata.stream().map(Automaton::start).toArray(Automaton.State[]::new);
     }
 
     @Override
     public BitSet allowed() {
-        BitSet allowed = (BitSet) automata.get(0).tokens(states[0]).clone();
+        BitSet allowed = (BitSet) automata.get(0).tokenMask(states[0]).clone();
         for (int i = 1; i < states.length; i++) {
-            allowed.and(automata.get(i).tokens(states[i]));
+            allowed.and(automata.get(i).tokenMask(states[i]));
         }
         if (Arrays.stream(states).allMatch(Automaton.State::canEnd)) {
-            stops.stream().filter(id -> id < model.vocabulary()).forEach(allowed::set);
+            stopTokenIds.stream().filter(id -> id < model.vocabSize()).forEach(allowed::set);
         }
         if (allowed.isEmpty()) {
             throw ApiError.invalid(
@@ -46,7 +46,7 @@ final class GrammarFilter implements TokenFilter {
     @Override
     public boolean accept(int id) {
         byte[] bytes = model.labels().bytes(id);
-        Arrays.setAll(states, i -> automata.get(i).after(states[i], bytes).orElseThrow());
+        Arrays.setAll(states, i -> automata.get(i).advance(states[i], bytes).orElseThrow());
         return Arrays.stream(states).anyMatch(Automaton.State::mustEnd);
     }
 }

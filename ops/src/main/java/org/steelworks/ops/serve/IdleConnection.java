@@ -20,61 +20,61 @@ import scala.concurrent.duration.FiniteDuration;
  * response. Pekko's own idle timeout is based on traffic, so it would also abort a slow generation. Thread-safe.
  */
 final class IdleConnection {
-    private final Duration limit;
+    private final Duration timeout;
     private final Materializer materializer;
-    private final SharedKillSwitch close = KillSwitches.shared("idle-connection");
+    private final SharedKillSwitch killSwitch = KillSwitches.shared("idle-connection");
 
     private int openRequests;
     private boolean closed;
     private Cancellable timer;
 
-    private IdleConnection(Duration limit, Materializer materializer) {
-        this.limit = limit;
+    private IdleConnection(Duration timeout, Materializer materializer) {
+        this.timeout = timeout;
         this.materializer = materializer;
     }
 
     /** Returns the flow that handles one new connection. The futures that {@code respond} returns must not fail. */
     static Flow<HttpRequest, HttpResponse, NotUsed> handler(
-            Function<HttpRequest, CompletionStage<HttpResponse>> respond, Duration limit, Materializer materializer) {
-        IdleConnection connection = new IdleConnection(limit, materializer);
-        connection.count(0);
+            Function<HttpRequest, CompletionStage<HttpResponse>> respond, Duration timeout, Materializer materializer) {
+        IdleConnection connection = new IdleConnection(timeout, materializer);
+        connection.updateOpenRequests(0);
         return Flow.of(HttpRequest.class)
                 .mapAsync(ServeSystemSettings.PIPELINING_LIMIT, request -> {
-                    connection.count(1);
-                    return respond.apply(request).thenApply(connection::watched);
+                    connection.updateOpenRequests(1);
+                    return respond.apply(request).thenApply(connection::trackCompletion);
                 })
-                .via(connection.close.flow())
+                .via(connection.killSwitch.flow())
                 .watchTermination((notUsed, done) -> {
                     done.whenComplete((finished, failure) -> connection.closed());
                     return notUsed;
                 });
     }
 
-    private HttpResponse watched(HttpResponse response) {
+    private HttpResponse trackCompletion(HttpResponse response) {
         if (!response.entity().isChunked()) {
-            count(-1);
+            updateOpenRequests(-1);
             return response;
         }
         return response.transformEntityDataBytes(
-                Flow.of(ByteString.class).backpressureTimeout(limit).watchTermination((notUsed, done) -> {
-                    done.whenComplete((finished, failure) -> count(-1));
+                Flow.of(ByteString.class).backpressureTimeout(timeout).watchTermination((notUsed, done) -> {
+                    done.whenComplete((finished, failure) -> updateOpenRequests(-1));
                     return notUsed;
                 }));
     }
 
-    private synchronized void count(int change) {
-        openRequests += change;
+    private synchronized void updateOpenRequests(int delta) {
+        openRequests += delta;
         if (timer != null) {
             timer.cancel();
         }
         timer = openRequests == 0 && !closed
                 ? materializer.scheduleOnce(
-                        FiniteDuration.apply(limit.toNanos(), TimeUnit.NANOSECONDS), close::shutdown)
+                        FiniteDuration.apply(timeout.toNanos(), TimeUnit.NANOSECONDS), killSwitch::shutdown)
                 : null;
     }
 
     private synchronized void closed() {
         closed = true;
-        count(0);
+        updateOpenRequests(0);
     }
 }

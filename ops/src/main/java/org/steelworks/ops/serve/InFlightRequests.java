@@ -22,9 +22,9 @@ final class InFlightRequests {
 
     /** Waits until no request is in progress or the timeout expires. */
     synchronized void awaitNone(Duration timeout) throws InterruptedException {
-        long end = System.nanoTime() + timeout.toNanos();
-        for (long left = timeout.toNanos(); open > 0 && left > 0; left = end - System.nanoTime()) {
-            TimeUnit.NANOSECONDS.timedWait(this, left);
+        long deadlineNs = System.nanoTime() + timeout.toNanos();
+        for (long remainingNs = timeout.toNanos(); open > 0 && remainingNs > 0; remainingNs = deadlineNs - System.nanoTime()) {
+            TimeUnit.NANOSECONDS.timedWait(this, remainingNs);
         }
     }
 }

@@ -103,7 +103,7 @@ final class ModelRegistry implements AutoCloseable {
     /** The GPU's memory before any model was loaded, or empty on a CPU. */
     private final Optional<GpuBudget> gpu;
     /** Bytes for all models on their device. */
-    private final long memory;
+    private final long memoryBytes;
 
     private final ExecutorService loader =
             Executors.newSingleThreadExecutor(task -> new Thread(task, "steel-model-loader"));
@@ -114,7 +114,7 @@ final class ModelRegistry implements AutoCloseable {
         locations.forEach(location -> entries.put(location.name, new ModelEntry(location)));
         this.settings = settings;
         this.gpu = settings.device.isGpu() ? GpuProbe.find() : Optional.empty();
-        this.memory = Math.min(settings.memory, gpu.map(GpuBudget::usableBytes).orElse(Long.MAX_VALUE));
+        this.memoryBytes = Math.min(settings.memory, gpu.map(GpuBudget::usableBytes).orElse(Long.MAX_VALUE));
     }
 
     /** Returns all model names, starting with the default. */
@@ -204,7 +204,7 @@ final class ModelRegistry implements AutoCloseable {
                 entry.bytes = requiredBytes[0];
                 entry.shared = model.size().shared();
             }
-            if (model.isShortened()) {
+            if (model.isContextMemoryLimited()) {
                 LOG.warn(
                         "model {} is served with a context of {} tokens; a longer one needs more {}",
                         location.name,
@@ -225,7 +225,7 @@ final class ModelRegistry implements AutoCloseable {
     }
 
     private boolean isLimitedByGpu() {
-        return memory < settings.memory;
+        return memoryBytes < settings.memory;
     }
 
     /**
@@ -233,19 +233,19 @@ final class ModelRegistry implements AutoCloseable {
      * evicts others.
      */
     private long unsharedBytes(String name, ModelSize size) {
-        gpu.flatMap(card -> GpuMemoryPlan.refusal(name, size, card, settings.slots, CacheRule.MIN_CONTEXT))
+        gpu.flatMap(budget -> GpuMemoryPlan.rejectionReason(name, size, budget, settings.slots, CacheRule.MIN_CONTEXT))
                 .ifPresent(reason -> {
                     throw ApiError.failed(reason);
                 });
         SharedGenerator.Limits limits = limits(size);
-        long bytes = size.bytes(settings.slots, limits.memory() + limits.prefixCacheBytes())
+        long bytes = size.bytes(settings.slots, limits.kvCacheBudgetBytes() + limits.prefixCacheBytes())
                 - size.shared().bytes();
         // Cap the estimate, so that a model that needs the GPU's safety margin can still be loaded alone.
-        return isLimitedByGpu() ? Math.min(bytes, memory) : bytes;
+        return isLimitedByGpu() ? Math.min(bytes, memoryBytes) : bytes;
     }
 
     private SharedGenerator.Limits limits(ModelSize size) {
-        long cacheBytes = CacheRule.bytes(size, settings.slots, memory);
+        long cacheBytes = CacheRule.bytes(size, settings.slots, memoryBytes);
         return new SharedGenerator.Limits(settings.slots, settings.waiting, cacheBytes, cacheBytes / 2);
     }
 
@@ -262,7 +262,7 @@ final class ModelRegistry implements AutoCloseable {
                                 .sum()
                         + bases.stream().mapToLong(ModelSize.Shared::bytes).sum();
                 long bytes = unsharedBytes + (bases.contains(base) ? 0 : base.bytes());
-                if (used + bytes <= memory) {
+                if (used + bytes <= memoryBytes) {
                     return;
                 }
                 victim = entries.values().stream()
@@ -281,7 +281,7 @@ final class ModelRegistry implements AutoCloseable {
     }
 
     private ApiError tooLarge(String name, long bytes, long used) {
-        String sizes = "the model " + name + " needs " + mebibytes(bytes) + " MiB of the server's " + mebibytes(memory);
+        String sizes = "the model " + name + " needs " + mebibytes(bytes) + " MiB of the server's " + mebibytes(memoryBytes);
         return used == 0
                 ? ApiError.failed(sizes + ": start the server with more --memory, or with fewer --slots")
                 : ApiError.unavailable(sizes + ", and " + mebibytes(used) + " are in use: try again in a moment");

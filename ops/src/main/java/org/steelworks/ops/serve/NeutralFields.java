@@ -81,12 +81,12 @@ final class NeutralFields {
 
     static void check(Fields fields) {
         fields.ignore(IGNORED)
-                .refuse(
+                .rejectUnlessNeutral(
                         "store",
                         "the server stores no completions",
                         Set.of("[]", "{}", "false", "\"none\"", "\"auto\""))
-                .refuse("service_tier", "there is only one service tier", Set.of("\"auto\"", "\"default\""));
+                .rejectUnlessNeutral("service_tier", "there is only one service tier", Set.of("\"auto\"", "\"default\""));
         NEUTRAL.forEach((values, names) -> names.forEach(
-                name -> fields.refuse(name, "omit it, or send " + String.join(" or ", new TreeSet<>(values)), values)));
+                name -> fields.rejectUnlessNeutral(name, "omit it, or send " + String.join(" or ", new TreeSet<>(values)), values)));
     }
 }

@@ -24,15 +24,15 @@ final class Requests {
 
     /** Parses the body of {@code /v1/completions}. */
     static GenerationRequest completion(Fields fields, ServedModel model) {
-        SamplingParams sampling = SamplingParams.of(fields, model.vocabulary());
+        SamplingParams sampling = SamplingParams.of(fields, model.vocabSize());
         int topLogprobs = fields.integer("logprobs", 0, MAX_TOP_LOGPROBS)
                 .map(Long::intValue)
                 .orElse(-1);
         boolean echo = fields.flag("echo");
         List<int[]> prompts = prompts(fields, model);
-        fields.refuse("suffix", "models continue a prompt and cannot fill in the middle", Set.of("\"\""))
-                .refuse("best_of", "every completion is returned; use n", neutralBestOfValues(sampling))
-                .refuse("response_format", "use /v1/chat/completions", Set.of("{\"type\":\"text\"}"))
+        fields.rejectUnlessNeutral("suffix", "models continue a prompt and cannot fill in the middle", Set.of("\"\""))
+                .rejectUnlessNeutral("best_of", "every completion is returned; use n", neutralBestOfValues(sampling))
+                .rejectUnlessNeutral("response_format", "use /v1/chat/completions", Set.of("{\"type\":\"text\"}"))
                 .rejectUnknown();
         // OpenAI's default for this route
         OptionalLong requestedTokens = sampling.mostTokens().isPresent() ? sampling.mostTokens() : OptionalLong.of(16);
@@ -54,7 +54,7 @@ final class Requests {
                     "model",
                     "this model does not support chat, only /v1/completions: " + model.chatUnsupportedReason());
         }
-        SamplingParams sampling = SamplingParams.of(fields, model.vocabulary());
+        SamplingParams sampling = SamplingParams.of(fields, model.vocabSize());
         boolean logprobs = fields.flag("logprobs");
         int topLogprobs = fields.integer("top_logprobs", 0, MAX_TOP_LOGPROBS)
                 .map(Long::intValue)
@@ -64,23 +64,23 @@ final class Requests {
         }
         List<ChatMessage> messages = ChatMessages.of(fields);
         ToolOptions tools = ToolOptions.of(fields);
-        Map<String, JsonNode> options = TemplateOptions.of(fields, model::templateMentions, model::supportsReasoning);
+        Map<String, JsonNode> options = TemplateOptions.of(fields, model::templateUsesVariable, model::supportsReasoning);
         AnswerGrammar grammar = new AnswerGrammar(fields, tools, model);
-        fields.refuse("echo", "use /v1/completions", Set.of("false"))
-                .refuse("best_of", "every answer is returned; use n", neutralBestOfValues(sampling))
-                .refuse("modalities", "answers are text", Set.of("[\"text\"]"))
+        fields.rejectUnlessNeutral("echo", "use /v1/completions", Set.of("false"))
+                .rejectUnlessNeutral("best_of", "every answer is returned; use n", neutralBestOfValues(sampling))
+                .rejectUnlessNeutral("modalities", "answers are text", Set.of("[\"text\"]"))
                 .rejectUnknown();
         ChatRequest conversation = new ChatRequest(messages, tools.definitions(), options);
-        int[] prompt = model.prompt(conversation);
+        int[] prompt = model.encodePrompt(conversation);
         int maxTokens = MaxTokensRule.of(prompt.length, model.contextLength(), sampling.mostTokens(), "messages");
         boolean separate = output == ReasoningOutput.SEPARATE || !grammar.allowsText();
         Optional<ReasoningOptions> reasoning = Optional.empty();
         List<Grammar> grammars = List.of();
         if (separate || !tools.callable().isEmpty()) {
-            boolean startsInside = model.opensReasoning(conversation);
+            boolean startsInReasoning = model.opensReasoning(conversation);
             boolean mayReason = model.supportsReasoning() && !model.closesReasoning(prompt);
-            reasoning = Optional.of(new ReasoningOptions(startsInside, separate));
-            grammars = grammar.afterReasoning(startsInside, mayReason);
+            reasoning = Optional.of(new ReasoningOptions(startsInReasoning, separate));
+            grammars = grammar.grammars(startsInReasoning, mayReason);
         }
         return new GenerationRequest(
                 List.of(prompt),
@@ -91,7 +91,7 @@ final class Requests {
                 true,
                 tools,
                 grammars.stream()
-                        .map(found -> new Automaton(found, model.trie()))
+                        .map(outputGrammar -> new Automaton(outputGrammar, model.trie()))
                         .toList(),
                 reasoning);
     }
@@ -131,10 +131,10 @@ final class Requests {
         int[] ids = new int[value.size()];
         for (int i = 0; i < ids.length; i++) {
             JsonNode id = value.get(i);
-            if (!id.isInt() || id.intValue() < 0 || id.intValue() >= model.vocabulary()) {
+            if (!id.isInt() || id.intValue() < 0 || id.intValue() >= model.vocabSize()) {
                 throw ApiError.invalid(
                         path.replaceAll("\\[.*", ""),
-                        path + "[" + i + "] must be a token id from 0 to " + (model.vocabulary() - 1) + ", not "
+                        path + "[" + i + "] must be a token id from 0 to " + (model.vocabSize() - 1) + ", not "
                                 + Fields.describe(id));
             }
             ids[i] = id.intValue();
@@ -142,10 +142,10 @@ final class Requests {
         return ids;
     }
 
-    /** Tokenizes text, recognising special tokens in it. With {@code bos}, adds the tokenizer's BOS token. */
-    static int[] encode(String text, boolean bos, ServedModel model, String path) {
+    /** Tokenizes text, recognising special tokens in it. With {@code addBos}, adds the tokenizer's BOS token. */
+    static int[] encode(String text, boolean addBos, ServedModel model, String path) {
         try {
-            return bos
+            return addBos
                     ? model.tokenizer().encodePrompt(text)
                     : model.tokenizer().encode(text);
         } catch (IllegalArgumentException e) {

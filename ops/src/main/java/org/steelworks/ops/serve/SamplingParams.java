@@ -37,14 +37,14 @@ record SamplingParams(
     private static final double MAX_PENALTY = 2;
     private static final double MAX_BIAS = 100;
 
-    static SamplingParams of(Fields fields, int vocabulary) {
+    static SamplingParams of(Fields fields, int vocabSize) {
         boolean stream = fields.flag("stream");
-        boolean usage = fields.node("stream_options")
+        boolean streamUsage = fields.node("stream_options")
                 .map(node -> {
                     Fields options = Fields.nested(node, "stream_options");
                     boolean includeUsage = options.flag("include_usage");
                     options.ignore("include_obfuscation")
-                            .refuse("continuous_usage_stats", "usage comes in the last event", Set.of("false"))
+                            .rejectUnlessNeutral("continuous_usage_stats", "usage comes in the last event", Set.of("false"))
                             .rejectUnknown();
                     return includeUsage;
                 })
@@ -65,11 +65,11 @@ record SamplingParams(
                                 .orElse(0.0),
                         fields.number("presence_penalty", -MAX_PENALTY, MAX_PENALTY)
                                 .orElse(0.0),
-                        bias(fields, vocabulary)),
+                        bias(fields, vocabSize)),
                 optional(fields.integer("seed", Long.MIN_VALUE, Long.MAX_VALUE)),
-                stops(fields),
+                stopStrings(fields),
                 stream,
-                usage);
+                streamUsage);
     }
 
     /** llama.cpp and Ollama call it {@code repeat_penalty}. */
@@ -84,7 +84,7 @@ record SamplingParams(
         }
         Optional<Double> penalty = standard.or(() -> alias);
         if (penalty.orElse(1.0) != 1) {
-            fields.refuse("repeat_last_n", "the penalty applies to the whole context", Set.of("-1"));
+            fields.rejectUnlessNeutral("repeat_last_n", "the penalty applies to the whole context", Set.of("-1"));
         }
         fields.ignore("repeat_last_n");
         return penalty;
@@ -110,17 +110,17 @@ record SamplingParams(
         return value.map(OptionalLong::of).orElseGet(OptionalLong::empty);
     }
 
-    private static Map<Integer, Double> bias(Fields fields, int vocabulary) {
+    private static Map<Integer, Double> bias(Fields fields, int vocabSize) {
         Map<Integer, Double> bias = new HashMap<>();
         fields.node("logit_bias").ifPresent(node -> {
             Fields entries = Fields.nested(node, "logit_bias");
             for (Iterator<String> ids = node.fieldNames(); ids.hasNext(); ) {
                 String id = ids.next();
-                int token = id.matches("[0-9]{1,9}") ? Integer.parseInt(id) : vocabulary;
-                if (token >= vocabulary) {
+                int token = id.matches("[0-9]{1,9}") ? Integer.parseInt(id) : vocabSize;
+                if (token >= vocabSize) {
                     throw ApiError.invalid(
                             "logit_bias",
-                            "logit_bias names token '" + id + "': give ids from 0 to " + (vocabulary - 1));
+                            "logit_bias names token '" + id + "': give ids from 0 to " + (vocabSize - 1));
                 }
                 entries.number(id, -MAX_BIAS, MAX_BIAS).ifPresent(value -> bias.put(token, value));
             }
@@ -128,19 +128,19 @@ record SamplingParams(
         return bias;
     }
 
-    private static List<String> stops(Fields fields) {
-        List<String> stops = new ArrayList<>();
+    private static List<String> stopStrings(Fields fields) {
+        List<String> stopStrings = new ArrayList<>();
         fields.node("stop").ifPresent(node -> {
             if (node.isArray()) {
-                node.forEach(element -> stops.add(stop(element)));
+                node.forEach(element -> stopStrings.add(stop(element)));
             } else if (!"".equals(node.textValue())) {
-                stops.add(stop(node));
+                stopStrings.add(stop(node));
             }
         });
-        if (stops.size() > MAX_STOPS) {
-            throw ApiError.invalid("stop", "stop has " + stops.size() + " strings: give at most " + MAX_STOPS);
+        if (stopStrings.size() > MAX_STOPS) {
+            throw ApiError.invalid("stop", "stop has " + stopStrings.size() + " strings: give at most " + MAX_STOPS);
         }
-        return stops;
+        return stopStrings;
     }
 
     private static String stop(JsonNode node) {

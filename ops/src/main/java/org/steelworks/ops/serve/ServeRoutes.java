@@ -37,26 +37,26 @@ final class ServeRoutes {
 
     private static final String MODEL_PREFIX = "/v1/models/";
 
-    private final Map<String, Route> fixed;
+    private final Map<String, Route> staticRoutes;
     private final ModelRegistry registry;
     private final CompletionHandler completions;
     private final ReasoningOutput reasoning;
     private final Clock clock;
-    private final long started;
+    private final long startEpochSeconds;
 
     ServeRoutes(ModelRegistry registry, CompletionHandler completions, ReasoningOutput reasoning, Clock clock) {
         this.reasoning = reasoning;
         this.registry = registry;
         this.completions = completions;
         this.clock = clock;
-        this.started = clock.instant().getEpochSecond();
-        this.fixed = fixedRoutes();
+        this.startEpochSeconds = clock.instant().getEpochSecond();
+        this.staticRoutes = fixedRoutes();
     }
 
     /** The route of a percent-encoded path. A model's name may contain slashes, encoded or not. */
-    Optional<Route> at(String path) {
+    Optional<Route> find(String path) {
         if (!isModel(path)) {
-            return Optional.ofNullable(fixed.get(path));
+            return Optional.ofNullable(staticRoutes.get(path));
         }
         String name =
                 URLDecoder.decode(path.substring(MODEL_PREFIX.length()).replace("+", "%2B"), StandardCharsets.UTF_8);
@@ -64,8 +64,8 @@ final class ServeRoutes {
     }
 
     /** The label of a path in the metrics. */
-    String label(String path) {
-        return isModel(path) ? MODEL : fixed.containsKey(path) ? path : "other";
+    String metricLabel(String path) {
+        return isModel(path) ? MODEL : staticRoutes.containsKey(path) ? path : "other";
     }
 
     private static boolean isModel(String path) {
@@ -93,7 +93,7 @@ final class ServeRoutes {
                     GenerationRequest request = Requests.completion(fields, model);
                     return new CompletionHandler.Job(
                             request,
-                            model.stops(),
+                            model.stopTokenIds(),
                             new CompletionFormat(
                                     "cmpl-" + UUID.randomUUID(),
                                     clock.instant().getEpochSecond(),
@@ -110,7 +110,7 @@ final class ServeRoutes {
                     GenerationRequest request = Requests.chat(fields, model, reasoning);
                     return new CompletionHandler.Job(
                             request,
-                            model.chatStops(),
+                            model.chatStopTokenIds(),
                             new ChatFormat(
                                     "chatcmpl-" + UUID.randomUUID(),
                                     clock.instant().getEpochSecond(),
@@ -138,7 +138,7 @@ final class ServeRoutes {
                 .objectNode()
                 .put("id", name)
                 .put("object", "model")
-                .put("created", started)
+                .put("created", startEpochSeconds)
                 .put("owned_by", "steelworks");
         Optional<ServedModel> loaded = registry.loaded(name);
         description.put("loaded", loaded.isPresent());
@@ -146,18 +146,18 @@ final class ServeRoutes {
         return description;
     }
 
-    private static void describe(ServedModel model, ObjectNode into) {
+    private static void describe(ServedModel model, ObjectNode target) {
         GenerationDefaults defaults = model.defaults();
-        into.put("origin", model.origin());
-        into.put("max_model_len", model.contextLength());
-        into.put("chat", model.chatUnsupportedReason().isEmpty());
-        into.putObject("defaults")
+        target.put("origin", model.origin());
+        target.put("max_model_len", model.contextLength());
+        target.put("chat", model.chatUnsupportedReason().isEmpty());
+        target.putObject("defaults")
                 .put("temperature", defaults.doSample() ? defaults.temperature() : 0)
                 .put("top_p", defaults.topP())
                 .put("top_k", defaults.topK())
                 .put("min_p", defaults.minP())
                 .put("repetition_penalty", defaults.repetitionPenalty());
-        ArrayNode notes = into.putArray("notes");
+        ArrayNode notes = target.putArray("notes");
         model.notes().forEach(notes::add);
         if (!model.chatUnsupportedReason().isEmpty()) {
             notes.add(model.chatUnsupportedReason());
@@ -176,17 +176,17 @@ final class ServeRoutes {
                         JsonNodeFactory.instance.objectNode().put("tokenizer_class", "PreTrainedTokenizerFast");
                 info.put(
                         "eos_token",
-                        tokenLabel(lease.model(), tokenizer.special().eos()));
+                        tokenLabel(lease.model(), tokenizer.specialTokens().eos()));
                 info.put(
                         "pad_token",
-                        tokenLabel(lease.model(), tokenizer.special().pad()));
+                        tokenLabel(lease.model(), tokenizer.specialTokens().pad()));
                 Optional<ChatTemplateText> template = lease.model().chatTemplate();
                 info.put(
                         "bos_token",
-                        template.map(found -> found.tokens().get("bos_token"))
+                        template.map(chatTemplate -> chatTemplate.tokens().get("bos_token"))
                                 .orElse(tokenLabel(
                                         lease.model(),
-                                        IntStream.of(tokenizer.promptStart()).findFirst())));
+                                        IntStream.of(tokenizer.promptPrefix()).findFirst())));
                 info.put("chat_template", template.map(ChatTemplateText::text).orElse(null));
                 return Responses.json(200, info);
             } catch (IOException e) {

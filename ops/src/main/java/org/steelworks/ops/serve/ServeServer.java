@@ -39,7 +39,7 @@ final class ServeServer implements AutoCloseable {
     private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(10);
     private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(30);
     /** The conventional status for a client that disconnects before its response. Used only in metrics. */
-    private static final int CLIENT_LEFT = 499;
+    private static final int CLIENT_CLOSED_REQUEST = 499;
 
     /**
      * The listening address and access settings.
@@ -87,7 +87,7 @@ final class ServeServer implements AutoCloseable {
             builder = builder.enableHttps(ConnectionContext.httpsServer(address.tls.get()));
         }
         return builder.connectionSource()
-                .to(Sink.foreach(server::connected))
+                .to(Sink.foreach(server::onConnection))
                 .run(server.materializer)
                 .thenApply(binding -> {
                     server.binding = binding;
@@ -101,13 +101,13 @@ final class ServeServer implements AutoCloseable {
         return (address.tls.isPresent() ? "https://" : "http://") + address.host + ":" + local.getPort();
     }
 
-    private void connected(IncomingConnection connection) {
+    private void onConnection(IncomingConnection connection) {
         Client client = new Client();
         connection.handleWith(
                 Flow.of(HttpRequest.class)
                         .map(client::onRequest)
                         .watchTermination((notUsed, done) -> {
-                            done.whenComplete((finished, failure) -> client.requestsEnded(failure != null));
+                            done.whenComplete((finished, failure) -> client.onRequestStreamEnded(failure != null));
                             return notUsed;
                         })
                         .via(IdleConnection.handler(request -> handle(request, client), IDLE_TIMEOUT, materializer)),
@@ -126,8 +126,8 @@ final class ServeServer implements AutoCloseable {
         }
         return pending.exceptionally(failure -> error(path, failure)).thenApply(response -> {
             metrics.recordRequest(
-                    routes.label(path),
-                    client.disconnected() ? CLIENT_LEFT : response.status().intValue());
+                    routes.metricLabel(path),
+                    client.disconnected() ? CLIENT_CLOSED_REQUEST : response.status().intValue());
             return response.addHeader(RawHeader.create("X-Content-Type-Options", "nosniff"))
                     .addHeader(RawHeader.create("Referrer-Policy", "no-referrer"));
         });
@@ -137,7 +137,7 @@ final class ServeServer implements AutoCloseable {
         auth.checkOrigin(request);
         boolean isGetOrHead =
                 request.method().equals(HttpMethods.GET) || request.method().equals(HttpMethods.HEAD);
-        ServeRoutes.Route route = routes.at(path).orElse(null);
+        ServeRoutes.Route route = routes.find(path).orElse(null);
         if (route == null) {
             request.discardEntityBytes(materializer);
             return CompletableFuture.completedFuture(publicRoute(path, isGetOrHead));

@@ -35,7 +35,7 @@ final class ServedModel implements AutoCloseable {
     private final SharedGenerator generator;
     private final GenerationDefaults defaults;
     private final TokenLabels labels;
-    private final Set<Integer> stops;
+    private final Set<Integer> stopTokenIds;
     /** Null if the model does not support chat. */
     private final ChatPrompt chat;
     /** Why chat is unsupported, or empty if it is supported. */
@@ -50,15 +50,15 @@ final class ServedModel implements AutoCloseable {
         this.generator = generator;
         this.defaults = defaults;
         this.labels = new TokenLabels(model.tokenizer());
-        this.stops = new TextGenerator(model).defaultStops();
-        ChatPrompt found = null;
+        this.stopTokenIds = new TextGenerator(model).defaultStopIds();
+        ChatPrompt chatPrompt = null;
         String reason = "";
         try {
-            found = model.chat();
+            chatPrompt = model.chat();
         } catch (InvalidTokenizer e) {
             reason = e.getMessage();
         }
-        this.chat = found;
+        this.chat = chatPrompt;
         this.chatUnsupportedReason = reason;
     }
 
@@ -77,14 +77,14 @@ final class ServedModel implements AutoCloseable {
         LanguageModel model = LanguageModel.load(choice, device, reserveMemory);
         try {
             model.tokenizer();
-            SharedGenerator.Limits chosen = limits.apply(model.size());
-            SharedGenerator generator = model.share(chosen);
+            SharedGenerator.Limits generatorLimits = limits.apply(model.size());
+            SharedGenerator generator = model.newSharedGenerator(generatorLimits);
             try {
                 return new ServedModel(
                         model,
                         generator,
                         GenerationDefaults.of(choice.path(), choice.base()),
-                        CacheRule.context(model.size(), chosen.memory()));
+                        CacheRule.maxContextLength(model.size(), generatorLimits.kvCacheBudgetBytes()));
             } catch (IOException | RuntimeException e) {
                 generator.close();
                 throw e;
@@ -120,13 +120,13 @@ final class ServedModel implements AutoCloseable {
     }
 
     /** Returns the stop tokens for text completions. */
-    Set<Integer> stops() {
-        return stops;
+    Set<Integer> stopTokenIds() {
+        return stopTokenIds;
     }
 
     /** Returns the stop tokens for chat completions. */
-    Set<Integer> chatStops() {
-        Set<Integer> all = new HashSet<>(stops);
+    Set<Integer> chatStopTokenIds() {
+        Set<Integer> all = new HashSet<>(stopTokenIds);
         chat.endToken().ifPresent(all::add);
         return all;
     }
@@ -137,7 +137,7 @@ final class ServedModel implements AutoCloseable {
     }
 
     /** Applies the chat template to a conversation and returns the prompt tokens. */
-    int[] prompt(ChatRequest conversation) {
+    int[] encodePrompt(ChatRequest conversation) {
         try {
             return chat.ids(conversation);
         } catch (RefusedConversation e) {
@@ -147,8 +147,8 @@ final class ServedModel implements AutoCloseable {
         }
     }
 
-    boolean templateMentions(String option) {
-        return chat.mentions(option);
+    boolean templateUsesVariable(String option) {
+        return chat.referencesVariable(option);
     }
 
     /** Whether the template or the tokenizer has reasoning tags. */
@@ -168,36 +168,36 @@ final class ServedModel implements AutoCloseable {
     }
 
     /** Returns whether the prompt ends with the closing reasoning tag, which is how templates disable thinking. */
-    boolean closesReasoning(int[] prompt) {
+    boolean closesReasoning(int[] promptIds) {
         // enough tokens for the tag and the white space after it, even at one token per byte
-        int from = Math.max(0, prompt.length - 2 * Reasoning.CLOSE.length());
+        int from = Math.max(0, promptIds.length - 2 * Reasoning.CLOSE.length());
         return tokenizer()
-                .decode(Arrays.copyOfRange(prompt, from, prompt.length), false)
+                .decode(Arrays.copyOfRange(promptIds, from, promptIds.length), false)
                 .stripTrailing()
                 .endsWith(Reasoning.CLOSE);
     }
 
     /** Returns the model's tool-call formats, or an empty list if its calls cannot be parsed. */
     List<CallFormat> callFormats() {
-        return chat.callFormats();
+        return chat.toolCallFormats();
     }
 
     /** The special tokens that mark reasoning. */
-    Set<Integer> reasoningTags() {
+    Set<Integer> reasoningTokenIds() {
         return specialTokensIn(Reasoning.OPEN + Reasoning.CLOSE);
     }
 
     /** The special tokens that mark reasoning or tool calls. */
-    Set<Integer> tags() {
+    Set<Integer> markupTokenIds() {
         return specialTokensIn(Reasoning.OPEN
                 + Reasoning.CLOSE
                 + callFormats().stream().map(CallFormat::text).collect(Collectors.joining("\n")));
     }
 
-    private Set<Integer> specialTokensIn(String tags) {
-        Set<Integer> ends = chatStops();
-        return tokenizer().special().byText().entrySet().stream()
-                .filter(token -> tags.contains(token.getKey()) && !ends.contains(token.getValue()))
+    private Set<Integer> specialTokensIn(String markup) {
+        Set<Integer> stopIds = chatStopTokenIds();
+        return tokenizer().specialTokens().byText().entrySet().stream()
+                .filter(token -> markup.contains(token.getKey()) && !stopIds.contains(token.getValue()))
                 .map(Map.Entry::getValue)
                 .collect(Collectors.toSet());
     }
@@ -214,11 +214,11 @@ final class ServedModel implements AutoCloseable {
      */
     synchronized TokenTrie trie() {
         if (trie == null) {
-            Set<Integer> textless = new HashSet<>(tokenizer().special().byText().values());
-            textless.addAll(chatStops());
-            textless.removeAll(tags());
-            trie = new TokenTrie(IntStream.range(0, vocabulary())
-                    .mapToObj(id -> textless.contains(id) ? new byte[0] : labels.bytes(id))
+            Set<Integer> nonTextTokenIds = new HashSet<>(tokenizer().specialTokens().byText().values());
+            nonTextTokenIds.addAll(chatStopTokenIds());
+            nonTextTokenIds.removeAll(markupTokenIds());
+            trie = new TokenTrie(IntStream.range(0, vocabSize())
+                    .mapToObj(id -> nonTextTokenIds.contains(id) ? new byte[0] : labels.bytes(id))
                     .toList());
         }
         return trie;
@@ -230,11 +230,11 @@ final class ServedModel implements AutoCloseable {
     }
 
     /** Whether memory, and not the model, limits {@link #contextLength}. */
-    boolean isShortened() {
+    boolean isContextMemoryLimited() {
         return contextLength < model.spec().maxPositions();
     }
 
-    int vocabulary() {
+    int vocabSize() {
         return model.spec().vocabSize();
     }
 

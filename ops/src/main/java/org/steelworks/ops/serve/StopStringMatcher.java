@@ -7,15 +7,15 @@ import java.util.List;
  * longest wins a tie. Only a suffix that could begin a stop string is held back.
  */
 final class StopStringMatcher {
-    private final List<String> stops;
+    private final List<String> stopStrings;
     /** Text not yet emitted because it may begin a stop string. */
-    private final StringBuilder held = new StringBuilder();
+    private final StringBuilder pending = new StringBuilder();
 
     private boolean found;
 
-    /** @param stops non-empty stop strings */
-    StopStringMatcher(List<String> stops) {
-        this.stops = List.copyOf(stops);
+    /** @param stopStrings non-empty stop strings */
+    StopStringMatcher(List<String> stopStrings) {
+        this.stopStrings = List.copyOf(stopStrings);
     }
 
     /** Returns whether a stop string was found. No more text is emitted after that. */
@@ -24,33 +24,33 @@ final class StopStringMatcher {
     }
 
     /** Consumes the next chunk and returns the text that is safe to emit. */
-    String accept(String piece) {
+    String accept(String chunk) {
         if (found) {
             return "";
         }
-        if (stops.isEmpty()) {
-            return piece;
+        if (stopStrings.isEmpty()) {
+            return chunk;
         }
-        for (int i = 0; i < piece.length(); i++) {
-            held.append(piece.charAt(i));
+        for (int i = 0; i < chunk.length(); i++) {
+            pending.append(chunk.charAt(i));
             int length = matchLength();
             if (length > 0) {
                 found = true;
-                return take(held.length() - length);
+                return take(pending.length() - length);
             }
         }
-        return take(held.length() - partialMatchLength());
+        return take(pending.length() - partialMatchLength());
     }
 
     /** Flushes the held-back text when generation ends without a stop string. */
-    String end() {
-        return found ? "" : take(held.length());
+    String flush() {
+        return found ? "" : take(pending.length());
     }
 
     /** Returns the length of the longest stop string at the end of the buffer, or 0. */
     private int matchLength() {
         int longest = 0;
-        for (String stop : stops) {
+        for (String stop : stopStrings) {
             if (stop.length() > longest && endsWith(stop, stop.length())) {
                 longest = stop.length();
             }
@@ -61,8 +61,8 @@ final class StopStringMatcher {
     /** Returns the length of the longest suffix of the buffer that is a prefix of a stop string. */
     private int partialMatchLength() {
         int longest = 0;
-        for (String stop : stops) {
-            for (int length = Math.min(stop.length() - 1, held.length()); length > longest; length--) {
+        for (String stop : stopStrings) {
+            for (int length = Math.min(stop.length() - 1, pending.length()); length > longest; length--) {
                 if (endsWith(stop, length)) {
                     longest = length;
                 }
@@ -72,12 +72,12 @@ final class StopStringMatcher {
     }
 
     private boolean endsWith(String stop, int length) {
-        int start = held.length() - length;
+        int start = pending.length() - length;
         if (start < 0) {
             return false;
         }
         for (int i = 0; i < length; i++) {
-            if (held.charAt(start + i) != stop.charAt(i)) {
+            if (pending.charAt(start + i) != stop.charAt(i)) {
                 return false;
             }
         }
@@ -85,8 +85,8 @@ final class StopStringMatcher {
     }
 
     private String take(int length) {
-        String text = held.substring(0, length);
-        held.delete(0, length);
+        String text = pending.substring(0, length);
+        pending.delete(0, length);
         return text;
     }
 }

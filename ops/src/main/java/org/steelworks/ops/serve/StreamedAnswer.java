@@ -16,7 +16,7 @@ final class StreamedAnswer implements Choice.Listener {
 
     private final AnswerFormat format;
     private final BoundedSourceQueue<ByteString> events;
-    private final Consumer<ObjectNode> usage;
+    private final Consumer<ObjectNode> usageWriter;
     private final Runnable onFinished;
     private int unfinishedChoices;
     private boolean failed;
@@ -24,22 +24,22 @@ final class StreamedAnswer implements Choice.Listener {
     /**
      * Sends each choice's opening event.
      *
-     * @param usage adds token counts to a final event, or null if usage was not requested
+     * @param usageWriter adds token counts to a final event, or null if usage was not requested
      * @param onFinished called when generation has finished or failed
      */
     StreamedAnswer(
             int choices,
             AnswerFormat format,
             BoundedSourceQueue<ByteString> events,
-            Consumer<ObjectNode> usage,
+            Consumer<ObjectNode> usageWriter,
             Runnable onFinished) {
         this.format = format;
         this.events = events;
-        this.usage = usage;
+        this.usageWriter = usageWriter;
         this.onFinished = onFinished;
         this.unfinishedChoices = choices;
         for (int choice = 0; choice < choices; choice++) {
-            ObjectNode opening = format.opening(choice);
+            ObjectNode opening = format.startEvent(choice);
             if (opening != null) {
                 send(opening.toString());
             }
@@ -81,16 +81,16 @@ final class StreamedAnswer implements Choice.Listener {
     }
 
     @Override
-    public synchronized void end(int choice, String reason) {
+    public synchronized void end(int choice, String finishReason) {
         if (failed) {
             return;
         }
-        send(format.end(choice, reason).toString());
+        send(format.finishEvent(choice, finishReason).toString());
         unfinishedChoices--;
         if (unfinishedChoices == 0) {
-            if (usage != null) {
-                ObjectNode last = format.empty();
-                usage.accept(last);
+            if (usageWriter != null) {
+                ObjectNode last = format.emptyEvent();
+                usageWriter.accept(last);
                 send(last.toString());
             }
             send("[DONE]");

@@ -5,42 +5,42 @@ import java.util.List;
 
 /** Wraps a listener and records the times of its first and last event, for latency metrics. */
 final class Timing implements Choice.Listener {
-    private final Choice.Listener reader;
+    private final Choice.Listener delegate;
     private final long startNs = System.nanoTime();
     private volatile long firstEventNs;
     private volatile long lastEventNs;
 
-    Timing(Choice.Listener reader) {
-        this.reader = reader;
+    Timing(Choice.Listener delegate) {
+        this.delegate = delegate;
     }
 
     @Override
-    public void onText(int choice, String text, List<OutputToken> tokens) {
+    public void onText(int choice, String text, List<OutputToken> outputTokens) {
         markEvent();
-        reader.onText(choice, text, tokens);
+        delegate.onText(choice, text, outputTokens);
     }
 
     @Override
     public void reasoning(int choice, String text) {
         markEvent();
-        reader.reasoning(choice, text);
+        delegate.reasoning(choice, text);
     }
 
     @Override
     public void call(int choice, AnswerFormat.Call call) {
         markEvent();
-        reader.call(choice, call);
+        delegate.call(choice, call);
     }
 
     @Override
     public void end(int choice, String reason) {
         markEvent();
-        reader.end(choice, reason);
+        delegate.end(choice, reason);
     }
 
     @Override
     public void fail(RuntimeException cause) {
-        reader.fail(cause);
+        delegate.fail(cause);
     }
 
     private void markEvent() {
@@ -51,11 +51,11 @@ final class Timing implements Choice.Listener {
     }
 
     /** Records the latency and token metrics, if any output was produced. */
-    void recordMetrics(ServeMetrics metrics, int promptTokens, int tokens) {
+    void recordMetrics(ServeMetrics metrics, int promptTokens, int outputTokens) {
         if (firstEventNs != 0) {
             metrics.recordCompletion(
                     promptTokens,
-                    tokens,
+                    outputTokens,
                     Duration.ofNanos(firstEventNs - startNs),
                     Duration.ofNanos(lastEventNs - firstEventNs));
         }

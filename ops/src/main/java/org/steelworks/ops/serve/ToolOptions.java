@@ -26,7 +26,7 @@ record ToolOptions(
         ArrayNode definitions = JsonNodeFactory.instance.arrayNode();
         Map<String, Fields> functions = new LinkedHashMap<>();
         for (Fields tool : fields.objects("tools")) {
-            tool.refuse("type", "the only type of tool is function", Set.of("\"function\""));
+            tool.rejectUnlessNeutral("type", "the only type of tool is function", Set.of("\"function\""));
             add(tool.object("function"), functions);
             definitions.add(tool.json());
         }
@@ -47,7 +47,7 @@ record ToolOptions(
         boolean parallel = fields.flag("parallel_tool_calls");
         JsonNode templateTools = functions.isEmpty() ? null : definitions;
         if (choice.isObject() && !choice.isEmpty()) {
-            return new ToolOptions(templateTools, named(fields.object(field), functions), true, false, legacy);
+            return new ToolOptions(templateTools, forcedFunction(fields.object(field), functions), true, false, legacy);
         }
         return switch (choice.isContainerNode() && choice.isEmpty() ? "auto" : choice.asText()) {
             case "none", "false" -> new ToolOptions(templateTools, Map.of(), false, false, legacy);
@@ -82,8 +82,8 @@ record ToolOptions(
         }
     }
 
-    private static Map<String, Fields> named(Fields choice, Map<String, Fields> functions) {
-        choice.refuse("type", "name one function, or send none, auto or required", Set.of("\"function\""));
+    private static Map<String, Fields> forcedFunction(Fields choice, Map<String, Fields> functions) {
+        choice.rejectUnlessNeutral("type", "name one function, or send none, auto or required", Set.of("\"function\""));
         Fields function = choice.node("function").isPresent() ? choice.object("function") : choice;
         String name = function.name();
         if (!functions.containsKey(name)) {

@@ -103,7 +103,7 @@ class ArchitectureTest {
     private JavaClasses code;
 
     @BeforeAll
-    void read() {
+    void importClasses() {
         code = new ClassFileImporter()
                 .withImportOption(location -> !location.contains("/test-classes/"))
                 // packaged modules bring their test kits as jars of their own

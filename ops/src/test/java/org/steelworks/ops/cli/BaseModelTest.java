@@ -54,7 +54,7 @@ class BaseModelTest {
     void shouldTrainAndExportThePlainFormatWithoutChatMlTokens(String kind) throws IOException {
         removeChatMl();
         Path run = TinyModel.writeRun(folder.resolve("run"), 1);
-        TuningRun.prepared(read(kind).training(), run);
+        TuningRun.prepare(read(kind).training(), run);
         Path export = folder.resolve("export");
         steel("export", run, "--out", export);
 
@@ -126,7 +126,7 @@ class BaseModelTest {
         Files.writeString(model.resolve("generation_config.json"), "{\"eos_token_id\": [261, 259]}");
         Path run = Files.createDirectory(folder.resolve("run"));
         RunSpec.Training spec = read("grpo").training();
-        assertThat(rolloutEnds(TuningRun.prepared(spec, run))).containsExactlyInAnyOrder(259, 261);
+        assertThat(rolloutEnds(TuningRun.prepare(spec, run))).containsExactlyInAnyOrder(259, 261);
 
         Path rows = run.resolve("examples/rows.json");
         Files.writeString(
@@ -135,7 +135,7 @@ class BaseModelTest {
                         .without("listedEnds")
                         .toString());
 
-        assertThat(rolloutEnds(TuningRun.prepared(spec, run))).containsExactly(261);
+        assertThat(rolloutEnds(TuningRun.prepare(spec, run))).containsExactly(261);
     }
 
     @Test
@@ -145,7 +145,7 @@ class BaseModelTest {
         Recipe lora = read("sft", "lora.rank=2");
         Path run = Files.createDirectory(folder.resolve("run"));
 
-        assertThat(List.of(warnings(lora), TuningRun.examples(TuningRun.prepared(lora.training(), run), run)))
+        assertThat(List.of(warnings(lora), TuningRun.examples(TuningRun.prepare(lora.training(), run), run)))
                 .allSatisfy(output ->
                         assertThat(output).contains("warning: ", "end token <|im_end|>", "data.template to plain"));
         assertThat(warnings(read("sft"))).isEmpty();
@@ -200,7 +200,7 @@ class BaseModelTest {
 
     private static String warnings(Recipe recipe) {
         StringWriter output = new StringWriter();
-        RecipeWarnings.printEndToken(recipe, new PrintWriter(output));
+        RecipeWarnings.printEndTokenWarning(recipe, new PrintWriter(output));
         return output.toString();
     }
 
@@ -213,7 +213,7 @@ class BaseModelTest {
 
     private String answer(String prompt, String generated) throws IOException {
         try (Tokenizer tokenizer = Tokenizer.open(model)) {
-            Detokenizer text = Detokenizer.answering(tokenizer, tokenizer.encode(prompt));
+            Detokenizer text = Detokenizer.forChatAnswer(tokenizer, tokenizer.encode(prompt));
             return IntStream.of(tokenizer.encode(generated)).mapToObj(text::add).collect(Collectors.joining());
         }
     }

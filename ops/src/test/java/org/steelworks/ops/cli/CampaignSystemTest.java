@@ -82,25 +82,25 @@ class CampaignSystemTest {
     private static void loseAllState(LabRun commands, Campaign campaign, StepClock steps) throws IOException {
         await("a checkpoint").atMost(LabRun.DEADLINE).until(() -> {
             steps.poll(campaign.now());
-            return steps.last() > DrillRun.CHECKPOINT_EVERY + 1;
+            return steps.lastStep() > DrillRun.CHECKPOINT_EVERY + 1;
         });
         for (int machine = 1; machine <= MACHINES; machine++) {
             commands.lab().workers(machine).forEach(ProcessHandle::destroyForcibly);
         }
-        long stepAtFailure = steps.last();
+        long stepAtFailure = steps.lastStep();
         await("the run goes on from it").atMost(LabRun.DEADLINE).until(() -> {
             steps.poll(campaign.now());
-            return steps.last() > stepAtFailure + 1;
+            return steps.lastStep() > stepAtFailure + 1;
         });
     }
 
     private static void awaitWorkers(Campaign campaign, StepClock steps, int workers) {
-        long from = steps.last();
+        long from = steps.lastStep();
         await(workers + " workers train")
                 .atMost(LabRun.DEADLINE)
                 .pollInSameThread()
                 .until(() -> {
-                    campaign.watch(campaign.now());
+                    campaign.pollUntil(campaign.now());
                     return steps.steps().stream().anyMatch(step -> step.step() > from && step.workers() == workers);
                 });
     }
@@ -161,7 +161,7 @@ class CampaignSystemTest {
                     LONG ? runInParts(campaign, steps, scale, seed) : injectFaults(campaign, seed, 20);
             System.out.printf(
                     "seed %d: %d faults, %d of them done, %d steps%n",
-                    seed, faults.size(), injectedKinds(faults).size(), steps.last());
+                    seed, faults.size(), injectedKinds(faults).size(), steps.lastStep());
 
             Recoveries.byKind(faults)
                     .forEach(result -> System.out.printf(

@@ -58,7 +58,7 @@ public final class ClassArchive implements TestExecutionListener {
     public void executionStarted(TestIdentifier test) {
         if (startsProcesses(test)) {
             System.setProperty(CLASS_PATH, LazyArchive.INSTANCE.classPath);
-            System.setProperty(WorkerJvm.CLASSES, LazyArchive.INSTANCE.archive.toString());
+            System.setProperty(WorkerJvm.CDS_ARCHIVE_PROPERTY, LazyArchive.INSTANCE.archive.toString());
         }
     }
 
@@ -66,7 +66,7 @@ public final class ClassArchive implements TestExecutionListener {
     public void executionFinished(TestIdentifier test, TestExecutionResult result) {
         if (startsProcesses(test)) {
             System.setProperty(CLASS_PATH, ORIGINAL_CLASS_PATH);
-            System.clearProperty(WorkerJvm.CLASSES);
+            System.clearProperty(WorkerJvm.CDS_ARCHIVE_PROPERTY);
         }
     }
 

@@ -76,7 +76,7 @@ class DataShowCommandTest {
 
         assertThat(List.of(
                         CliRun.of("data", "show", file).out(),
-                        TuningRun.examples(TuningRun.prepared(parsedRecipe.training(), run), run),
+                        TuningRun.examples(TuningRun.prepare(parsedRecipe.training(), run), run),
                         submitted.path("lines").toString()))
                 .allSatisfy(report -> assertThat(report)
                         .contains("rows.jsonl: 1 row", "question as prompt", "not used: hint", "hint: 1 row, such as"));

@@ -48,7 +48,7 @@ class DrillCampaignSystemTest {
                 List.of(
                         "drill",
                         "campaign",
-                        "--machines=" + (DrillRun.WORKERS + 1),
+                        "--machines=" + (DrillRun.MAX_WORKERS + 1),
                         "--warm-up=5s",
                         "--mtbf=10s",
                         "--for=" + SECONDS + "s",
@@ -61,7 +61,7 @@ class DrillCampaignSystemTest {
         }
 
         assertThat(campaign.exitValue()).as(Files.readString(log)).isZero();
-        assertThat(log).content().contains("with 1 to " + DrillRun.WORKERS + " workers", "Exact: ");
+        assertThat(log).content().contains("with 1 to " + DrillRun.MAX_WORKERS + " workers", "Exact: ");
         JsonNode report =
                 new ObjectMapper().readTree(drill.resolve("campaign.json").toFile());
         assertThat(report.path("faults")).isNotEmpty();

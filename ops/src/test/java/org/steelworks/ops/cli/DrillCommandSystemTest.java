@@ -33,7 +33,7 @@ class DrillCommandSystemTest {
 
     @Test
     @Faults({28, 51})
-    void whatIsPromisedStandsBesideWhatComesOfIt() throws Exception {
+    void shouldPrintExpectedAndObservedRecovery() throws Exception {
         port = FreePort.find();
         Path recipe = DrillRun.write(dir.resolve("work"));
         Path run = dir.resolve("run");

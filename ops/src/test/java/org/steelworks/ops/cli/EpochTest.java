@@ -56,7 +56,7 @@ class EpochTest {
             })
     void shouldHaveEachRowOnceInEachEpoch(String kind, String keys, long rows) throws IOException {
         RunSpec.Training spec =
-                TuningRun.prepared(recipe(kind, FILES + ", " + keys).training(), run);
+                TuningRun.prepare(recipe(kind, FILES + ", " + keys).training(), run);
 
         assertThat(spec.train().steps()).isEqualTo(rows);
         assertEpochs(spec);
@@ -64,7 +64,7 @@ class EpochTest {
 
     @Test
     void shouldWeightHeldOutRowsByTheirNumberToo() throws IOException {
-        RunSpec.Training spec = TuningRun.prepared(
+        RunSpec.Training spec = TuningRun.prepare(
                 recipe("sft", FILES + ", validation: {share: 0.3}").training(), run);
 
         assertEpochs(spec);
@@ -78,7 +78,7 @@ class EpochTest {
     @Test
     void shouldReadOneFileAfterTheOtherInSequentialOrder() throws IOException {
         RunSpec.Training spec =
-                TuningRun.prepared(recipe("sft", FILES + ", order: sequential").training(), run);
+                TuningRun.prepare(recipe("sft", FILES + ", order: sequential").training(), run);
 
         assertThat(blocks(spec, 0)).isEqualTo(LongStream.range(0, 51).boxed().toList());
     }
@@ -86,7 +86,7 @@ class EpochTest {
     @Test
     void shouldKeepExplicitWeightsAndWarnInTrainPlanAndSubmit() throws IOException {
         Recipe recipe = recipe("sft", EQUAL + ", sequence_length: 96");
-        RunSpec.Training spec = TuningRun.prepared(recipe.training(), run);
+        RunSpec.Training spec = TuningRun.prepare(recipe.training(), run);
         CliRun plan = CliRun.of("plan", folder.resolve("recipe.yaml"), "--workers", 1);
 
         assertThat(blocks(spec, 0)).filteredOn(block -> block >= 36).hasSize(20);
@@ -104,7 +104,7 @@ class EpochTest {
 
     @Test
     void shouldReportPassesForPretraining() throws IOException {
-        TuningRun.prepared(recipe("sft", EQUAL + ", sequence_length: 96").training(), run);
+        TuningRun.prepare(recipe("sft", EQUAL + ", sequence_length: 96").training(), run);
         Path file = Files.writeString(
                 folder.resolve("pretrain.yaml"),
                 """
@@ -125,7 +125,7 @@ class EpochTest {
 
         assertThat(OnePromptTest.read(recorded, List.of()).training().examples())
                 .isEqualTo(recipe.training().examples());
-        assertThat(RecipeOptions.resuming(recipe, run).resolvedYaml()).isEqualTo(recipe.resolvedYaml());
+        assertThat(RecipeOptions.forResume(recipe, run).resolvedYaml()).isEqualTo(recipe.resolvedYaml());
     }
 
     @Test
@@ -137,7 +137,7 @@ class EpochTest {
         succeed("continue", run, "--steps", "+3", "--workers", 1, "--rate-zero");
         Files.delete(run.resolve("examples/rows.json"));
         // lost rows are rebuilt if they come out identical
-        TuningRun.prepared(
+        TuningRun.prepare(
                 OnePromptTest.read(run.resolve("recipe.resolved.yaml"), List.of())
                         .training(),
                 run);

@@ -27,7 +27,7 @@ class FirewallSystemTest {
     void shouldTrainWithoutTheMachineAndNameThePort() throws Exception {
         try (LabRun lab = new LabRun(dir.resolve("lab"))) {
             lab.lab().add();
-            lab.lab().cutData(lab.lab().add());
+            lab.lab().blockDataPorts(lab.lab().add());
             Path recipe = TinyRun.write(lab.lab().folder(1).resolve("job"), TinyRun.ENDLESS);
             Files.writeString(recipe, Files.readString(recipe).replace("max: 1", "max: 2"));
             TrainedRun run = lab.submit(recipe);

@@ -179,7 +179,7 @@ class ForkChangesSystemTest {
         String name = folder.getFileName() + "/parent@7";
 
         assertThat(HubName.parse(name)).isPresent();
-        assertThat(HubName.unlessLocal(name, folder.getParent())).isEmpty();
+        assertThat(HubName.parseUnlessLocal(name, folder.getParent())).isEmpty();
         assertThat(Steel.refused("export", parent + "@main", "--out", folder.resolve("none")))
                 .contains("must be the number of a step");
     }

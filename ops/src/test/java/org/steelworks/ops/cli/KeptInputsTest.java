@@ -53,7 +53,7 @@ class KeptInputsTest {
     private Path createRun(Path init, String name) throws IOException {
         Path run = Files.createDirectories(folder.resolve(name));
         Recipe recipe = read(init, run);
-        RunSpec.Training prepared = TuningRun.prepared(recipe.training(), run);
+        RunSpec.Training prepared = TuningRun.prepare(recipe.training(), run);
         Disk.delete(run.resolve(RunTokenizer.FOLDER));
         TinyLora.writeRun(run, Path.of(prepared.model().init()), 1);
         Files.writeString(
@@ -132,12 +132,12 @@ class KeptInputsTest {
     @Test
     void anAttemptWithoutAStepDoesNotPinTheInputs() throws IOException {
         Path run = Files.createDirectories(folder.resolve("run"));
-        TuningRun.prepared(read(base, run).training(), run);
+        TuningRun.prepare(read(base, run).training(), run);
         Disk.delete(run.resolve(TuningRun.FOLDER));
         changeInPlace(base);
         Files.writeString(base.resolve("vocab.json"), "\n", StandardOpenOption.APPEND);
 
-        TuningRun.prepared(read(base, run).training(), run);
+        TuningRun.prepare(read(base, run).training(), run);
 
         assertThat(initialWeights(run)).hasSameBinaryContentAs(base.resolve(WEIGHTS));
         assertThat(run.resolve("tokenizer/vocab.json")).hasSameBinaryContentAs(base.resolve("vocab.json"));
@@ -152,11 +152,11 @@ class KeptInputsTest {
         Files.delete(run.resolve(StartOrigin.FILE));
 
         changeInPlace(base);
-        TuningRun.prepared(read(base, run).training(), run);
+        TuningRun.prepare(read(base, run).training(), run);
         assertThat(initialWeights(run)).doesNotExist();
 
         changeInPlace(base);
-        TuningRun.prepared(read(base, run).training(), run);
+        TuningRun.prepare(read(base, run).training(), run);
         assertThat(initialWeights(run)).hasSameBinaryContentAs(ORIGINAL);
     }
 }

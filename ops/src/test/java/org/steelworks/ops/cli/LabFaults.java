@@ -246,7 +246,7 @@ final class LabFaults {
     }
 
     private void cutFor(int machine, int seconds) throws IOException {
-        lab.cut(machine);
+        lab.disconnect(machine);
         run.awaitRecovery();
         run.awaitSecondsAfterMark(seconds);
         lab.heal(machine);
@@ -262,8 +262,8 @@ final class LabFaults {
 
     @Faults(38)
     void everyMachineAlone() throws IOException {
-        lab.cut(1);
-        lab.cut(2);
+        lab.disconnect(1);
+        lab.disconnect(2);
         run.awaitSecondsAfterMark(25);
         lab.heal(1);
         lab.heal(2);
@@ -275,7 +275,7 @@ final class LabFaults {
     void linkOnAndOff() throws IOException {
         int machine = follower();
         for (int second = 0; second < 24; second += 4) {
-            lab.cut(machine);
+            lab.disconnect(machine);
             run.awaitSecondsAfterMark(second + 2);
             lab.heal(machine);
             run.awaitSecondsAfterMark(second + 4);
@@ -294,7 +294,7 @@ final class LabFaults {
     @Faults(42)
     void dataPortsCut() throws IOException {
         int machine = follower();
-        lab.cutData(machine);
+        lab.blockDataPorts(machine);
         run.awaitRecovery();
         lab.heal(machine);
     }

@@ -51,9 +51,9 @@ final class LabRun implements AutoCloseable {
         LabRun run = new LabRun(dir, 3, workers, flags);
         try {
             run.database =
-                    PostgresServer.start(run.lab.lab().bridge(), run.lab.lab().atBridge());
+                    PostgresServer.start(run.lab.lab().bridge(), run.lab.lab().bridgeCommandPrefix());
             String url = run.database.url().replace("jdbc:postgresql://", "postgresql://steel@");
-            run.lab.share(JobStorage.of(url, "", run.jobs(), true), run.controlNodeCount);
+            run.lab.useSharedStorage(JobStorage.of(url, "", run.jobs(), true), run.controlNodeCount);
             return run;
         } catch (IOException | InterruptedException | RuntimeException e) {
             run.close();
@@ -79,7 +79,7 @@ final class LabRun implements AutoCloseable {
         List<Object> all = new ArrayList<>(List.of(arguments));
         List<String> addresses =
                 ports.stream().map(port -> "http://127.0.0.1:" + port).toList();
-        all.addAll(List.of("--cluster", String.join(",", addresses), "--token-file", lab.token()));
+        all.addAll(List.of("--cluster", String.join(",", addresses), "--token-file", lab.tokenFile()));
         return CliRun.of(all.toArray());
     }
 
@@ -121,7 +121,7 @@ final class LabRun implements AutoCloseable {
         List<TrainedRun> runs = new ArrayList<>();
         for (int machine = 1; machine <= controlNodeCount; machine++) {
             Path jobs = controlNodeCount == 1
-                    ? lab.state().resolve("jobs")
+                    ? lab.stateDir().resolve("jobs")
                     : lab.folder(machine).resolve("jobs");
             runs.add(new TrainedRun(jobs.resolve(job)));
         }

@@ -166,7 +166,7 @@ class LoraCommandsTest {
                 List.of(read("{rank: 2}", "first"), RunRecipes.reader().read(pretraining, Overrides.none()))) {
             Path dir =
                     Files.createDirectories(folder.resolve(recipe.spec().kind().key()));
-            ModelSource start = TuningRun.prepared(recipe.training(), dir).model();
+            ModelSource start = TuningRun.prepare(recipe.training(), dir).model();
 
             assertThat(start.spec().lora().rank()).isEqualTo(2);
             assertThat(Path.of(start.init())).isEqualTo(dir.resolve("start"));

@@ -132,7 +132,7 @@ class LostClusterSystemTest {
                     String.valueOf(port),
                     dir.resolve("s3.sock").toString());
             lab.lab()
-                    .on(1, tunnel)
+                    .wrapCommand(1, tunnel)
                     .redirectErrorStream(true)
                     .redirectOutput(dir.resolve("tunnel.log").toFile())
                     .start();
@@ -156,7 +156,7 @@ class LostClusterSystemTest {
         private Object[] withClusterOptions(Object... arguments) {
             return Stream.<Object>concat(
                             Stream.of(arguments),
-                            Stream.of("--cluster", "http://127.0.0.1:" + httpPort, "--token-file", lab.token()))
+                            Stream.of("--cluster", "http://127.0.0.1:" + httpPort, "--token-file", lab.tokenFile()))
                     .toArray();
         }
 
@@ -166,7 +166,7 @@ class LostClusterSystemTest {
 
         void submit(Path recipe) throws IOException, InterruptedException {
             new S3Commands(server.environment(), dir).ok(withClusterOptions("submit", recipe));
-            run = lab.state().resolve("jobs/pretrain-0001");
+            run = lab.stateDir().resolve("jobs/pretrain-0001");
         }
 
         /** Waits for a step with the given worker count that follows the previously awaited step, and returns it. */

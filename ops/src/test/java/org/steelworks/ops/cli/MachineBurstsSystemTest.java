@@ -103,7 +103,7 @@ class MachineBurstsSystemTest {
             if (i < killed) {
                 lab.kill(machines.get(i));
             } else {
-                lab.cut(machines.get(i));
+                lab.disconnect(machines.get(i));
             }
         }
         for (int i = 0; i < WORKER_MACHINES; i++) {

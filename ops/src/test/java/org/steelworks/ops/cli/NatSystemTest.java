@@ -81,7 +81,7 @@ class NatSystemTest {
             run.awaitSteadyTraining(2);
             for (int machine : List.of(CONTROL, WORKER)) {
                 ProcessBuilder sockets = new ProcessBuilder("ss", "-Htn", "state", "established", "sport = :7711");
-                assertThat(output(lab.on(machine, sockets), 0))
+                assertThat(output(lab.wrapCommand(machine, sockets), 0))
                         .as("gradients arrive over TCP")
                         .contains(":7711");
             }
@@ -99,8 +99,8 @@ class NatSystemTest {
         for (int router : List.of(lab.add(), lab.add())) {
             int machine = lab.add();
             String number = String.valueOf(router);
-            output(lab.on(router, new ProcessBuilder("sh", "-c", ROUTER_SCRIPT, "sh", number, lab.address(router))), 0);
-            output(lab.on(machine, new ProcessBuilder("sh", "-c", PRIVATE_HOST_SCRIPT, "sh", number)), 0);
+            output(lab.wrapCommand(router, new ProcessBuilder("sh", "-c", ROUTER_SCRIPT, "sh", number, lab.address(router))), 0);
+            output(lab.wrapCommand(machine, new ProcessBuilder("sh", "-c", PRIVATE_HOST_SCRIPT, "sh", number)), 0);
             List<String> roles = machine == CONTROL ? List.of("control", "data", "gpu") : List.of("gpu");
             List<String> seeds = List.of(lab.address(1) + ":7701");
             JoinBundle.issue(authority, "machine-" + router, lab.address(router), 7701, 7710, roles, seeds, null)
@@ -121,7 +121,7 @@ class NatSystemTest {
         ProcessBuilder steel = SteelProcess.builder(LabRun.SMALL_JVM_FLAGS, List.of(arguments));
         steel.environment()
                 .put("XDG_CONFIG_HOME", lab.folder(machine).resolve("config").toString());
-        return lab.on(machine, steel);
+        return lab.wrapCommand(machine, steel);
     }
 
     private static String output(ProcessBuilder command, int exitCode) throws Exception {

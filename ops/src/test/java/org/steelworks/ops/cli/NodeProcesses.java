@@ -78,7 +78,7 @@ final class NodeProcesses implements AutoCloseable {
                 List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx384m"), List.of("node", "--config", file));
         node.environment().putAll(environment);
         node.environment().putAll(variables);
-        node.environment().put(S3Cache.VARIABLE, s3Cache(name).root().toString());
+        node.environment().put(S3Cache.ENV_VARIABLE, s3Cache(name).root().toString());
         node.redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(log(name).toFile()));
         Process old = processes.put(name, node.start());

@@ -177,8 +177,8 @@ public class OnePromptTest {
         Files.writeString(model.resolve("chat_template.jinja"), COLONS);
         Path run = run(recipe("sft", "model", "template: qwen-2024"));
 
-        Recipe absent = RecipeOptions.resuming(read(recipe("sft", "model", ""), List.of()), run);
-        Recipe given = RecipeOptions.resuming(read(recipe("sft", "model", "template: model"), List.of()), run);
+        Recipe absent = RecipeOptions.forResume(read(recipe("sft", "model", ""), List.of()), run);
+        Recipe given = RecipeOptions.forResume(read(recipe("sft", "model", "template: model"), List.of()), run);
 
         assertThat(run.resolve("recipe.resolved.yaml")).hasContent(absent.resolvedYaml());
         assertThat(given.training().examples().template()).isEqualTo("model");
@@ -202,9 +202,9 @@ public class OnePromptTest {
         Files.writeString(model.resolve("chat_template.jinja"), COLONS);
         RunSpec.Training spec = read(recipe("grpo", "model", ""), List.of()).training();
 
-        RunSpec.Training prepared = TuningRun.prepared(spec, Files.createDirectories(folder.resolve("run")));
+        RunSpec.Training prepared = TuningRun.prepare(spec, Files.createDirectories(folder.resolve("run")));
 
-        assertThat(AnswerJudge.ends(Path.of(prepared.model().init()))).containsExactlyInAnyOrder(259, 261);
+        assertThat(AnswerJudge.eosTokenIds(Path.of(prepared.model().init()))).containsExactlyInAnyOrder(259, 261);
     }
 
     public static Recipe read(Path recipe, List<String> overrides) {
@@ -244,7 +244,7 @@ public class OnePromptTest {
     private Path run(Path recipe, String name) throws IOException {
         Path run = TinyModel.writeRun(folder.resolve(name), 1);
         Recipe parsed = read(recipe, List.of());
-        TuningRun.prepared(parsed.training(), run);
+        TuningRun.prepare(parsed.training(), run);
         Files.writeString(run.resolve("recipe.resolved.yaml"), parsed.resolvedYaml());
         return run;
     }

@@ -213,7 +213,7 @@ final class RandomRunHistory {
         public void event(JsonNode event) {}
 
         @Override
-        public void earlier(JsonNode metrics) {}
+        public void replayHistory(JsonNode metrics) {}
 
         @Override
         public void state(JobView job) {

@@ -51,7 +51,7 @@ class RealModelDecoderTest {
         Path folder = new Hub(HubSettings.ofProcess(), HubProgress.NONE)
                 .fetch(HubName.parse("HuggingFaceTB/SmolLM2-135M-Instruct").orElseThrow(), HubPart.MODEL);
         try (LanguageModel model = LanguageModel.load(folder, null, ModelDevice.cpu(2))) {
-            assertThat(model.deviceFacts()).containsEntry("decoder", "vector");
+            assertThat(model.deviceProperties()).containsEntry("decoder", "vector");
             assertThat(cases).hasSize(20).allSatisfy(testCase -> check(model, testCase, tolerance));
         }
     }
@@ -67,7 +67,7 @@ class RealModelDecoderTest {
         Generator.Request request = new Generator.Request(greedy.length, Sampling.GREEDY, Set.of());
         int firstMismatch = Arrays.mismatch(
                 greedy,
-                model.generate(prompt, request, Generator.TokenListener.ALL, () -> false)
+                model.generate(prompt, request, Generator.TokenListener.NEVER_STOP, () -> false)
                         .ids());
         if (firstMismatch >= 0) {
             assertThat(expected.path("leads").get(firstMismatch).asDouble())

@@ -113,7 +113,7 @@ class RealModelRemoteSystemTest {
         command.environment().put("XDG_CONFIG_HOME", disk.resolve("config").toString());
         command.environment().put("HF_HUB_CACHE", disk.resolve("hub").toString());
         command.environment().put("HF_HUB_OFFLINE", "1");
-        return lab.on(machine, command);
+        return lab.wrapCommand(machine, command);
     }
 
     /** Runs a command, which must succeed, and returns its standard output. */

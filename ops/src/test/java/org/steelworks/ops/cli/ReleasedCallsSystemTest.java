@@ -71,7 +71,7 @@ class ReleasedCallsSystemTest {
     @Test
     void shouldResolveTheRecipeAsThatCommitDidForARepeatedKey() throws IOException {
         assertThat(Files.readString(RUN.resolve("recipe.resolved.yaml")))
-                .endsWith(WeightDefault.ofEarlierVersions(OnePromptTest.read(RECIPE, List.of("cluster.workers.max=1")))
+                .endsWith(WeightDefault.withLegacyDefaults(OnePromptTest.read(RECIPE, List.of("cluster.workers.max=1")))
                         .resolvedYaml());
     }
 
@@ -92,10 +92,10 @@ class ReleasedCallsSystemTest {
     void shouldNotReplaceLostRowsByOthers() throws IOException {
         Files.delete(RUN.resolve("examples/rows.json"));
         Files.writeString(ROOT.resolve("work/few.jsonl"), "{\"question\": \"a\", \"answer\": \"b\"}");
-        RunSpec.Training spec = RecipeOptions.resuming(OnePromptTest.read(RECIPE, List.of()), RUN)
+        RunSpec.Training spec = RecipeOptions.forResume(OnePromptTest.read(RECIPE, List.of()), RUN)
                 .training();
 
-        assertThatThrownBy(() -> TuningRun.prepared(spec, RUN)).hasMessageContaining("gives other rows");
+        assertThatThrownBy(() -> TuningRun.prepare(spec, RUN)).hasMessageContaining("gives other rows");
         assertThat(ROWS).hasBinaryContent(rows);
         assertThat(TuningRun.isPrepared(RUN)).isFalse();
     }

@@ -114,7 +114,7 @@ class ReleasedLoraSystemTest {
         return new Enrolment(
                         Invitation.read(INVITATION).orElseThrow(),
                         new Applicant(name, "127.0.0.1", 0, 0, ROOT.resolve(name), ""))
-                .complete();
+                .enrolIfNeeded();
     }
 
     private static void resume(String name, Object... command) throws Exception {

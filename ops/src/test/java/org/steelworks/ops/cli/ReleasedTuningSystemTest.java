@@ -104,7 +104,7 @@ class ReleasedTuningSystemTest {
                 train: {steps: 2, global_batch: 2, micro_batch: 2, precision: fp32, schedule: {name: constant, warmup_steps: 0}}
                 checkpoint: {every_steps: 2, keep: 3}
                 """);
-        TuningRun.prepared(RunRecipes.reader().read(recipe, Overrides.none()).training(), run);
+        TuningRun.prepare(RunRecipes.reader().read(recipe, Overrides.none()).training(), run);
         Path rows = run.resolve("examples/rows.json");
         Files.writeString(
                 rows,

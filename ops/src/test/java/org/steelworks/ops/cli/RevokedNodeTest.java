@@ -76,7 +76,7 @@ class RevokedNodeTest {
     }
 
     private JoinBundle enrol(Invitation invitation, String name) throws IOException {
-        return new Enrolment(invitation, new Applicant(name, null, 0, 0, dir.resolve(name), "")).complete();
+        return new Enrolment(invitation, new Applicant(name, null, 0, 0, dir.resolve(name), "")).enrolIfNeeded();
     }
 
     private static void contact(Node from, Node to) {

@@ -80,7 +80,7 @@ class SelfContainedRunSystemTest {
                 }
 
                 @Override
-                public void computed(long done, long total) {}
+                public void onProgress(long done, long total) {}
             });
         }
         return notes.toString();

@@ -52,13 +52,13 @@ final class SlurmCluster {
 
     private final Lab lab;
     private final int machine;
-    /** Enters the machine's network only: slurmd needs the cgroup mounts, which {@link Lab#on} hides. */
+    /** Enters the machine's network only: slurmd needs the cgroup mounts, which {@link Lab#wrapCommand} hides. */
     private final String network;
 
     SlurmCluster(Lab lab, int machine) throws Exception {
         this.lab = lab;
         this.machine = machine;
-        this.network = "--net=/run/netns/" + output(lab.on(machine, new ProcessBuilder("ip", "netns", "identify")));
+        this.network = "--net=/run/netns/" + output(lab.wrapCommand(machine, new ProcessBuilder("ip", "netns", "identify")));
         Files.writeString(folder().resolve("slurm.conf"), CONFIGURATION);
         run("sh", "-c", DAEMONS);
         await("Slurm's node is idle")

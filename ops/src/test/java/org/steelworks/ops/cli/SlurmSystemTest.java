@@ -136,6 +136,6 @@ class SlurmSystemTest {
         ProcessBuilder steel = SteelProcess.builder(LabRun.SMALL_JVM_FLAGS, List.of(arguments));
         steel.environment()
                 .put("XDG_CONFIG_HOME", lab.folder(1).resolve("config").toString());
-        return lab.on(1, steel).redirectErrorStream(true);
+        return lab.wrapCommand(1, steel).redirectErrorStream(true);
     }
 }

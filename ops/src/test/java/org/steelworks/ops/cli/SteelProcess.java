@@ -34,8 +34,8 @@ final class SteelProcess {
         // A shell's background jobs ignore SIGINT, and their children inherit that, so restore the default handler.
         List<String> command = new ArrayList<>(List.of("env", "--default-signal=INT"));
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.addAll(WorkerJvm.access());
-        command.addAll(WorkerJvm.sharedClasses());
+        command.addAll(WorkerJvm.moduleAccessFlags());
+        command.addAll(WorkerJvm.cdsFlags());
         command.addAll(flags);
         command.addAll(List.of("-cp", System.getProperty("java.class.path"), SteelMain.class.getName()));
         arguments.forEach(argument -> command.add(String.valueOf(argument)));

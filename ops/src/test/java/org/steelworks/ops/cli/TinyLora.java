@@ -33,7 +33,7 @@ public final class TinyLora {
     /** Writes a run's folder with one checkpoint of rank 4 and alpha 8 on all linear layers. */
     public static Path writeRun(Path run, Path base, long seed) throws IOException {
         ModelSpec plain = ModelImport.readSpec(base);
-        ModelSpec model = plain.withLora(LoraSpec.onAll(plain, 4, 8));
+        ModelSpec model = plain.withLora(LoraSpec.allLinear(plain, 4, 8));
         DirectoryStore store = new DirectoryStore(run.resolve("checkpoints"));
         Random random = new Random(seed);
         BucketGroup group = new BucketGroupWriter(store)
@@ -43,7 +43,7 @@ public final class TinyLora {
                         values.putFloat((float) (0.1 * random.nextGaussian()));
                     }
                     values.flip();
-                    use.with(values.duplicate(), values.duplicate(), values.duplicate());
+                    use.accept(values.duplicate(), values.duplicate(), values.duplicate());
                 });
         CheckpointFacts facts = new CheckpointFacts(
                 "recipe-a",

@@ -72,7 +72,7 @@ public final class TinyModel {
                                 step,
                                 "node/w0",
                                 buckets,
-                                (bucket, use) -> use.with(
+                                (bucket, use) -> use.accept(
                                         weights.bytes(bucket), weights.bytes(bucket), doubled(weights.bytes(bucket))));
                 CheckpointFacts facts = new CheckpointFacts(
                         "recipe-a",

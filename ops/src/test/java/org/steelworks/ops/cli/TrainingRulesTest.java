@@ -61,15 +61,15 @@ class TrainingRulesTest {
 
     @Test
     void shouldSayWhichStepsAreComputedAgain() {
-        assertThat(new RepeatedSteps(50, 73).sentence())
+        assertThat(new RepeatedSteps(50, 73).message())
                 .hasValueSatisfying(
                         message -> assertThat(message).contains("step 50").contains("steps 51 to 73 are"));
-        assertThat(new RepeatedSteps(50, 51).sentence())
+        assertThat(new RepeatedSteps(50, 51).message())
                 .hasValueSatisfying(message -> assertThat(message).contains("step 51 is computed again"));
-        assertThat(new RepeatedSteps(0, 7).sentence())
+        assertThat(new RepeatedSteps(0, 7).message())
                 .hasValueSatisfying(
                         message -> assertThat(message).contains("No checkpoint").contains("steps 1 to 7 are"));
-        assertThat(new RepeatedSteps(73, 73).sentence()).isEmpty();
+        assertThat(new RepeatedSteps(73, 73).message()).isEmpty();
     }
 
     @Test

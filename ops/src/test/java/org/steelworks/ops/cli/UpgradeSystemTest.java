@@ -62,7 +62,7 @@ class UpgradeSystemTest {
         shell("\"$@\" version", oldCommand.toArray(String[]::new));
         boolean sameProtocol = Files.readAllLines(dir.resolve("said")).contains("protocol " + WireProtocol.version());
         try (Lab lab = new Lab(dir.resolve("machines"));
-                SshMachine ssh = new SshMachine(dir, (user, shell) -> lab.on(Integer.parseInt(user), shell))) {
+                SshMachine ssh = new SshMachine(dir, (user, shell) -> lab.wrapCommand(Integer.parseInt(user), shell))) {
             Authority authority = Authority.create(dir.resolve("certificates"));
             install(lab, authority, oldCommand, "control", "data", "gpu");
             install(lab, authority, oldCommand, "gpu");
@@ -160,7 +160,7 @@ class UpgradeSystemTest {
         ProcessBuilder steel = new ProcessBuilder("current/steel");
         Stream.of(arguments).map(String::valueOf).forEach(steel.command()::add);
         steel.command().addAll(List.of("--token-file", "state/token"));
-        return succeeds(lab.on(1, steel));
+        return succeeds(lab.wrapCommand(1, steel));
     }
 
     private void shell(String script, String... arguments) throws Exception {

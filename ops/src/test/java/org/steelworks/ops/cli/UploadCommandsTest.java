@@ -226,7 +226,7 @@ class UploadCommandsTest {
     /** Sweeps the uploads at a later time, with a new store as after a restart. */
     private static void sweepAfter(Duration time) {
         UploadStore later = new UploadStore(server.uploads.store().settings(), Clock.offset(Clock.systemUTC(), time));
-        new Uploads(later, server.uploads.users(), UploadCopies.NONE).sweep();
+        new Uploads(later, server.uploads.references(), UploadCopies.NONE).sweep();
     }
 
     @Test

@@ -35,7 +35,7 @@ final class WatchedRun {
     }
 
     long step() {
-        return clock.last();
+        return clock.lastStep();
     }
 
     /** Marks the time of a fault. Later timings and events are relative to this mark. */

@@ -68,10 +68,10 @@ class QuickstartTokenizerTest {
                     .as("runs and shards that are there already name this")
                     .isEqualTo("cff462d812a5c73d882a989228ba4e8bf38fafadc0bc79a78d6f25c6b7b51d44");
             assertThat(tokenizer.largestId()).isLessThan(4096);
-            assertThat(tokenizer.special().byText().keySet())
+            assertThat(tokenizer.specialTokens().byText().keySet())
                     .containsExactlyInAnyOrder("<|endoftext|>", "<|im_start|>", "<|im_end|>");
-            assertThat(tokenizer.special().eos()).hasValue(tokenizer.encode("<|im_end|>")[0]);
-            assertThat(tokenizer.special().pad()).hasValue(tokenizer.encode("<|endoftext|>")[0]);
+            assertThat(tokenizer.specialTokens().eos()).hasValue(tokenizer.encode("<|im_end|>")[0]);
+            assertThat(tokenizer.specialTokens().pad()).hasValue(tokenizer.encode("<|endoftext|>")[0]);
         }
     }
 

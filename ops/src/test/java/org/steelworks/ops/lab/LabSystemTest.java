@@ -33,7 +33,7 @@ class LabSystemTest {
     }
 
     private String on(int machine, String script) throws IOException, InterruptedException {
-        Process process = lab.on(machine, new ProcessBuilder("bash", "-c", script))
+        Process process = lab.wrapCommand(machine, new ProcessBuilder("bash", "-c", script))
                 .redirectErrorStream(true)
                 .start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
@@ -62,7 +62,7 @@ class LabSystemTest {
     void shouldCutSlowAndHealAMachine() throws Exception {
         assertThat(reaches()).isTrue();
 
-        lab.cut(2);
+        lab.disconnect(2);
         assertThat(reaches()).isFalse();
         lab.heal(2);
         assertThat(reaches()).isTrue();

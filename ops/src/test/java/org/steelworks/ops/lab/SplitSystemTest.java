@@ -47,7 +47,7 @@ class SplitSystemTest {
     @BeforeEach
     void start() throws Exception {
         lab = new Lab(dir.resolve("machines"));
-        database = PostgresServer.start(lab.bridge(), lab.atBridge());
+        database = PostgresServer.start(lab.bridge(), lab.bridgeCommandPrefix());
         Authority authority = Authority.create(dir.resolve("certificates"));
         List<String> seeds = new ArrayList<>();
         for (int machine = 1; machine <= MACHINES; machine++) {
@@ -68,7 +68,7 @@ class SplitSystemTest {
                     // Detect a lost machine faster than in production.
                     "steel.cluster.heartbeat-pause = 4s",
                     "steel.cluster.stable-after = 2s"));
-            nodes.add(lab.on(machine, new ProcessBuilder(command))
+            nodes.add(lab.wrapCommand(machine, new ProcessBuilder(command))
                     .redirectErrorStream(true)
                     .redirectOutput(log(machine).toFile())
                     .start());
@@ -122,7 +122,7 @@ class SplitSystemTest {
 
         for (int flap = 0; flap < FLAPS; flap++) {
             // the fault itself: 2 s off, 2 s on
-            lab.cut(2);
+            lab.disconnect(2);
             Thread.sleep(2000);
             lab.heal(2);
             Thread.sleep(2000);
@@ -133,7 +133,7 @@ class SplitSystemTest {
             long[] before = new long[MACHINES + 1];
             for (int machine = 1; machine <= MACHINES; machine++) {
                 before[machine] = dropouts(machine);
-                lab.cut(machine);
+                lab.disconnect(machine);
             }
             for (int machine = 1; machine <= MACHINES; machine++) {
                 int node = machine;

@@ -24,7 +24,7 @@ class CacheRuleTest {
     @Test
     void shouldServeTheWholeContextIfItFits() {
         assertThat(CacheRule.bytes(size, 8, 24 * GIB)).isEqualTo(8 * GIB);
-        assertThat(CacheRule.context(size, 8 * GIB)).isEqualTo(131_072);
+        assertThat(CacheRule.maxContextLength(size, 8 * GIB)).isEqualTo(131_072);
     }
 
     @Test
@@ -32,7 +32,7 @@ class CacheRuleTest {
         long bytes = CacheRule.bytes(size, 8, 8 * GIB);
 
         assertThat(size.weightBytes() + bytes + bytes / 2).isLessThanOrEqualTo(8 * GIB);
-        assertThat(CacheRule.context(size, bytes)).isBetween(37_000, 37_200);
-        assertThat(CacheRule.context(size, CacheRule.bytes(size, 8, 4 * GIB))).isEqualTo(1024);
+        assertThat(CacheRule.maxContextLength(size, bytes)).isBetween(37_000, 37_200);
+        assertThat(CacheRule.maxContextLength(size, CacheRule.bytes(size, 8, 4 * GIB))).isEqualTo(1024);
     }
 }

@@ -101,7 +101,7 @@ class ChoiceTest {
             Choice choice = new Choice(
                     0,
                     tokenizer,
-                    number % 2 == 0 ? Detokenizer.continuing(tokenizer) : new Detokenizer(tokenizer, true),
+                    number % 2 == 0 ? Detokenizer.forContinuation(tokenizer) : new Detokenizer(tokenizer, true),
                     Set.of(4095),
                     Set.of(),
                     stops,

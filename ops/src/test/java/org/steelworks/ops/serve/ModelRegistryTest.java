@@ -33,7 +33,7 @@ class ModelRegistryTest {
                         .model()
                         .size();
                 // Two active full-length sequences, and one in the prefix cache.
-                memory += size.weightBytes() + 3 * size.cacheBytes(size.spec().maxPositions());
+                memory += size.weightBytes() + 3 * size.kvCacheBytes(size.spec().maxPositions());
                 memory -= location.path().equals(base) ? 0 : size.shared().bytes();
             }
         }

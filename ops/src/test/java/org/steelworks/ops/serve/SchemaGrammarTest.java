@@ -116,10 +116,10 @@ class SchemaGrammarTest {
             ByteArrayOutputStream text = new ByteArrayOutputStream();
             Automaton.State state = automaton.start();
             while (!state.mustEnd() && !(state.canEnd() && random.nextBoolean())) {
-                int[] allowed = automaton.tokens(state).stream().toArray();
+                int[] allowed = automaton.tokenMask(state).stream().toArray();
                 byte[] token = TOKENS.get(allowed[random.nextInt(allowed.length)]);
                 text.writeBytes(token);
-                state = automaton.after(state, token).orElseThrow();
+                state = automaton.advance(state, token).orElseThrow();
             }
             String answer = StandardCharsets.UTF_8
                     .newDecoder()
@@ -143,11 +143,11 @@ class SchemaGrammarTest {
         Automaton.State state = automaton.start();
         for (byte next : text.replace('\'', '"').getBytes(StandardCharsets.UTF_8)) {
             for (int id = 0; id < TOKENS.size(); id++) {
-                assertThat(automaton.tokens(state).get(id))
+                assertThat(automaton.tokenMask(state).get(id))
                         .isEqualTo(TOKENS.get(id).length > 0
-                                && automaton.after(state, TOKENS.get(id)).isPresent());
+                                && automaton.advance(state, TOKENS.get(id)).isPresent());
             }
-            state = automaton.after(state, new byte[] {next}).orElseThrow();
+            state = automaton.advance(state, new byte[] {next}).orElseThrow();
         }
         assertThat(state.mustEnd()).isTrue();
     }

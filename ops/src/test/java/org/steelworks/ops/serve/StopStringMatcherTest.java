@@ -17,7 +17,7 @@ class StopStringMatcherTest {
         assertThat(text.accept("two")).isEqualTo("\ntwo");
         assertThat(text.accept(" EN")).isEqualTo(" ");
         assertThat(text.accept("E")).isEqualTo("EN");
-        assertThat(text.end()).isEqualTo("E");
+        assertThat(text.flush()).isEqualTo("E");
         assertThat(text.found()).isFalse();
     }
 
@@ -27,7 +27,7 @@ class StopStringMatcherTest {
         assertThat(text.accept("好的。再见")).isEqualTo("好的");
         assertThat(text.found()).isTrue();
         assertThat(text.accept("more")).isEmpty();
-        assertThat(text.end()).isEmpty();
+        assertThat(text.flush()).isEmpty();
     }
 
     @Test
@@ -48,7 +48,7 @@ class StopStringMatcherTest {
                 assertThat(emitted.length()).isLessThanOrEqualTo(end);
                 at = next;
             }
-            emitted.append(text.end());
+            emitted.append(text.flush());
             assertThat(emitted.toString()).as("%s without %s", answer, stops).isEqualTo(answer.substring(0, end));
             assertThat(text.found()).isEqualTo(stops.stream().anyMatch(answer::contains));
         }

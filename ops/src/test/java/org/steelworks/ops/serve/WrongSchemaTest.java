@@ -74,10 +74,10 @@ class WrongSchemaTest implements Fuzzed {
         Automaton.State state = automaton.start();
         Random random = new Random(1);
         for (int i = 0; i < ANSWER_BYTES && !state.canEnd(); i++) {
-            int[] allowed = automaton.tokens(state).stream().toArray();
+            int[] allowed = automaton.tokenMask(state).stream().toArray();
             assertThat(allowed).isNotEmpty();
             state = automaton
-                    .after(state, new byte[] {(byte) allowed[random.nextInt(allowed.length)]})
+                    .advance(state, new byte[] {(byte) allowed[random.nextInt(allowed.length)]})
                     .orElseThrow();
         }
     }

@@ -42,7 +42,7 @@ public final class DigestStream {
             if (offset == end) {
                 return this;
             }
-            lanes.blocks(pending, ARRAY_BASE, 1);
+            lanes.accumulateBlocks(pending, ARRAY_BASE, 1);
             System.arraycopy(pending, pending.length - previousStripe.length, previousStripe, 0, previousStripe.length);
         }
         // Hold back at least one byte, because XXH3 treats the final block differently.
@@ -50,7 +50,7 @@ public final class DigestStream {
         if (blocks > 0) {
             Object base = bytes.isDirect() ? null : BufferUtil.array(bytes);
             long address = bytes.isDirect() ? BufferUtil.address(bytes) : ARRAY_BASE + BufferUtil.arrayOffset(bytes);
-            lanes.blocks(base, address + offset, blocks);
+            lanes.accumulateBlocks(base, address + offset, blocks);
             bytes.get(offset + blocks * Xxh3Lanes.BLOCK - previousStripe.length, previousStripe);
             offset += blocks * Xxh3Lanes.BLOCK;
         }
@@ -72,7 +72,7 @@ public final class DigestStream {
             HashValue128 value = Hashing.xxh3_128().hashBytesTo128Bits(pending, 0, filled);
             return new Digest128(value.getMostSignificantBits(), value.getLeastSignificantBits());
         }
-        lanes.stripes(pending, ARRAY_BASE, (filled - 1) / Xxh3Lanes.STRIPE);
+        lanes.accumulateStripes(pending, ARRAY_BASE, (filled - 1) / Xxh3Lanes.STRIPE);
         byte[] last = new byte[Xxh3Lanes.STRIPE];
         int fromPending = Math.min(filled, last.length);
         System.arraycopy(previousStripe, fromPending, last, 0, last.length - fromPending);

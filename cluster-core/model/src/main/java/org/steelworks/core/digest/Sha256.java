@@ -11,7 +11,7 @@ import java.util.function.LongConsumer;
 
 /** SHA-256 in hexadecimal digits, as {@code sha256sum} prints it. */
 public final class Sha256 {
-    public static final int BUFFER = 256 << 10;
+    public static final int BUFFER_BYTES = 256 << 10;
 
     private Sha256() {}
 
@@ -40,7 +40,7 @@ public final class Sha256 {
      */
     public static String of(FileChannel file, LongConsumer progress) throws IOException {
         MessageDigest digest = digest();
-        ByteBuffer buffer = ByteBuffer.allocate((int) Math.min(BUFFER, file.size() + 1));
+        ByteBuffer buffer = ByteBuffer.allocate((int) Math.min(BUFFER_BYTES, file.size() + 1));
         long position = 0;
         for (int read; (read = file.read(buffer.clear(), position)) >= 0; position += read) {
             digest.update(buffer.flip());

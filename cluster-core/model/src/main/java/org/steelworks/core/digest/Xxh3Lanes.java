@@ -16,7 +16,7 @@ final class Xxh3Lanes {
     static final int STRIPE = 64;
     static final int BLOCK = 16 * STRIPE;
 
-    private static final boolean REVERSE = ByteOrder.nativeOrder() != ByteOrder.LITTLE_ENDIAN;
+    private static final boolean SWAP_BYTES = ByteOrder.nativeOrder() != ByteOrder.LITTLE_ENDIAN;
     private static final long PRIME32_1 = 0x9E3779B1L;
     private static final long PRIME32_2 = 0x85EBCA77L;
     private static final long PRIME32_3 = 0xC2B2AE3DL;
@@ -34,12 +34,12 @@ final class Xxh3Lanes {
                                             + "fa763fe39c343ff9dcbbc7c70b4f1d8a51e04bcdb45931c89f7ec9d9787364eac5ac8334d3ebc3c581a0fffa1363eb17"
                                             + "0ddd51b7f0da49d316552629d4689e2b16be587d47a1fc8ff8b8d17ad031ce45cb3a8f95160428afd7fbcabb4b407e"))
             .order(ByteOrder.LITTLE_ENDIAN);
-    private static final int SCRAMBLE = SECRET.capacity() - STRIPE;
-    private static final int LAST_STRIPE = SCRAMBLE - 7;
-    private static final int MERGE_LOW = 11;
-    private static final int MERGE_HIGH = SCRAMBLE - 11;
+    private static final int SCRAMBLE_OFFSET = SECRET.capacity() - STRIPE;
+    private static final int LAST_STRIPE_OFFSET = SCRAMBLE_OFFSET - 7;
+    private static final int MERGE_LOW_OFFSET = 11;
+    private static final int MERGE_HIGH_OFFSET = SCRAMBLE_OFFSET - 11;
     /** The secret as longs. Each stripe of a block advances by eight bytes in the secret. */
-    private static final long[] WORDS = words();
+    private static final long[] SECRET_WORDS = words();
 
     private long a0 = PRIME32_3;
     private long a1 = PRIME64_1;
@@ -64,32 +64,32 @@ final class Xxh3Lanes {
      * @param base the array that {@code address} is relative to, or null for off-heap memory
      * @param address the address of the first byte
      */
-    void blocks(Object base, long address, int count) {
+    void accumulateBlocks(Object base, long address, int count) {
         long from = address;
         for (int block = 0; block < count; block++, from += BLOCK) {
             if (base == null) {
-                stripes(from);
+                accumulateStripes(from);
             } else {
-                stripes(base, from, BLOCK / STRIPE);
+                accumulateStripes(base, from, BLOCK / STRIPE);
             }
-            a0 = scrambled(a0, 0);
-            a1 = scrambled(a1, 1);
-            a2 = scrambled(a2, 2);
-            a3 = scrambled(a3, 3);
-            a4 = scrambled(a4, 4);
-            a5 = scrambled(a5, 5);
-            a6 = scrambled(a6, 6);
-            a7 = scrambled(a7, 7);
+            a0 = scramble(a0, 0);
+            a1 = scramble(a1, 1);
+            a2 = scramble(a2, 2);
+            a3 = scramble(a3, 3);
+            a4 = scramble(a4, 4);
+            a5 = scramble(a5, 5);
+            a6 = scramble(a6, 6);
+            a7 = scramble(a7, 7);
         }
     }
 
-    private static long scrambled(long lane, int number) {
-        return (lane ^ lane >>> 47 ^ WORDS[SCRAMBLE / Long.BYTES + number]) * PRIME32_1;
+    private static long scramble(long lane, int laneIndex) {
+        return (lane ^ lane >>> 47 ^ SECRET_WORDS[SCRAMBLE_OFFSET / Long.BYTES + laneIndex]) * PRIME32_1;
     }
 
-    /** Accumulates the first {@code count} stripes of a block. Addressing is as in {@link #blocks}. */
-    void stripes(Object base, long address, int count) {
-        long[] key = WORDS;
+    /** Accumulates the first {@code count} stripes of a block. Addressing is as in {@link #accumulateBlocks}. */
+    void accumulateStripes(Object base, long address, int count) {
+        long[] key = SECRET_WORDS;
         long b0 = a0;
         long b1 = a1;
         long b2 = a2;
@@ -108,14 +108,14 @@ final class Xxh3Lanes {
             long d5 = read(base, from + 40);
             long d6 = read(base, from + 48);
             long d7 = read(base, from + 56);
-            b0 += d1 + product(d0 ^ key[s]);
-            b1 += d0 + product(d1 ^ key[s + 1]);
-            b2 += d3 + product(d2 ^ key[s + 2]);
-            b3 += d2 + product(d3 ^ key[s + 3]);
-            b4 += d5 + product(d4 ^ key[s + 4]);
-            b5 += d4 + product(d5 ^ key[s + 5]);
-            b6 += d7 + product(d6 ^ key[s + 6]);
-            b7 += d6 + product(d7 ^ key[s + 7]);
+            b0 += d1 + multiplyHalves(d0 ^ key[s]);
+            b1 += d0 + multiplyHalves(d1 ^ key[s + 1]);
+            b2 += d3 + multiplyHalves(d2 ^ key[s + 2]);
+            b3 += d2 + multiplyHalves(d3 ^ key[s + 3]);
+            b4 += d5 + multiplyHalves(d4 ^ key[s + 4]);
+            b5 += d4 + multiplyHalves(d5 ^ key[s + 5]);
+            b6 += d7 + multiplyHalves(d6 ^ key[s + 6]);
+            b7 += d6 + multiplyHalves(d7 ^ key[s + 7]);
         }
         a0 = b0;
         a1 = b1;
@@ -131,8 +131,8 @@ final class Xxh3Lanes {
      * Accumulates one off-heap block. This hot path duplicates the loop, because an absolute address and a constant
      * count let the JIT omit checks.
      */
-    private void stripes(long address) {
-        long[] key = WORDS;
+    private void accumulateStripes(long address) {
+        long[] key = SECRET_WORDS;
         long b0 = a0;
         long b1 = a1;
         long b2 = a2;
@@ -151,14 +151,14 @@ final class Xxh3Lanes {
             long d5 = read(from + 40);
             long d6 = read(from + 48);
             long d7 = read(from + 56);
-            b0 += d1 + product(d0 ^ key[s]);
-            b1 += d0 + product(d1 ^ key[s + 1]);
-            b2 += d3 + product(d2 ^ key[s + 2]);
-            b3 += d2 + product(d3 ^ key[s + 3]);
-            b4 += d5 + product(d4 ^ key[s + 4]);
-            b5 += d4 + product(d5 ^ key[s + 5]);
-            b6 += d7 + product(d6 ^ key[s + 6]);
-            b7 += d6 + product(d7 ^ key[s + 7]);
+            b0 += d1 + multiplyHalves(d0 ^ key[s]);
+            b1 += d0 + multiplyHalves(d1 ^ key[s + 1]);
+            b2 += d3 + multiplyHalves(d2 ^ key[s + 2]);
+            b3 += d2 + multiplyHalves(d3 ^ key[s + 3]);
+            b4 += d5 + multiplyHalves(d4 ^ key[s + 4]);
+            b5 += d4 + multiplyHalves(d5 ^ key[s + 5]);
+            b6 += d7 + multiplyHalves(d6 ^ key[s + 6]);
+            b7 += d6 + multiplyHalves(d7 ^ key[s + 7]);
         }
         a0 = b0;
         a1 = b1;
@@ -179,10 +179,10 @@ final class Xxh3Lanes {
     }
 
     private static long littleEndian(long value) {
-        return REVERSE ? Long.reverseBytes(value) : value;
+        return SWAP_BYTES ? Long.reverseBytes(value) : value;
     }
 
-    private static long product(long keyed) {
+    private static long multiplyHalves(long keyed) {
         return (keyed & 0xFFFF_FFFFL) * (keyed >>> 32);
     }
 
@@ -195,18 +195,18 @@ final class Xxh3Lanes {
         for (int i = 0; i < lanes.length; i++) {
             long data = read(base, address + (long) i * Long.BYTES);
             lanes[i ^ 1] += data;
-            lanes[i] += product(data ^ SECRET.getLong(LAST_STRIPE + i * Long.BYTES));
+            lanes[i] += multiplyHalves(data ^ SECRET.getLong(LAST_STRIPE_OFFSET + i * Long.BYTES));
         }
-        long low = merged(lanes, MERGE_LOW, length * PRIME64_1);
-        long high = merged(lanes, MERGE_HIGH, ~(length * PRIME64_2));
+        long low = mergeLanes(lanes, MERGE_LOW_OFFSET, length * PRIME64_1);
+        long high = mergeLanes(lanes, MERGE_HIGH_OFFSET, ~(length * PRIME64_2));
         return new Digest128(high, low);
     }
 
-    private static long merged(long[] lanes, int secret, long start) {
+    private static long mergeLanes(long[] lanes, int secretOffset, long start) {
         long sum = start;
         for (int i = 0; i < lanes.length; i += 2) {
-            long left = lanes[i] ^ SECRET.getLong(secret + i * Long.BYTES);
-            long right = lanes[i + 1] ^ SECRET.getLong(secret + (i + 1) * Long.BYTES);
+            long left = lanes[i] ^ SECRET.getLong(secretOffset + i * Long.BYTES);
+            long right = lanes[i + 1] ^ SECRET.getLong(secretOffset + (i + 1) * Long.BYTES);
             // XOR the high and low halves of the unsigned 128-bit product.
             long upper = Math.multiplyHigh(left, right) + (left >> 63 & right) + (right >> 63 & left);
             sum += left * right ^ upper;

@@ -15,7 +15,7 @@ public final class MarkedToken {
     private MarkedToken() {}
 
     /** Returns a context token, which is excluded from the loss. */
-    public static int read(int id) {
+    public static int context(int id) {
         if (id < 0 || id >= ID_LIMIT) {
             throw new IllegalArgumentException("token id " + id + " is not from 0 to " + (ID_LIMIT - 1));
         }
@@ -24,7 +24,7 @@ public final class MarkedToken {
 
     /** Returns a target token, which is included in the loss. */
     public static int target(int id) {
-        return read(id) | TARGET;
+        return context(id) | TARGET;
     }
 
     /** Marks a token as the first of its example. */
@@ -34,7 +34,7 @@ public final class MarkedToken {
 
     /** Returns a padding token. */
     public static int padding(int id) {
-        return read(id) | PADDING;
+        return context(id) | PADDING;
     }
 
     /** Returns the token ID without flags. */

@@ -23,7 +23,7 @@ public final class PairSample {
     }
 
     /** Stores the reference model's log-probabilities in a sample. */
-    public static void setReference(int[] sample, float chosen, float rejected) {
+    public static void setReferenceLogprobs(int[] sample, float chosen, float rejected) {
         sample[sample.length - 2] = Float.floatToRawIntBits(chosen);
         sample[sample.length - 1] = Float.floatToRawIntBits(rejected);
     }
@@ -44,14 +44,14 @@ public final class PairSample {
     }
 
     /** Extracts the reference log-probabilities, in the order of {@link #rows}. */
-    public static double[] reference(int[] samples, int count) {
+    public static double[] referenceLogprobs(int[] samples, int count) {
         int length = samples.length / count;
-        double[] reference = new double[REFERENCE_VALUES * count];
+        double[] referenceLogprobs = new double[REFERENCE_VALUES * count];
         for (int i = 0; i < count; i++) {
             int end = (i + 1) * length;
-            reference[2 * i] = Float.intBitsToFloat(samples[end - 2]);
-            reference[2 * i + 1] = Float.intBitsToFloat(samples[end - 1]);
+            referenceLogprobs[2 * i] = Float.intBitsToFloat(samples[end - 2]);
+            referenceLogprobs[2 * i + 1] = Float.intBitsToFloat(samples[end - 1]);
         }
-        return reference;
+        return referenceLogprobs;
     }
 }

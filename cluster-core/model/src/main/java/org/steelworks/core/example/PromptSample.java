@@ -10,13 +10,13 @@ import java.util.Arrays;
  * UTF-8 bytes packed four to an int.
  */
 public final class PromptSample {
-    private static final int COUNTS = 2;
+    private static final int LENGTH_FIELDS = 2;
 
     private PromptSample() {}
 
     /** Returns the number of ints needed for the given token and byte counts. */
     public static int length(int tokens, int bytes) {
-        return COUNTS + tokens + (bytes + Integer.BYTES - 1) / Integer.BYTES;
+        return LENGTH_FIELDS + tokens + (bytes + Integer.BYTES - 1) / Integer.BYTES;
     }
 
     /**
@@ -37,7 +37,7 @@ public final class PromptSample {
         sample[1 + prompt.length] = bytes.length;
         ByteBuffer packed = ByteBuffer.allocate((bytes.length + Integer.BYTES - 1) / Integer.BYTES * Integer.BYTES)
                 .order(ByteOrder.LITTLE_ENDIAN);
-        packed.put(0, bytes).asIntBuffer().get(sample, COUNTS + prompt.length, packed.capacity() / Integer.BYTES);
+        packed.put(0, bytes).asIntBuffer().get(sample, LENGTH_FIELDS + prompt.length, packed.capacity() / Integer.BYTES);
         return sample;
     }
 

@@ -18,7 +18,7 @@ final class ConfigKeys {
     }
 
     /** Returns an accessor for the nested object under {@code key}. */
-    ConfigKeys within(String key) {
+    ConfigKeys nested(String key) {
         return new ConfigKeys(object.path(key), prefix + key + ".");
     }
 

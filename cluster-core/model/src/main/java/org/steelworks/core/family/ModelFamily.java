@@ -49,14 +49,14 @@ public abstract class ModelFamily {
     public abstract ObjectNode write(ModelSpec spec);
 
     /**
-     * Returns the spec obtained by reading back the {@link #export} of {@code spec}. Both compute the same function.
+     * Returns the spec obtained by reading back the {@link #exportConfig} of {@code spec}. Both compute the same function.
      */
-    public ModelSpec exported(ModelSpec spec) {
+    public ModelSpec exportedSpec(ModelSpec spec) {
         return spec;
     }
 
     /** Returns the {@code config.json} of an exported model, without the dtype. */
-    public final ObjectNode export(ModelSpec spec) {
+    public final ObjectNode exportConfig(ModelSpec spec) {
         ObjectNode config = JsonNodeFactory.instance.objectNode();
         config.put("model_type", modelType).putArray("architectures").add(architecture);
         if (needsModellingFile()) {
@@ -64,7 +64,7 @@ public abstract class ModelFamily {
                     .put("AutoConfig", "modeling_steel.SteelConfig")
                     .put("AutoModelForCausalLM", "modeling_steel.SteelForCausalLM");
         }
-        config.setAll(write(exported(spec)));
+        config.setAll(write(exportedSpec(spec)));
         config.put("attention_dropout", 0.0);
         addExportKeys(spec, config);
         return config.put("use_cache", true).putNull("pad_token_id");

@@ -16,7 +16,7 @@ final class ModelLimits {
     private static final int MAX_HEADS = 1 << 12;
     private static final int MAX_HEAD_SIZE = 1 << 14;
     private static final int MAX_POSITIONS = 1 << 27;
-    private static final int MAX_EXPERTS_OF_ALL_LAYERS = 1 << 12;
+    private static final int MAX_TOTAL_EXPERTS = 1 << 12;
     private static final int MAX_SLOTS = 1 << 12;
     private static final long MAX_PARAMETERS = 1L << 41;
 
@@ -25,25 +25,25 @@ final class ModelLimits {
     /** Throws {@link IllegalArgumentException} with the key, the value and the limit if the model is too large. */
     static void check(ModelSpec model) {
         FeedForwardSpec feedForward = model.feedForward();
-        atMost("num_hidden_layers", model.layers(), MAX_LAYERS);
-        atMost("vocab_size", model.vocabSize(), MAX_VOCABULARY);
-        atMost("hidden_size", model.hiddenSize(), MAX_HIDDEN_SIZE);
-        atMost("intermediate_size", feedForward.intermediateSize(), MAX_INTERMEDIATE_SIZE);
-        atMost("num_attention_heads", model.attention().heads(), MAX_HEADS);
-        atMost("head_dim", model.attention().headSize(), MAX_HEAD_SIZE);
-        atMost("max_position_embeddings", model.maxPositionEmbeddings(), MAX_POSITIONS);
-        atMost(
+        requireAtMost("num_hidden_layers", model.layers(), MAX_LAYERS);
+        requireAtMost("vocab_size", model.vocabSize(), MAX_VOCABULARY);
+        requireAtMost("hidden_size", model.hiddenSize(), MAX_HIDDEN_SIZE);
+        requireAtMost("intermediate_size", feedForward.intermediateSize(), MAX_INTERMEDIATE_SIZE);
+        requireAtMost("num_attention_heads", model.attention().heads(), MAX_HEADS);
+        requireAtMost("head_dim", model.attention().headSize(), MAX_HEAD_SIZE);
+        requireAtMost("max_position_embeddings", model.maxPositionEmbeddings(), MAX_POSITIONS);
+        requireAtMost(
                 "n_experts x num_hidden_layers",
                 (long) feedForward.experts() * model.layers(),
-                MAX_EXPERTS_OF_ALL_LAYERS);
-        atMost("slots_per_expert", feedForward.slotsPerExpert(), MAX_SLOTS);
+                MAX_TOTAL_EXPERTS);
+        requireAtMost("slots_per_expert", feedForward.slotsPerExpert(), MAX_SLOTS);
         // the limits above keep this table small and its sum far from overflow
-        atMost("the number of parameters", ParameterTable.of(model).elements(), MAX_PARAMETERS);
+        requireAtMost("the number of parameters", ParameterTable.of(model).elements(), MAX_PARAMETERS);
     }
 
-    private static void atMost(String what, long value, long limit) {
+    private static void requireAtMost(String name, long value, long limit) {
         if (value > limit) {
-            throw new IllegalArgumentException(what + " is " + value + ", must be at most " + limit);
+            throw new IllegalArgumentException(name + " is " + value + ", must be at most " + limit);
         }
     }
 }

@@ -23,12 +23,12 @@ class Qwen2Family extends ModelFamily {
 
     @Override
     ModelSpec read(ConfigKeys keys) {
-        refuseSlidingWindow(keys);
+        rejectSlidingWindow(keys);
         return readShared(keys, DEFAULTS).build();
     }
 
     /** Rejects {@code use_sliding_window=true}. Qwen ignores {@code sliding_window} unless that flag is set. */
-    static void refuseSlidingWindow(ConfigKeys keys) {
+    static void rejectSlidingWindow(ConfigKeys keys) {
         if (keys.bool("use_sliding_window", false)) {
             throw keys.invalid(
                     "use_sliding_window", "only attention over the whole sequence is supported, set it to false");
@@ -61,7 +61,7 @@ class Qwen2Family extends ModelFamily {
                 .put("mlp_type", feedForward.mlp().key())
                 .put("n_experts", feedForward.experts())
                 .put("slots_per_expert", feedForward.slotsPerExpert());
-        if (spec.hasOwnHeadSize()) {
+        if (spec.hasCustomHeadDim()) {
             config.put("head_dim", spec.attention().headSize());
         }
         if (spec.bosId() >= 0) {
@@ -78,7 +78,7 @@ class Qwen2Family extends ModelFamily {
      * width.
      */
     @Override
-    public ModelSpec exported(ModelSpec spec) {
+    public ModelSpec exportedSpec(ModelSpec spec) {
         return spec.toBuilder()
                 .feedForward(FeedForwardSpec.swiGlu(spec.feedForward().innerSize()))
                 .build();
@@ -86,10 +86,10 @@ class Qwen2Family extends ModelFamily {
 
     @Override
     void addExportKeys(ModelSpec spec, ObjectNode config) {
-        addNoSlidingWindow(spec, config);
+        disableSlidingWindow(spec, config);
     }
 
-    static void addNoSlidingWindow(ModelSpec spec, ObjectNode config) {
+    static void disableSlidingWindow(ModelSpec spec, ObjectNode config) {
         config.put("use_sliding_window", false).putNull("sliding_window").put("max_window_layers", spec.layers());
     }
 }

@@ -14,7 +14,7 @@ final class Qwen3Family extends ModelFamily {
 
     @Override
     ModelSpec read(ConfigKeys keys) {
-        Qwen2Family.refuseSlidingWindow(keys);
+        Qwen2Family.rejectSlidingWindow(keys);
         return readShared(keys, DEFAULTS)
                 .family(modelType())
                 .headSize(keys.integer("head_dim", 128))
@@ -30,6 +30,6 @@ final class Qwen3Family extends ModelFamily {
 
     @Override
     void addExportKeys(ModelSpec spec, ObjectNode config) {
-        Qwen2Family.addNoSlidingWindow(spec, config);
+        Qwen2Family.disableSlidingWindow(spec, config);
     }
 }

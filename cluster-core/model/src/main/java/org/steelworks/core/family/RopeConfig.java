@@ -17,18 +17,18 @@ import org.steelworks.core.spec.RopeSpec;
 final class RopeConfig {
     private static final String THETA = "rope_theta";
     private static final String FACTOR = "factor";
-    private static final String ORIGINAL = "original_max_position_embeddings";
+    private static final String ORIGINAL_MAX_POSITIONS = "original_max_position_embeddings";
     private static final String SUPPORTED = "the supported types are default, linear, llama3, yarn";
-    private static final String PARTIAL = "partial_rotary_factor";
+    private static final String PARTIAL_ROTARY_FACTOR = "partial_rotary_factor";
     /** Later keys override earlier ones, as in transformers. */
-    private static final List<String> OBJECTS = List.of("rope_parameters", "rope_scaling");
+    private static final List<String> SETTINGS_KEYS = List.of("rope_parameters", "rope_scaling");
 
     private RopeConfig() {}
 
     static RopeSpec read(ConfigKeys config, int maxPositions) {
-        refusePartial(config);
+        rejectPartialRotary(config);
         RopeSpec rope = RopeSpec.unscaled(config.number(THETA, 10_000));
-        for (String key : OBJECTS) {
+        for (String key : SETTINGS_KEYS) {
             if (config.has(key) && !config.get(key).isObject()) {
                 throw config.invalid(key, "an object with rope_type and its parameters is expected");
             }
@@ -51,8 +51,8 @@ final class RopeConfig {
             if (!layerRope.equals(first)) {
                 throw object.invalid(
                         "rope_type",
-                        layerRope.scalingKeys(),
-                        "other layers have " + first.scalingKeys() + ", and all must agree");
+                        layerRope.scalingConfig(),
+                        "other layers have " + first.scalingConfig() + ", and all must agree");
             }
         }
         return first;
@@ -67,7 +67,7 @@ final class RopeConfig {
         List<ConfigKeys> used = new ArrayList<>();
         for (Map.Entry<String, JsonNode> field : config.get(key).properties()) {
             if (field.getValue().isObject()) {
-                ConfigKeys object = config.within(key).within(field.getKey());
+                ConfigKeys object = config.nested(key).nested(field.getKey());
                 all.add(object);
                 for (JsonNode type : config.get("layer_types")) {
                     if (type.asText().equals(field.getKey())) {
@@ -77,13 +77,13 @@ final class RopeConfig {
             }
         }
         if (all.isEmpty()) {
-            return List.of(config.within(key));
+            return List.of(config.nested(key));
         }
         return used.isEmpty() ? all : used;
     }
 
     private static RopeSpec readObject(ConfigKeys keys, double outerTheta, int maxPositions) {
-        refusePartial(keys);
+        rejectPartialRotary(keys);
         double theta = keys.number(THETA, outerTheta);
         String typeKey = keys.has("rope_type") ? "rope_type" : "type";
         String type = keys.text(typeKey, "default");
@@ -106,41 +106,41 @@ final class RopeConfig {
 
     private static RopeSpec llama3(ConfigKeys keys, double theta, int maxPositions) {
         double factor = required(keys, FACTOR, RopeSpec.Scaling.LLAMA3);
-        double slow = required(keys, "low_freq_factor", RopeSpec.Scaling.LLAMA3);
-        double fast = required(keys, "high_freq_factor", RopeSpec.Scaling.LLAMA3);
-        if (fast < slow) {
+        double lowFreqFactor = required(keys, "low_freq_factor", RopeSpec.Scaling.LLAMA3);
+        double highFreqFactor = required(keys, "high_freq_factor", RopeSpec.Scaling.LLAMA3);
+        if (highFreqFactor < lowFreqFactor) {
             throw keys.invalid("high_freq_factor", "it must not be below low_freq_factor");
         }
-        return RopeSpec.llama3(theta, factor, originalPositions(keys, maxPositions), slow, fast);
+        return RopeSpec.llama3(theta, factor, originalPositions(keys, maxPositions), lowFreqFactor, highFreqFactor);
     }
 
     private static RopeSpec yarn(ConfigKeys keys, double theta, int maxPositions) {
-        int original = originalPositions(keys, maxPositions);
-        double factor = positive(keys, FACTOR, (double) maxPositions / original);
+        int originalMaxPositions = originalPositions(keys, maxPositions);
+        double factor = positive(keys, FACTOR, (double) maxPositions / originalMaxPositions);
         double mscale = keys.number("mscale", 0);
-        double allDim = keys.number("mscale_all_dim", 0);
-        double attention = mscale != 0 && allDim != 0
-                ? magnitude(factor, mscale) / magnitude(factor, allDim)
-                : magnitude(factor, 1);
+        double mscaleAllDim = keys.number("mscale_all_dim", 0);
+        double attentionFactor = mscale != 0 && mscaleAllDim != 0
+                ? yarnMscale(factor, mscale) / yarnMscale(factor, mscaleAllDim)
+                : yarnMscale(factor, 1);
         return new RopeSpec(
                 theta,
                 RopeSpec.Scaling.YARN,
                 factor,
-                original,
+                originalMaxPositions,
                 keys.number("beta_slow", 0) == 0 ? 1 : positive(keys, "beta_slow", 0),
                 keys.number("beta_fast", 0) == 0 ? 32 : positive(keys, "beta_fast", 0),
-                positive(keys, "attention_factor", attention),
+                positive(keys, "attention_factor", attentionFactor),
                 keys.bool("truncate", true));
     }
 
     /** As {@code get_mscale} in transformers. */
-    private static double magnitude(double factor, double weight) {
+    private static double yarnMscale(double factor, double weight) {
         return factor <= 1 ? 1 : 0.1 * weight * StrictMath.log(factor) + 1;
     }
 
     private static int originalPositions(ConfigKeys keys, int maxPositions) {
-        positive(keys, ORIGINAL, 1);
-        return keys.integer(ORIGINAL, maxPositions);
+        positive(keys, ORIGINAL_MAX_POSITIONS, 1);
+        return keys.integer(ORIGINAL_MAX_POSITIONS, maxPositions);
     }
 
     private static double required(ConfigKeys keys, String key, RopeSpec.Scaling scaling) {
@@ -155,9 +155,9 @@ final class RopeConfig {
         return value;
     }
 
-    private static void refusePartial(ConfigKeys keys) {
-        if (keys.number(PARTIAL, 1) != 1) {
-            throw keys.invalid(PARTIAL, "the supported value is 1, which rotates the whole head");
+    private static void rejectPartialRotary(ConfigKeys keys) {
+        if (keys.number(PARTIAL_ROTARY_FACTOR, 1) != 1) {
+            throw keys.invalid(PARTIAL_ROTARY_FACTOR, "the supported value is 1, which rotates the whole head");
         }
     }
 
@@ -165,7 +165,7 @@ final class RopeConfig {
     static void write(RopeSpec rope, ObjectNode config) {
         config.put(THETA, rope.theta());
         if (rope.scaling() != RopeSpec.Scaling.NONE) {
-            config.set("rope_scaling", JSON.valueToTree(rope.scalingKeys()));
+            config.set("rope_scaling", JSON.valueToTree(rope.scalingConfig()));
         }
     }
 }

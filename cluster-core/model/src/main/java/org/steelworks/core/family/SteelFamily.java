@@ -34,7 +34,7 @@ final class SteelFamily extends Qwen2Family {
     @Override
     ModelSpec read(ConfigKeys keys) {
         ModelSpec qwen2 = super.read(keys);
-        FeedForwardKind kind = choice(keys, "FFN_type", FeedForwardKind.values(), FeedForwardKind::key);
+        FeedForwardKind kind = readEnum(keys, "FFN_type", FeedForwardKind.values(), FeedForwardKind::key);
         keys.require("mlp_div_ratio", "Steel-LLM divides intermediate_size by it");
         if (kind != FeedForwardKind.RAW) {
             keys.require("n_experts", "FFN_type " + kind.key() + " has experts");
@@ -42,29 +42,29 @@ final class SteelFamily extends Qwen2Family {
         if (kind == FeedForwardKind.SOFTMOE_V2) {
             keys.require("slots_per_expert", "FFN_type softmoe_v2 has slots");
         }
-        boolean slots = kind == FeedForwardKind.SOFTMOE_V2 || kind == FeedForwardKind.SOFTMOE_V3;
+        boolean hasSlots = kind == FeedForwardKind.SOFTMOE_V2 || kind == FeedForwardKind.SOFTMOE_V3;
         return qwen2.toBuilder()
                 .feedForward(FeedForwardSpec.steel(
                         kind,
-                        choice(keys, "mlp_type", MlpKind.values(), MlpKind::key),
+                        readEnum(keys, "mlp_type", MlpKind.values(), MlpKind::key),
                         qwen2.feedForward().intermediateSize(),
                         keys.integer("mlp_div_ratio", 1),
                         kind == FeedForwardKind.RAW ? 1 : keys.integer("n_experts", 1),
-                        slots ? keys.integer("slots_per_expert", 1) : 1))
+                        hasSlots ? keys.integer("slots_per_expert", 1) : 1))
                 .build();
     }
 
-    private static <T> T choice(ConfigKeys keys, String key, T[] values, Function<T, String> name) {
-        String all = Arrays.stream(values).map(name).collect(Collectors.joining(", "));
-        String given = keys.require(key, "give one of " + all).text(key, "");
+    private static <T> T readEnum(ConfigKeys keys, String key, T[] values, Function<T, String> name) {
+        String allowedNames = Arrays.stream(values).map(name).collect(Collectors.joining(", "));
+        String configuredName = keys.require(key, "give one of " + allowedNames).text(key, "");
         return Arrays.stream(values)
-                .filter(value -> name.apply(value).equals(given))
+                .filter(value -> name.apply(value).equals(configuredName))
                 .findFirst()
-                .orElseThrow(() -> keys.invalid(key, given, "use one of " + all));
+                .orElseThrow(() -> keys.invalid(key, configuredName, "use one of " + allowedNames));
     }
 
     @Override
-    public ModelSpec exported(ModelSpec spec) {
+    public ModelSpec exportedSpec(ModelSpec spec) {
         return spec;
     }
 }

@@ -23,40 +23,40 @@ public record HubCache(Map<String, String> environment) {
     }
 
     /** Returns the value of the first of these environment variables that is not blank. */
-    public Optional<String> first(String... names) {
+    public Optional<String> firstEnvValue(String... names) {
         return Stream.of(names)
                 .map(name -> environment.getOrDefault(name, "").strip())
-                .filter(value -> !value.isEmpty())
+                .filter(replacementFor -> !replacementFor.isEmpty())
                 .findFirst();
     }
 
-    /** Like {@link #first}, as an absolute path. A leading {@code ~} and defined variables are expanded. */
+    /** Like {@link #firstEnvValue}, as an absolute path. A leading {@code ~} and defined variables are expanded. */
     public Optional<Path> path(String... names) {
-        return first(names).map(this::expanded);
+        return firstEnvValue(names).map(this::expandPath);
     }
 
-    private Path expanded(String path) {
-        String user = first("HOME").orElseGet(() -> System.getProperty("user.home"));
+    private Path expandPath(String path) {
+        String userHome = firstEnvValue("HOME").orElseGet(() -> System.getProperty("user.home"));
         boolean inHome = path.equals("~") || path.startsWith("~/");
-        return Path.of(VARIABLE.matcher(inHome ? user + path.substring(1) : path)
-                        .replaceAll(this::value))
+        return Path.of(VARIABLE.matcher(inHome ? userHome + path.substring(1) : path)
+                        .replaceAll(this::replacementFor))
                 .toAbsolutePath()
                 .normalize();
     }
 
-    private String value(MatchResult variable) {
+    private String replacementFor(MatchResult variable) {
         String name = variable.group(variable.group(1) == null ? 2 : 1);
         return Matcher.quoteReplacement(environment.getOrDefault(name, variable.group()));
     }
 
     /** Returns the Hugging Face home folder, which contains the access token and, by default, the downloads. */
     public Path home() {
-        return path("HF_HOME").orElseGet(() -> userCaches().resolve("huggingface"));
+        return path("HF_HOME").orElseGet(() -> userCacheDir().resolve("huggingface"));
     }
 
     /** The folder in which the user's programs keep their caches. */
-    public Path userCaches() {
-        return path("XDG_CACHE_HOME").orElseGet(() -> expanded("~/.cache"));
+    public Path userCacheDir() {
+        return path("XDG_CACHE_HOME").orElseGet(() -> expandPath("~/.cache"));
     }
 
     /** The folder of downloaded models. */
@@ -89,7 +89,7 @@ public record HubCache(Map<String, String> environment) {
             return Optional.of(name);
         }
         try {
-            return Optional.of(name.at(Files.readString(ref(repository, name)).strip()))
+            return Optional.of(name.withRevision(Files.readString(ref(repository, name)).strip()))
                     .filter(HubName::pinned);
         } catch (IOException e) {
             return Optional.empty();

@@ -36,7 +36,7 @@ public interface HubModels {
         return new HubModels() {
             @Override
             public HubName pin(HubUse use) throws HubException {
-                return hub.pin(use.asRecorded(recorded));
+                return hub.pin(use.withRecordedCommit(recorded));
             }
 
             @Override

@@ -17,7 +17,7 @@ public record HubName(String repository, String revision) {
     private static final Pattern NAME =
             Pattern.compile("(" + PART + "/" + PART + ")(?:@(" + PART + "(?:/" + PART + "){0,7}))?");
     /** Hubs forbid {@code --} and {@code ..} in names, and these extensions indicate a file. */
-    private static final Pattern NO_REPOSITORY = Pattern.compile("--|\\.\\.|\\.(json|ya?ml|safetensors)$");
+    private static final Pattern INVALID_REPOSITORY = Pattern.compile("--|\\.\\.|\\.(json|ya?ml|safetensors)$");
 
     private static final Pattern COMMIT = Pattern.compile("[0-9a-f]{40}");
     private static final Pattern SNAPSHOT = Pattern.compile(".*/models--([^/]+?)--([^/]+)/snapshots/([0-9a-f]{40})");
@@ -25,7 +25,7 @@ public record HubName(String repository, String revision) {
     /** Parses a name, or returns empty if the text has another form. */
     public static Optional<HubName> parse(String text) {
         Matcher name = NAME.matcher(text);
-        return name.matches() && !NO_REPOSITORY.matcher(name.group(1)).find()
+        return name.matches() && !INVALID_REPOSITORY.matcher(name.group(1)).find()
                 ? Optional.of(new HubName(name.group(1), name.group(2) == null ? "" : name.group(2)))
                 : Optional.empty();
     }
@@ -34,7 +34,7 @@ public record HubName(String repository, String revision) {
      * Like {@link #parse}, but returns empty if {@code folder} contains a file, folder or {@link StepName run} of that
      * name. Local models take precedence.
      */
-    public static Optional<HubName> unlessLocal(String text, Path folder) {
+    public static Optional<HubName> parseUnlessLocal(String text, Path folder) {
         return parse(text).filter(name -> !Files.exists(StepName.folderOf(folder.resolve(text))));
     }
 
@@ -59,7 +59,7 @@ public record HubName(String repository, String revision) {
     }
 
     /** The same repository at a commit. */
-    public HubName at(String commit) {
+    public HubName withRevision(String commit) {
         return new HubName(repository, commit);
     }
 

@@ -13,11 +13,11 @@ public record HubUse(String key, HubName name, HubPart part) {
      * Returns the recorded reference with the same recipe key and repository. Returns this reference if it is already
      * pinned to a commit or none matches.
      */
-    HubUse asRecorded(List<HubUse> recorded) {
+    HubUse withRecordedCommit(List<HubUse> recorded) {
         return recorded.stream()
-                .filter(run -> !name.pinned()
-                        && run.key.equals(key)
-                        && run.name.repository().equals(name.repository()))
+                .filter(candidate -> !name.pinned()
+                        && candidate.key.equals(key)
+                        && candidate.name.repository().equals(name.repository()))
                 .findFirst()
                 .orElse(this);
     }

@@ -26,9 +26,9 @@ public final class ChildProcess implements AutoCloseable {
     private static final long TAIL_WAIT_MS = 500;
 
     private final Process process;
-    private final Deque<String> tail = new ArrayDeque<>();
+    private final Deque<String> stderrTail = new ArrayDeque<>();
     private final CountDownLatch drained = new CountDownLatch(1);
-    private long errorLines;
+    private long stderrLineCount;
     private volatile boolean timedOut;
 
     private ChildProcess(Process process) {
@@ -39,13 +39,13 @@ public final class ChildProcess implements AutoCloseable {
         return start(builder, line -> {});
     }
 
-    /** @param errors receives each line of standard error, shortened, on a thread of its own */
-    public static ChildProcess start(ProcessBuilder builder, Consumer<String> errors) throws IOException {
+    /** @param stderrListener receives each line of standard error, shortened, on a thread of its own */
+    public static ChildProcess start(ProcessBuilder builder, Consumer<String> stderrListener) throws IOException {
         ChildProcess child = new ChildProcess(builder.start());
         if (builder.redirectErrorStream() || builder.redirectError().type() != ProcessBuilder.Redirect.Type.PIPE) {
             child.drained.countDown();
         } else {
-            Daemons.start("steel-child-errors", () -> child.drain(errors));
+            Daemons.start("steel-child-errors", () -> child.drain(stderrListener));
         }
         return child;
     }
@@ -137,12 +137,12 @@ public final class ChildProcess implements AutoCloseable {
     }
 
     /** The number of lines on standard error so far. */
-    public synchronized long errorLines() {
-        return errorLines;
+    public synchronized long stderrLineCount() {
+        return stderrLineCount;
     }
 
     /** The last lines of standard error, as one line. Waits briefly for those of a process that has just exited. */
-    public String tail() {
+    public String stderrTail() {
         boolean complete = false;
         try {
             complete = drained.await(TAIL_WAIT_MS, TimeUnit.MILLISECONDS);
@@ -150,23 +150,23 @@ public final class ChildProcess implements AutoCloseable {
             Thread.currentThread().interrupt();
         }
         synchronized (this) {
-            return String.join(" | ", tail) + (complete || tail.isEmpty() ? "" : " …");
+            return String.join(" | ", stderrTail) + (complete || stderrTail.isEmpty() ? "" : " …");
         }
     }
 
     /** A line of output, cut to a length that fits in a message. */
-    public static String shortened(String line) {
+    public static String truncate(String line) {
         return line.length() <= MAX_LINE_LENGTH ? line : line.substring(0, MAX_LINE_LENGTH) + "…";
     }
 
-    private void drain(Consumer<String> errors) {
+    private void drain(Consumer<String> stderrListener) {
         StringBuilder line = new StringBuilder();
         char[] buffer = new char[1024];
         try (Reader in = new InputStreamReader(process.getErrorStream(), StandardCharsets.UTF_8)) {
             for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
                 for (int i = 0; i < count; i++) {
                     if (buffer[i] == '\n' || buffer[i] == '\r') {
-                        endLine(line, errors);
+                        endLine(line, stderrListener);
                     } else if (line.length() <= MAX_LINE_LENGTH) {
                         line.append(buffer[i]);
                     }
@@ -175,24 +175,24 @@ public final class ChildProcess implements AutoCloseable {
         } catch (IOException e) {
             line.append(e);
         } finally {
-            endLine(line, errors);
+            endLine(line, stderrListener);
             drained.countDown();
         }
     }
 
-    private void endLine(StringBuilder line, Consumer<String> errors) {
+    private void endLine(StringBuilder line, Consumer<String> stderrListener) {
         if (line.isEmpty()) {
             return;
         }
-        String text = shortened(line.toString());
+        String text = truncate(line.toString());
         line.setLength(0);
         synchronized (this) {
-            errorLines++;
-            tail.add(text);
-            if (tail.size() > TAIL_LINES) {
-                tail.remove();
+            stderrLineCount++;
+            stderrTail.add(text);
+            if (stderrTail.size() > TAIL_LINES) {
+                stderrTail.remove();
             }
         }
-        errors.accept(text);
+        stderrListener.accept(text);
     }
 }

@@ -22,9 +22,9 @@ public final class Disk {
     }
 
     /** The matching entries of a folder, sorted by name. */
-    public static List<Path> list(Path folder, Predicate<Path> wanted) throws IOException {
+    public static List<Path> list(Path folder, Predicate<Path> filter) throws IOException {
         try (Stream<Path> entries = Files.list(folder)) {
-            return entries.filter(wanted).sorted().toList();
+            return entries.filter(filter).sorted().toList();
         }
     }
 

@@ -52,9 +52,9 @@ public final class AppendRule {
                         + ledger.sets().size() + " sets");
             }
         }
-        Refuse repeated = checkDuplicates(ledger, shards);
-        if (repeated != null) {
-            return repeated;
+        Refuse duplicateRefusal = checkDuplicates(ledger, shards);
+        if (duplicateRefusal != null) {
+            return duplicateRefusal;
         }
         DataLedger updated = ledger;
         List<String> reasons = new ArrayList<>();
@@ -64,14 +64,14 @@ public final class AppendRule {
                     .filter(shard -> shard.set() == set)
                     .map(Candidate::entry)
                     .toList();
-            long from = ledger.mixture().count(set, firstSample);
-            Refuse misplaced = checkPosition(ledger, set, entries, from, firstSample);
-            if (misplaced != null) {
-                return misplaced;
+            long firstSampleInSet = ledger.mixture().count(set, firstSample);
+            Refuse positionRefusal = checkPosition(ledger, set, entries, firstSampleInSet, firstSample);
+            if (positionRefusal != null) {
+                return positionRefusal;
             }
             if (!entries.isEmpty()) {
                 Segment segment =
-                        new Segment(from, ledger.sets().get(set).restOfPass(from), updated.segmentCount(), entries);
+                        new Segment(firstSampleInSet, ledger.sets().get(set).remainingInEpoch(firstSampleInSet), updated.segmentCount(), entries);
                 updated = updated.with(set, segment);
                 reasons.add(reason(segment, setSuffix(ledger, set)));
             }
@@ -81,12 +81,12 @@ public final class AppendRule {
 
     private static String reason(Segment segment, String setSuffix) {
         return "segment " + segment.key() + " begins at sample " + segment.firstSample() + setSuffix + ": "
-                + segment.ownBlocks() + " new blocks permuted together with " + segment.carried()
+                + segment.addedBlocks() + " new blocks permuted together with " + segment.carried()
                 + " blocks not trained yet";
     }
 
     private static Refuse checkPosition(
-            DataLedger ledger, int set, List<ShardEntry> entries, long from, long firstSample) {
+            DataLedger ledger, int set, List<ShardEntry> entries, long firstSampleInSet, long firstSample) {
         List<Segment> segments = ledger.sets().get(set).segments();
         if (segments.isEmpty()) {
             if (firstSample != 0) {
@@ -96,12 +96,12 @@ public final class AppendRule {
                     ? new Refuse("no shard was given for set " + set + ": each set of a mixture needs at least one")
                     : null;
         }
-        long current = segments.get(segments.size() - 1).firstSample();
-        return entries.isEmpty() || from >= current
+        long currentSegmentStart = segments.get(segments.size() - 1).firstSample();
+        return entries.isEmpty() || firstSampleInSet >= currentSegmentStart
                 ? null
                 : new Refuse(
-                        "sample " + from + setSuffix(ledger, set) + " lies before the current segment, which begins at "
-                                + current + ": data that were decided cannot be changed");
+                        "sample " + firstSampleInSet + setSuffix(ledger, set) + " lies before the current segment, which begins at "
+                                + currentSegmentStart + ": data that were decided cannot be changed");
     }
 
     private static String setSuffix(DataLedger ledger, int set) {
@@ -117,16 +117,16 @@ public final class AppendRule {
                                 ownerByHash.put(shard.sha256(), "segment " + segment.key() + " of the data ledger"));
             }
         }
-        List<String> repeated = new ArrayList<>();
+        List<String> duplicates = new ArrayList<>();
         for (Candidate shard : shards) {
             String owner = ownerByHash.putIfAbsent(shard.entry().sha256(), shard.name());
             if (owner != null) {
-                repeated.add(shard.name() + " has the same content as " + owner);
+                duplicates.add(shard.name() + " has the same content as " + owner);
             }
         }
-        return repeated.isEmpty()
+        return duplicates.isEmpty()
                 ? null
-                : new Refuse(String.join("; ", repeated) + ": leave " + (repeated.size() == 1 ? "it" : "them")
+                : new Refuse(String.join("; ", duplicates) + ": leave " + (duplicates.size() == 1 ? "it" : "them")
                         + " out, the same text would be trained twice");
     }
 }

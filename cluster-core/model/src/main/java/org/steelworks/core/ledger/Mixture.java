@@ -22,11 +22,11 @@ public final class Mixture {
     /** A double preserves any decimal number with this many significant digits. */
     private static final MathContext DIGITS = new MathContext(15);
 
-    private static final int SUM_BITS = 62;
+    private static final int MAX_SUM_BITS = 62;
 
     private final BigInteger[] weights;
     /** Suffix sums: the total weight of sets i and later. */
-    private final BigInteger[] totals;
+    private final BigInteger[] suffixSums;
 
     /**
      * The source of a sample.
@@ -40,7 +40,7 @@ public final class Mixture {
     public Mixture(List<Long> weights) {
         int sets = weights.size();
         this.weights = new BigInteger[sets];
-        this.totals = new BigInteger[sets];
+        this.suffixSums = new BigInteger[sets];
         BigInteger total = BigInteger.ZERO;
         for (int i = sets - 1; i >= 0; i--) {
             if (weights.get(i) < 0) {
@@ -49,11 +49,11 @@ public final class Mixture {
             }
             this.weights[i] = BigInteger.valueOf(weights.get(i));
             total = total.add(this.weights[i]);
-            this.totals[i] = total;
+            this.suffixSums[i] = total;
         }
-        if (total.signum() == 0 || total.bitLength() > SUM_BITS) {
+        if (total.signum() == 0 || total.bitLength() > MAX_SUM_BITS) {
             throw new IllegalArgumentException(
-                    "a mixture has at least one set with a weight above 0, and weights below 2^" + SUM_BITS
+                    "a mixture has at least one set with a weight above 0, and weights below 2^" + MAX_SUM_BITS
                             + " in sum, got " + weights);
         }
     }
@@ -89,10 +89,10 @@ public final class Mixture {
         BigInteger sum = BigInteger.ZERO;
         for (BigInteger number : integers) {
             sum = sum.add(number.divide(divisor));
-            if (sum.bitLength() > SUM_BITS) {
+            if (sum.bitLength() > MAX_SUM_BITS) {
                 throw new IllegalArgumentException(
                         "the weights " + weights + " cannot be expressed as a ratio of whole numbers below 2^"
-                                + SUM_BITS + ": give them fewer digits, or bring them closer to one another");
+                                + MAX_SUM_BITS + ": give them fewer digits, or bring them closer to one another");
             }
             reduced.add(number.divide(divisor).longValueExact());
         }
@@ -101,33 +101,33 @@ public final class Mixture {
 
     /** Returns the source of the run's sample with this 0-based index. */
     public Draw at(long sample) {
-        long rest = sample;
+        long remainingSamples = sample;
         int set = 0;
         while (true) {
-            long before = share(rest, set);
-            if (share(Math.addExact(rest, 1), set) > before) {
+            long before = samplesForSet(remainingSamples, set);
+            if (samplesForSet(Math.addExact(remainingSamples, 1), set) > before) {
                 return new Draw(set, before);
             }
-            rest -= before;
+            remainingSamples -= before;
             set++;
         }
     }
 
     /** How many of the first {@code samples} samples of a run come from set {@code set}. */
     public long count(int set, long samples) {
-        long rest = samples;
+        long remainingSamples = samples;
         for (int i = 0; i < set; i++) {
-            rest -= share(rest, i);
+            remainingSamples -= samplesForSet(remainingSamples, i);
         }
-        return share(rest, set);
+        return samplesForSet(remainingSamples, set);
     }
 
     /** Returns ⌈rest·wᵢ / Tᵢ⌉. The last set with a positive weight gets the entire rest, and later sets get nothing. */
-    private long share(long rest, int set) {
-        if (totals[set].signum() == 0) {
+    private long samplesForSet(long remainingSamples, int set) {
+        if (suffixSums[set].signum() == 0) {
             return 0;
         }
-        BigInteger[] parts = BigInteger.valueOf(rest).multiply(weights[set]).divideAndRemainder(totals[set]);
-        return parts[0].longValueExact() + parts[1].signum();
+        BigInteger[] quotientAndRemainder = BigInteger.valueOf(remainingSamples).multiply(weights[set]).divideAndRemainder(suffixSums[set]);
+        return quotientAndRemainder[0].longValueExact() + quotientAndRemainder[1].signum();
     }
 }

@@ -26,7 +26,7 @@ public final class MixtureRule {
                     weights.size() + " weights were given, but the ledger has " + sets + " sets");
         }
         if (weights.equals(ledger.weights())) {
-            return new AppendRule.Refuse("the run draws its sets as " + proportion(weights) + " already");
+            return new AppendRule.Refuse("the run draws its sets as " + formatRatio(weights) + " already");
         }
         MixtureSchedule mixture = ledger.mixture();
         for (int set = 0; set < sets; set++) {
@@ -34,24 +34,24 @@ public final class MixtureRule {
             long segmentStart =
                     segments.isEmpty() ? 0 : segments.get(segments.size() - 1).firstSample();
             if (mixture.count(set, firstSample) < segmentStart) {
-                return decided(firstSample, "data were added to set " + set);
+                return rejectRetroactiveChange(firstSample, "data were added to set " + set);
             }
         }
         List<WeightChange> changes = ledger.changes();
         if (!changes.isEmpty() && firstSample < changes.get(changes.size() - 1).firstSample()) {
-            return decided(firstSample, "the weights were changed");
+            return rejectRetroactiveChange(firstSample, "the weights were changed");
         }
         return new AppendRule.Accept(
                 ledger.with(new WeightChange(firstSample, weights)),
-                "sets are drawn as " + proportion(weights) + " from sample " + firstSample + " of the run on");
+                "sets are drawn as " + formatRatio(weights) + " from sample " + firstSample + " of the run on");
     }
 
-    private static AppendRule.Refuse decided(long firstSample, String laterChange) {
+    private static AppendRule.Refuse rejectRetroactiveChange(long firstSample, String laterChange) {
         return new AppendRule.Refuse("after sample " + firstSample + " " + laterChange
                 + " already: the order of samples that was decided cannot be changed");
     }
 
-    private static String proportion(List<Long> weights) {
+    private static String formatRatio(List<Long> weights) {
         return weights.stream().map(String::valueOf).collect(Collectors.joining(" : "));
     }
 }

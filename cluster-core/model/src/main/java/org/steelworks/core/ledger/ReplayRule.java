@@ -56,8 +56,8 @@ public final class ReplayRule {
      * with different rewards can only mean a nondeterministic reward function.
      */
     private static void compareAnswers(List<String> differences, Digest128 recorded, Digest128 replayed) {
-        boolean same = recorded.high() == replayed.high();
-        if (same && recorded.low() != replayed.low()) {
+        boolean sameCompletions = recorded.high() == replayed.high();
+        if (sameCompletions && recorded.low() != replayed.low()) {
             differences.add("the model generated the same answers but they got different rewards, so grpo.reward is"
                     + " not a pure function of prompt and answer: the program is random, or depends on a clock,"
                     + " a file or the order of questions");

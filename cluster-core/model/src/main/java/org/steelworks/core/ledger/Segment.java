@@ -28,12 +28,12 @@ public record Segment(long firstSample, long carried, long key, List<ShardEntry>
     }
 
     /** Returns the number of blocks in the shards that this segment adds. */
-    public long ownBlocks() {
+    public long addedBlocks() {
         return shards.stream().mapToLong(ShardEntry::blocks).reduce(0L, Math::addExact);
     }
 
     /** Returns the number of samples in the segment's first epoch. */
-    public long firstPass() {
-        return Math.addExact(carried, ownBlocks());
+    public long firstEpochSamples() {
+        return Math.addExact(carried, addedBlocks());
     }
 }

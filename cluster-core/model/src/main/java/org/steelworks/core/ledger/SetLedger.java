@@ -22,17 +22,17 @@ public record SetLedger(long weight, List<Segment> segments) {
         }
     }
 
-    private static void checkContinuity(List<Segment> before, Segment segment) {
-        long from = before.isEmpty() ? 0 : before.get(before.size() - 1).firstSample();
-        boolean misplaced = before.isEmpty() ? segment.firstSample() != 0 : segment.firstSample() < from;
+    private static void checkContinuity(List<Segment> earlierSegments, Segment segment) {
+        long previousStart = earlierSegments.isEmpty() ? 0 : earlierSegments.get(earlierSegments.size() - 1).firstSample();
+        boolean misplaced = earlierSegments.isEmpty() ? segment.firstSample() != 0 : segment.firstSample() < previousStart;
         if (misplaced) {
             throw new IllegalArgumentException(
-                    "segment " + before.size() + " of the data ledger begins at sample " + segment.firstSample()
-                            + "; the first begins at 0 and no segment before its predecessor, at " + from);
+                    "segment " + earlierSegments.size() + " of the data ledger begins at sample " + segment.firstSample()
+                            + "; the first begins at 0 and no segment before its predecessor, at " + previousStart);
         }
-        long carried = restOfPass(before, segment.firstSample());
+        long carried = remainingInEpoch(earlierSegments, segment.firstSample());
         if (segment.carried() != carried) {
-            throw new IllegalArgumentException("segment " + before.size() + " of the data ledger carries "
+            throw new IllegalArgumentException("segment " + earlierSegments.size() + " of the data ledger carries "
                     + segment.carried() + " samples, but its predecessor had " + carried + " left to deliver");
         }
     }
@@ -53,11 +53,11 @@ public record SetLedger(long weight, List<Segment> segments) {
      * Returns the number of samples left in the last segment's current epoch, at the set's sample {@code nextSample}.
      * This is 0 if an epoch has just ended, and the whole first epoch if the segment has not begun.
      */
-    public long restOfPass(long nextSample) {
-        return restOfPass(segments, nextSample);
+    public long remainingInEpoch(long nextSample) {
+        return remainingInEpoch(segments, nextSample);
     }
 
-    private static long restOfPass(List<Segment> segments, long nextSample) {
+    private static long remainingInEpoch(List<Segment> segments, long nextSample) {
         if (segments.isEmpty()) {
             return 0;
         }
@@ -67,16 +67,16 @@ public record SetLedger(long weight, List<Segment> segments) {
             throw new IllegalArgumentException(
                     "sample " + nextSample + " lies before the last segment, which begins at " + last.firstSample());
         }
-        if (used <= last.firstPass()) {
-            return last.firstPass() - used;
+        if (used <= last.firstEpochSamples()) {
+            return last.firstEpochSamples() - used;
         }
         long totalBlocks = blocks(segments);
-        long intoPass = (used - last.firstPass()) % totalBlocks;
-        return intoPass == 0 ? 0 : totalBlocks - intoPass;
+        long offsetInEpoch = (used - last.firstEpochSamples()) % totalBlocks;
+        return offsetInEpoch == 0 ? 0 : totalBlocks - offsetInEpoch;
     }
 
     private static long blocks(List<Segment> segments) {
-        return segments.stream().mapToLong(Segment::ownBlocks).reduce(0L, Math::addExact);
+        return segments.stream().mapToLong(Segment::addedBlocks).reduce(0L, Math::addExact);
     }
 
     /** The segments as canonical JSON: {@code {"segments":[…]}}. The weight is not in it. */

@@ -14,34 +14,34 @@ import org.steelworks.core.spec.ModelSpec;
  */
 public final class FlopCount {
     /** FLOPs per multiply-accumulate (MAC): two each for the forward matmul and the two backward matmuls. */
-    private static final int PER_MULTIPLICATION = 6;
+    private static final int FLOPS_PER_MAC = 6;
 
     /** FLOPs per multiply-accumulate with frozen weights, which skip the weight-gradient matmul. */
-    private static final int PER_FROZEN_MULTIPLICATION = 4;
+    private static final int FLOPS_PER_FROZEN_MAC = 4;
 
     private FlopCount() {}
 
     /** Returns the FLOPs of the forward and backward pass for one sequence of {@code tokens} inputs. */
     public static double ofSequence(ModelSpec model, int tokens) {
-        ParameterTable trained = ParameterTable.of(model);
-        ParameterTable table = trained.base();
-        double projections = (double) tokens * (table.length(LayerPart.QKV) + table.length(LayerPart.OUTPUT));
-        double attention = (double) tokens * tokens * model.attention().queryWidth();
-        double head = (double) tokens * model.vocabSize() * model.hiddenSize();
+        ParameterTable trainable = ParameterTable.of(model);
+        ParameterTable table = trainable.base();
+        double projectionMacs = (double) tokens * (table.length(LayerPart.QKV) + table.length(LayerPart.OUTPUT));
+        double attentionMacs = (double) tokens * tokens * model.attention().queryWidth();
+        double lmHeadMacs = (double) tokens * model.vocabSize() * model.hiddenSize();
         if (model.hasLora()) {
-            return PER_FROZEN_MULTIPLICATION * (model.layers() * (projections + feedForward(table, tokens)) + head)
-                    + PER_MULTIPLICATION * (model.layers() * attention + (double) tokens * trained.elements());
+            return FLOPS_PER_FROZEN_MAC * (model.layers() * (projectionMacs + feedForwardMacs(table, tokens)) + lmHeadMacs)
+                    + FLOPS_PER_MAC * (model.layers() * attentionMacs + (double) tokens * trainable.elements());
         }
-        return PER_MULTIPLICATION * (model.layers() * (projections + attention + feedForward(table, tokens)) + head);
+        return FLOPS_PER_MAC * (model.layers() * (projectionMacs + attentionMacs + feedForwardMacs(table, tokens)) + lmHeadMacs);
     }
 
-    private static double feedForward(ParameterTable table, double tokens) {
+    private static double feedForwardMacs(ParameterTable table, double tokens) {
         FeedForwardSpec spec = table.spec().feedForward();
-        double experts = (double) table.length(LayerPart.MLP_IN) + table.length(LayerPart.MLP_OUT);
-        double routing = (double) table.length(LayerPart.ROUTER) + table.length(LayerPart.PHI);
+        double expertParameters = (double) table.length(LayerPart.MLP_IN) + table.length(LayerPart.MLP_OUT);
+        double routerParameters = (double) table.length(LayerPart.ROUTER) + table.length(LayerPart.PHI);
         // Soft MoE's routing logits, dispatch and combine are three matmuls of equal cost.
         return spec.mixesPositions()
-                ? 3 * tokens * routing + spec.slotsPerExpert() * experts
-                : tokens * (routing + experts);
+                ? 3 * tokens * routerParameters + spec.slotsPerExpert() * expertParameters
+                : tokens * (routerParameters + expertParameters);
     }
 }

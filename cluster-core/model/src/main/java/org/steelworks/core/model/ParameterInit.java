@@ -17,9 +17,9 @@ public final class ParameterInit {
     /**
      * Fills the remainder of {@code out} with the parameter's initial values.
      *
-     * @param first the index of the first element to generate within the parameter
+     * @param startIndex the index of the first element to generate within the parameter
      */
-    public static void fill(Parameter parameter, long seed, long first, FloatBuffer out) {
+    public static void fill(Parameter parameter, long seed, long startIndex, FloatBuffer out) {
         Parameter.Init init = parameter.init();
         if (init.deviation() == 0) {
             while (out.hasRemaining()) {
@@ -28,7 +28,7 @@ public final class ParameterInit {
             return;
         }
         long key = key(seed, parameter.name());
-        for (long i = first; out.hasRemaining(); i++) {
+        for (long i = startIndex; out.hasRemaining(); i++) {
             out.put((float) (init.mean() + init.deviation() * (init.uniform() ? uniform(key, i) : normal(key, i))));
         }
     }

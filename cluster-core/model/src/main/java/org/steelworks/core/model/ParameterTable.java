@@ -85,7 +85,7 @@ public final class ParameterTable {
     }
 
     /** Returns the length of the longest flat vector, in elements. */
-    public long longestVector() {
+    public long maxVectorLength() {
         return vectors().stream().mapToLong(FlatVector::length).max().orElse(0);
     }
 
@@ -129,20 +129,20 @@ public final class ParameterTable {
      * minus 1 / sqrt(in_features), and B is zero.
      */
     private void addAdapter(int layer) {
-        List<String> modules = LoraSpec.adaptable(spec).stream()
+        List<String> modules = LoraSpec.supportedModules(spec).stream()
                 .map(name -> LoraSpec.module(layer, name))
                 .filter(spec.lora()::adapts)
                 .toList();
         int rank = spec.lora().rank();
         Section section = new Section(layer + 1);
         for (String module : modules) {
-            long inputs = base.find(module + ".weight").shape().extent(1);
-            Parameter.Init init = new Parameter.Init(0, 1 / StrictMath.sqrt(3.0 * inputs), true);
-            section.add(VectorKind.FP32, module + LoraAdapter.A, Shape.of(rank, inputs), init);
+            long inFeatures = base.find(module + ".weight").shape().extent(1);
+            Parameter.Init init = new Parameter.Init(0, 1 / StrictMath.sqrt(3.0 * inFeatures), true);
+            section.add(VectorKind.FP32, module + LoraAdapter.A_SUFFIX, Shape.of(rank, inFeatures), init);
         }
         for (String module : modules) {
-            long outputs = base.find(module + ".weight").shape().extent(0);
-            section.add(VectorKind.FP32, module + LoraAdapter.B, Shape.of(outputs, rank), Parameter.Init.ZERO);
+            long outFeatures = base.find(module + ".weight").shape().extent(0);
+            section.add(VectorKind.FP32, module + LoraAdapter.B_SUFFIX, Shape.of(outFeatures, rank), Parameter.Init.ZERO);
         }
         section.close();
     }
@@ -150,18 +150,18 @@ public final class ParameterTable {
     private void addEmbedding() {
         Section section = new Section(0);
         section.add(
-                VectorKind.FP32, "model.embed_tokens.weight", Shape.of(spec.vocabSize(), spec.hiddenSize()), linear());
+                VectorKind.FP32, "model.embed_tokens.weight", Shape.of(spec.vocabSize(), spec.hiddenSize()), linearInit());
         section.close();
     }
 
     private void addLayer(int layer) {
         String prefix = "model.layers." + layer + ".";
-        Shape width = Shape.of(spec.hiddenSize());
+        Shape normShape = Shape.of(spec.hiddenSize());
         Section section = new Section(layer + 1);
         addAttention(section, prefix + "self_attn.");
-        section.add(LayerPart.INPUT_GAIN, prefix + "input_layernorm.weight", width, Parameter.Init.ONE);
+        section.add(LayerPart.INPUT_GAIN, prefix + "input_layernorm.weight", normShape, Parameter.Init.ONE);
         section.add(
-                LayerPart.POST_ATTENTION_GAIN, prefix + "post_attention_layernorm.weight", width, Parameter.Init.ONE);
+                LayerPart.POST_ATTENTION_GAIN, prefix + "post_attention_layernorm.weight", normShape, Parameter.Init.ONE);
         addFeedForward(section, prefix + "mlp.");
         addMixture(section, prefix + "mlp.");
         section.close();
@@ -172,19 +172,19 @@ public final class ParameterTable {
         int d = spec.hiddenSize();
         for (String name : List.of("q_proj", "k_proj", "v_proj")) {
             long rows = name.equals("q_proj") ? attention.queryWidth() : attention.kvWidth();
-            section.add(LayerPart.QKV, prefix + name + ".weight", Shape.of(rows, d), linear());
+            section.add(LayerPart.QKV, prefix + name + ".weight", Shape.of(rows, d), linearInit());
             if (attention.bias() != AttentionSpec.Bias.NONE) {
                 section.add(LayerPart.QKV_BIAS, prefix + name + ".bias", Shape.of(rows), Parameter.Init.ZERO);
             }
         }
-        section.add(LayerPart.OUTPUT, prefix + "o_proj.weight", Shape.of(d, attention.queryWidth()), linear());
+        section.add(LayerPart.OUTPUT, prefix + "o_proj.weight", Shape.of(d, attention.queryWidth()), linearInit());
         if (attention.bias() == AttentionSpec.Bias.ALL) {
             section.add(LayerPart.OUTPUT_BIAS, prefix + "o_proj.bias", Shape.of(d), Parameter.Init.ZERO);
         }
         if (attention.qkNorm()) {
-            Shape head = Shape.of(attention.headSize());
-            section.add(LayerPart.QUERY_GAIN, prefix + "q_norm.weight", head, Parameter.Init.ONE);
-            section.add(LayerPart.KEY_GAIN, prefix + "k_norm.weight", head, Parameter.Init.ONE);
+            Shape headNormShape = Shape.of(attention.headSize());
+            section.add(LayerPart.QUERY_GAIN, prefix + "q_norm.weight", headNormShape, Parameter.Init.ONE);
+            section.add(LayerPart.KEY_GAIN, prefix + "k_norm.weight", headNormShape, Parameter.Init.ONE);
         }
     }
 
@@ -194,33 +194,33 @@ public final class ParameterTable {
      */
     private void addFeedForward(Section section, String prefix) {
         int d = spec.hiddenSize();
-        int inner = spec.feedForward().innerSize();
+        int intermediateSize = spec.feedForward().innerSize();
         boolean senet = spec.feedForward().mlp() == MlpKind.SENET;
         addPerExpert(
                 section,
                 LayerPart.MLP_IN,
                 prefix,
                 senet ? "gate_up_proj.weight" : "gate_proj.weight",
-                Shape.of(inner, d));
-        addPerExpert(section, LayerPart.MLP_IN, prefix, "up_proj.weight", Shape.of(inner, d));
+                Shape.of(intermediateSize, d));
+        addPerExpert(section, LayerPart.MLP_IN, prefix, "up_proj.weight", Shape.of(intermediateSize, d));
         if (senet) {
-            addPerExpert(section, LayerPart.MLP_OUT, prefix, "gate_down_proj.weight", Shape.of(d, inner));
+            addPerExpert(section, LayerPart.MLP_OUT, prefix, "gate_down_proj.weight", Shape.of(d, intermediateSize));
         }
-        addPerExpert(section, LayerPart.MLP_OUT, prefix, "down_proj.weight", Shape.of(d, inner));
+        addPerExpert(section, LayerPart.MLP_OUT, prefix, "down_proj.weight", Shape.of(d, intermediateSize));
         if (spec.feedForward().bias()) {
-            section.add(LayerPart.MLP_IN_BIAS, prefix + "gate_proj.bias", Shape.of(inner), Parameter.Init.ZERO);
-            section.add(LayerPart.MLP_IN_BIAS, prefix + "up_proj.bias", Shape.of(inner), Parameter.Init.ZERO);
+            section.add(LayerPart.MLP_IN_BIAS, prefix + "gate_proj.bias", Shape.of(intermediateSize), Parameter.Init.ZERO);
+            section.add(LayerPart.MLP_IN_BIAS, prefix + "up_proj.bias", Shape.of(intermediateSize), Parameter.Init.ZERO);
             section.add(LayerPart.MLP_OUT_BIAS, prefix + "down_proj.bias", Shape.of(d), Parameter.Init.ZERO);
         }
     }
 
     private void addPerExpert(Section section, LayerPart part, String prefix, String name, Shape shape) {
         if (spec.feedForward().kind() == FeedForwardKind.RAW) {
-            section.add(part, prefix + name, shape, linear());
+            section.add(part, prefix + name, shape, linearInit());
             return;
         }
         for (int expert = 0; expert < spec.feedForward().experts(); expert++) {
-            section.add(part, prefix + "experts." + expert + "." + name, shape, linear());
+            section.add(part, prefix + "experts." + expert + "." + name, shape, linearInit());
         }
     }
 
@@ -235,7 +235,7 @@ public final class ParameterTable {
         switch (spec.feedForward().kind()) {
             case RAW -> {}
             case SOFTMOE_V1 -> {
-                section.add(LayerPart.ROUTER, prefix + "gating.weight", Shape.of(experts, d), linear());
+                section.add(LayerPart.ROUTER, prefix + "gating.weight", Shape.of(experts, d), linearInit());
                 section.add(LayerPart.ROUTER_BIAS, prefix + "gating.bias", Shape.of(experts), Parameter.Init.ZERO);
             }
             case SOFTMOE_V2 ->
@@ -258,13 +258,13 @@ public final class ParameterTable {
     private void addHead() {
         Section section = new Section(spec.layers() + 1);
         if (!spec.tied()) {
-            section.add(VectorKind.MATMUL, "lm_head.weight", Shape.of(spec.vocabSize(), spec.hiddenSize()), linear());
+            section.add(VectorKind.MATMUL, "lm_head.weight", Shape.of(spec.vocabSize(), spec.hiddenSize()), linearInit());
         }
         section.add(VectorKind.FP32, "model.norm.weight", Shape.of(spec.hiddenSize()), Parameter.Init.ONE);
         section.close();
     }
 
-    private Parameter.Init linear() {
+    private Parameter.Init linearInit() {
         return new Parameter.Init(0, spec.initializerRange());
     }
 
@@ -299,8 +299,8 @@ public final class ParameterTable {
             });
             for (Map.Entry<VectorKind, List<Entry>> kind : entries.entrySet()) {
                 Entry firstEntry = kind.getValue().get(0);
-                boolean vocabulary = section == 0 || section == spec.layers() + 1;
-                if (vocabulary && firstEntry.shape.rank() == 2 && firstEntry.shape.elements() > maxVectorElements) {
+                boolean isEmbeddingOrHead = section == 0 || section == spec.layers() + 1;
+                if (isEmbeddingOrHead && firstEntry.shape.rank() == 2 && firstEntry.shape.elements() > maxVectorElements) {
                     layOutInBlocks(kind.getKey(), firstEntry);
                 } else {
                     layOut(kind.getKey(), kind.getValue());
@@ -326,9 +326,9 @@ public final class ParameterTable {
         private void layOutInBlocks(VectorKind kind, Entry matrix) {
             Parameter parameter = register(matrix, 0);
             long width = matrix.shape.extent(1);
-            long block = Math.max(1, maxVectorElements / 2 / width) * width;
-            for (long first = 0; first < parameter.length(); first += block) {
-                long length = Math.min(block, parameter.length() - first);
+            long blockElements = Math.max(1, maxVectorElements / 2 / width) * width;
+            for (long first = 0; first < parameter.length(); first += blockElements) {
+                long length = Math.min(blockElements, parameter.length() - first);
                 pieces.add(new ParameterPiece(parameter, first, vectors.size(), 0, length));
                 vectors.add(new FlatVector(vectors.size(), section, kind, length));
             }

@@ -36,7 +36,7 @@ public record Reason(String code, String literal, List<Reason> arguments, List<R
     }
 
     /** Combines reasons into a list, skipping empty ones. */
-    public static Reason all(List<Reason> reasons) {
+    public static Reason combine(List<Reason> reasons) {
         List<Reason> nonEmpty =
                 reasons.stream().filter(reason -> !reason.isEmpty()).toList();
         return nonEmpty.isEmpty()
@@ -46,11 +46,11 @@ public record Reason(String code, String literal, List<Reason> arguments, List<R
 
     /** Combines this reason and another into a list. */
     public Reason and(Reason other) {
-        return all(List.of(this, other));
+        return combine(List.of(this, other));
     }
 
     /** Returns a copy with the detail appended, unless the detail is empty or already present. */
-    public Reason with(Reason detail) {
+    public Reason withDetail(Reason detail) {
         return detail.isEmpty() || details.contains(detail)
                 ? this
                 : new Reason(

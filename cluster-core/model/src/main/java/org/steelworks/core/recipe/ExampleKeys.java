@@ -1,11 +1,11 @@
 package org.steelworks.core.recipe;
 
 import static org.steelworks.core.recipe.RecipeKey.Fallback.builtIn;
-import static org.steelworks.core.recipe.RecipeKey.Fallback.mustBeGiven;
+import static org.steelworks.core.recipe.RecipeKey.Fallback.mandatory;
 import static org.steelworks.core.recipe.RecipeKeys.COUNT;
 import static org.steelworks.core.recipe.RecipeKeys.SFT;
 import static org.steelworks.core.recipe.RecipeKeys.SFT_OR_DPO;
-import static org.steelworks.core.recipe.RecipeKeys.TUNING;
+import static org.steelworks.core.recipe.RecipeKeys.FINE_TUNING;
 import static org.steelworks.core.recipe.RecipeKeys.key;
 
 import java.util.Arrays;
@@ -24,51 +24,51 @@ final class ExampleKeys {
         key(
                 "data.train",
                 new SourceTypes.Examples(false),
-                mustBeGiven(),
-                TUNING,
+                mandatory(),
+                FINE_TUNING,
                 "Training files and folders (local or s3://), their mixture weights, and which tokens count in the loss "
                         + "(learn). If none has a weight, they are concatenated; otherwise a missing weight is 1.");
         key(
                 "data.validation",
                 new SourceTypes.Examples(true),
                 builtIn(List.of()),
-                TUNING,
+                FINE_TUNING,
                 "Validation files, or {share: S} to hold out a fraction of the training examples.");
         key(
                 "data.format",
                 new ScalarTypes.Choice(ExamplesSpec.FORMATS),
                 builtIn("auto"),
-                TUNING,
+                FINE_TUNING,
                 "Format of the examples; auto: detected from each row's fields.");
         for (FieldRole role : FieldRole.values()) {
-            key(role.recipeKey(), new ScalarTypes.TextOrNull(), builtIn(null), TUNING, description(role));
+            key(role.recipeKey(), new ScalarTypes.TextOrNull(), builtIn(null), FINE_TUNING, description(role));
         }
         key(
                 "data.template",
                 new ScalarTypes.Choice(ExamplesSpec.TEMPLATES),
                 builtIn("qwen"),
-                TUNING,
+                FINE_TUNING,
                 "Chat template; model: the model's own template, which is the default if it differs from qwen; plain:"
                         + " role names as text, the default for a model with neither a template nor ChatML tokens.");
         key(
                 "data.system",
                 new ScalarTypes.TextOrNull(),
                 builtIn(null),
-                TUNING,
+                FINE_TUNING,
                 "System prompt for conversations that have none, in training and inference; null: the "
                         + "template's default.");
         key(
                 "data.thinking",
                 new ScalarTypes.Choice(Keyed.keys(Thinking.class)),
                 builtIn("auto"),
-                TUNING,
+                FINE_TUNING,
                 "Whether a reasoning model is prompted to think, in training and inference; auto: the "
                         + "template's default.");
         key(
                 "data.special_in_text",
                 new ScalarTypes.Choice(ExamplesSpec.SPECIAL_IN_TEXT),
                 builtIn("text"),
-                TUNING,
+                FINE_TUNING,
                 "How a special token written inside a message is encoded: as plain text or as that token.");
         key(
                 "data.sequence_length",
@@ -95,7 +95,7 @@ final class ExampleKeys {
                 "data.max_bad",
                 new ScalarTypes.Decimal(0, false, 1),
                 builtIn(0.05),
-                TUNING,
+                FINE_TUNING,
                 "Maximum fraction of invalid rows.");
     }
 

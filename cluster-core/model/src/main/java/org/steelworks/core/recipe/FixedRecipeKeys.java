@@ -24,8 +24,8 @@ public record FixedRecipeKeys(Map<String, String> values) {
     public static final String THREADS = "cluster.threads_per_worker";
 
     private static final String INIT = "model.init";
-    private static final String GIVEN = "given";
-    private static final String SETS = "data.train";
+    private static final String PATH_PLACEHOLDER = "given";
+    private static final String TRAIN_DATA_KEY = "data.train";
     /** Path keys, for which only presence is compared. For a starting model on a hub, the commit is compared too. */
     private static final Set<String> PATH_KEYS = Set.of(
             "model.config",
@@ -60,7 +60,7 @@ public record FixedRecipeKeys(Map<String, String> values) {
             return name.toString();
         }
         if (PATH_KEYS.contains(setting.key())) {
-            return value == null ? "null" : GIVEN;
+            return value == null ? "null" : PATH_PLACEHOLDER;
         }
         if (value instanceof List<?> list && !list.isEmpty() && list.get(0) instanceof ShardSource) {
             List<String> weights = new ArrayList<>();
@@ -93,14 +93,14 @@ public record FixedRecipeKeys(Map<String, String> values) {
     private static boolean maybeSameModel(String key, String requested, String recorded) {
         List<String> both = List.of(requested, recorded);
         return key.equals(INIT)
-                && both.contains(GIVEN)
+                && both.contains(PATH_PLACEHOLDER)
                 && both.stream().anyMatch(text -> HubName.parse(text).isPresent());
     }
 
     private static String hint(String key, String requested, String recorded) {
         return switch (key) {
-            case SETS ->
-                countSets(requested) == countSets(recorded)
+            case TRAIN_DATA_KEY ->
+                countDatasets(requested) == countDatasets(recorded)
                         ? " (`steel data mix` changes the mixture weights from the run's next steps; the recipe stays "
                                 + "unchanged)"
                         : "";
@@ -112,7 +112,7 @@ public record FixedRecipeKeys(Map<String, String> values) {
         };
     }
 
-    private static int countSets(String weights) {
+    private static int countDatasets(String weights) {
         return weights.split(",", -1).length;
     }
 }

@@ -1,7 +1,7 @@
 package org.steelworks.core.recipe;
 
 import static org.steelworks.core.recipe.RecipeKey.Fallback.builtIn;
-import static org.steelworks.core.recipe.RecipeKey.Fallback.mustBeGiven;
+import static org.steelworks.core.recipe.RecipeKey.Fallback.mandatory;
 import static org.steelworks.core.recipe.RecipeKeys.CONFIGURES_WORKERS;
 import static org.steelworks.core.recipe.RecipeKeys.COUNT;
 import static org.steelworks.core.recipe.RecipeKeys.COUNT_OR_ZERO;
@@ -29,11 +29,11 @@ import org.steelworks.core.spec.TrainSpec;
 final class JobKeys {
     private JobKeys() {}
 
-    static void prepare() {
+    static void declarePrepareKeys() {
         key(
                 "prepare.in",
                 new PathTypes.Paths(),
-                mustBeGiven(),
+                mandatory(),
                 PREPARE,
                 "Files, folders and s3:// URLs to clean, in order.");
         key(
@@ -70,8 +70,8 @@ final class JobKeys {
                 "Number of documents sampled for trace.jsonl; 0: all or none, according to prepare.trace.");
     }
 
-    static void eval() {
-        key("eval.model", MODEL, mustBeGiven(), EVAL, "Model folder, hub name, checkpoint, run or RUN@STEP.");
+    static void declareEvalKeys() {
+        key("eval.model", MODEL, mandatory(), EVAL, "Model folder, hub name, checkpoint, run or RUN@STEP.");
         key(
                 "eval.tokenizer",
                 TOKENIZER,
@@ -81,10 +81,10 @@ final class JobKeys {
         key(
                 "eval.tasks",
                 new ListTypes.Texts(),
-                mustBeGiven(),
+                mandatory(),
                 EVAL,
                 "Benchmarks to run: " + String.join(", ", EvaluationSpec.TASKS) + ".");
-        key("eval.data", PATH, mustBeGiven(), EVAL, "Folder with the benchmark data.");
+        key("eval.data", PATH, mandatory(), EVAL, "Folder with the benchmark data.");
         key("eval.limit", STEPS_OR_ZERO, builtIn(0L), EVAL, "Maximum samples per task or subject; 0: all.");
         key("eval.few_shot", COUNT_OR_ZERO, builtIn(0L), EVAL, "Number of few-shot examples in a prompt.");
         key(
@@ -149,8 +149,8 @@ final class JobKeys {
                 "Precision of the matrix products.");
     }
 
-    static void verify() {
-        key("verify.run", PATH, mustBeGiven(), VERIFY, "Folder of the run whose steps are recomputed.");
+    static void declareVerifyKeys() {
+        key("verify.run", PATH, mandatory(), VERIFY, "Folder of the run whose steps are recomputed.");
         key(
                 "verify.checkpoints",
                 PATH_OR_NULL,
@@ -161,7 +161,7 @@ final class JobKeys {
         key("verify.to", STEPS_OR_ZERO, builtIn(0L), VERIFY, "Last step; 0: the newest in the ledger.");
     }
 
-    static void cluster() {
+    static void declareClusterKeys() {
         key(
                 "cluster.workers.min",
                 COUNT,

@@ -32,7 +32,7 @@ final class JobSpecs {
         long from = values.getLong("verify.from");
         long to = values.getLong("verify.to");
         if (to != 0 && from > to) {
-            values.contradiction(
+            values.addContradiction(
                     "verify.from",
                     "the value " + from + " is after verify.to " + to,
                     "Set verify.to to the last step, or to 0 for the newest step in the ledger");
@@ -49,22 +49,22 @@ final class JobSpecs {
         if (tasks.isEmpty()
                 || tasks.stream().distinct().count() < tasks.size()
                 || !EvaluationSpec.TASKS.containsAll(tasks)) {
-            values.contradiction(
+            values.addContradiction(
                     "eval.tasks",
                     "the value " + tasks + " is not a list of distinct, known tasks",
                     "There are " + String.join(", ", EvaluationSpec.TASKS));
         }
         if (!EvaluationSpec.EXACT.equals(values.text("eval.reward")) && !tasks.contains("examples")) {
-            values.contradiction(
+            values.addContradiction(
                     "eval.reward",
                     "a reward scores only the task examples",
                     "Add examples to eval.tasks, or leave out eval.reward");
         }
         boolean chat = (boolean) values.get("eval.chat");
-        boolean letters = (boolean) values.get("eval.letters");
-        boolean reasoned = (boolean) values.get("eval.reasoned");
-        if ((letters && (chat || reasoned)) || ("lm-eval".equals(values.text("eval.style")) && (chat || reasoned))) {
-            values.contradiction(
+        boolean scoreByLetterProbability = (boolean) values.get("eval.letters");
+        boolean chainOfThought = (boolean) values.get("eval.reasoned");
+        if ((scoreByLetterProbability && (chat || chainOfThought)) || ("lm-eval".equals(values.text("eval.style")) && (chat || chainOfThought))) {
+            values.addContradiction(
                     "eval.letters",
                     "scoring by letter probabilities and scoring by chat answers are both selected",
                     "Leave out eval.chat and eval.reasoned, or eval.letters and the style lm-eval");
@@ -79,7 +79,7 @@ final class JobSpecs {
                         values.getLong("eval.limit"),
                         values.getInt("eval.few_shot"),
                         chat,
-                        reasoned,
+                        chainOfThought,
                         (boolean) values.get("eval.partial"),
                         (boolean) values.get("eval.letters"),
                         values.text("eval.style"),
@@ -95,7 +95,7 @@ final class JobSpecs {
         long min = values.getLong("cluster.workers.min");
         long max = values.getLong("cluster.workers.max");
         if (min > max) {
-            values.contradiction(
+            values.addContradiction(
                     "cluster.workers.min",
                     "the value " + min + " is more than cluster.workers.max " + max,
                     "Make min at most max");

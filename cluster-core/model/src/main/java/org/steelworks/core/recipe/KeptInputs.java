@@ -28,7 +28,7 @@ import org.steelworks.core.spec.ModelSpec;
  */
 public final class KeptInputs {
     /** The folder with the starting weights. */
-    public static final String START = "start";
+    public static final String INITIAL_MODEL_FOLDER = "start";
 
     /** The file with the model configuration. */
     public static final String CONFIG = "start.config.json";
@@ -49,13 +49,13 @@ public final class KeptInputs {
         this.run = run;
         this.values = values;
         this.recorded = RecipeReader.values(
-                RecipeReader.parse(smallText(run.resolve(RECIPE)), RECIPE), RECIPE, run, Overrides.none(), false);
+                RecipeReader.parse(readSmallFile(run.resolve(RECIPE)), RECIPE), RECIPE, run, Overrides.none(), false);
     }
 
     /**
      * Returns whether the run's ledger is non-empty. A run with an empty ledger may be restarted with different inputs.
      */
-    public static boolean hasBegun(Path run) {
+    public static boolean hasStarted(Path run) {
         return run.resolve("ledger.jsonl").toFile().length() > 0;
     }
 
@@ -63,8 +63,8 @@ public final class KeptInputs {
      * Returns the run's copy of its initial weights. Returns empty if there is no copy, or if it is incomplete on a
      * standby node.
      */
-    public static Optional<Path> start(Path run) {
-        return Optional.of(run.resolve(START)).filter(KeptInputs::hasWeights);
+    public static Optional<Path> initialWeights(Path run) {
+        return Optional.of(run.resolve(INITIAL_MODEL_FOLDER)).filter(KeptInputs::hasWeights);
     }
 
     /** Returns the run's copy of its tokenizer, if there is one. */
@@ -81,7 +81,7 @@ public final class KeptInputs {
             return Files.isRegularFile(folder.resolve("model.safetensors"));
         }
         try {
-            for (JsonNode file : field(index, "weight_map")) {
+            for (JsonNode file : readJsonField(index, "weight_map")) {
                 if (!Files.isRegularFile(folder.resolve(file.asText()))) {
                     return false;
                 }
@@ -97,7 +97,7 @@ public final class KeptInputs {
     public static Set<String> replacedKeys(String resolvedYaml, Path run) {
         RecipeValues values =
                 RecipeReader.values(RecipeReader.parse(resolvedYaml, RECIPE), RECIPE, run, Overrides.none(), false);
-        if (!values.kind().trains() || !hasBegun(run)) {
+        if (!values.kind().trains() || !hasStarted(run)) {
             return Set.of();
         }
         apply(values, run);
@@ -112,11 +112,11 @@ public final class KeptInputs {
      */
     static void apply(RecipeValues values, Path dir) {
         String parent = values.text("fork.run");
-        Path run = (parent == null || hasBegun(dir) ? dir : Path.of(parent))
+        Path run = (parent == null || hasStarted(dir) ? dir : Path.of(parent))
                 .toAbsolutePath()
                 .normalize();
         try {
-            if (hasBegun(run)) {
+            if (hasStarted(run)) {
                 new KeptInputs(run, values).apply();
             }
         } catch (IOException | RecipeException e) {
@@ -126,28 +126,28 @@ public final class KeptInputs {
     }
 
     private void apply() throws IOException {
-        boolean tunes = values.kind().isFineTuning();
-        if (tunes && !Files.exists(run.resolve("examples/rows.json"))) {
+        boolean isFineTuning = values.kind().isFineTuning();
+        if (isFineTuning && !Files.exists(run.resolve("examples/rows.json"))) {
             // The tokenized examples are missing and must be rebuilt from the source files.
             return;
         }
-        String key = tunes ? INIT : "model.config";
+        String key = isFineTuning ? INIT : "model.config";
         if (isUnchanged(key)) {
-            model(Path.of(recorded.get(key).toString())).ifPresent(values::keepModel);
+            findModelSpec(Path.of(recorded.get(key).toString())).ifPresent(values::setStoredModel);
         }
-        if (!tunes && values.keptModel() != null) {
-            use(key, Files.exists(run.resolve(CONFIG)) ? run.resolve(CONFIG) : recorded.get(key));
+        if (!isFineTuning && values.storedModel() != null) {
+            useCopyIfUnchanged(key, Files.exists(run.resolve(CONFIG)) ? run.resolve(CONFIG) : recorded.get(key));
         }
-        if (!tunes || values.keptModel() != null) {
-            start(run).ifPresent(copy -> use(INIT, copy));
+        if (!isFineTuning || values.storedModel() != null) {
+            initialWeights(run).ifPresent(copy -> useCopyIfUnchanged(INIT, copy));
         }
-        tokenizer(run).ifPresent(copy -> use("model.tokenizer", copy));
+        tokenizer(run).ifPresent(copy -> useCopyIfUnchanged("model.tokenizer", copy));
         // The tokenized examples already include the reference log-probabilities, so the reference model is not
         // resolved.
-        use("dpo.reference", recorded.get("dpo.reference"));
+        useCopyIfUnchanged("dpo.reference", recorded.get("dpo.reference"));
     }
 
-    private void use(String key, Object copy) {
+    private void useCopyIfUnchanged(String key, Object copy) {
         if (isUnchanged(key)) {
             values.useCopy(key, recorded.get(key), copy.toString());
         }
@@ -177,7 +177,7 @@ public final class KeptInputs {
      * Finds the run's model configuration. Runs of earlier releases have no {@link #CONFIG}, but their checkpoints also
      * contain it.
      */
-    private Optional<ModelSpec> model(Path original) throws IOException {
+    private Optional<ModelSpec> findModelSpec(Path original) throws IOException {
         List<Path> files = new ArrayList<>(List.of(run.resolve(CONFIG)));
         if (original.isAbsolute()) {
             files.addAll(List.of(original, original.resolve(MODEL_CONFIG)));
@@ -189,18 +189,18 @@ public final class KeptInputs {
         }
         if (original.isAbsolute() && !Files.exists(StepName.folderOf(original))) {
             // forks of earlier releases have model.json
-            files.addAll(List.of(run.resolve("model.json"), run.resolve(START).resolve(MODEL_CONFIG)));
+            files.addAll(List.of(run.resolve("model.json"), run.resolve(INITIAL_MODEL_FOLDER).resolve(MODEL_CONFIG)));
         }
         return files.stream()
                 .filter(Files::isRegularFile)
-                .map(KeptInputs::modelIn)
+                .map(KeptInputs::tryReadModelSpec)
                 .flatMap(Optional::stream)
                 .findFirst();
     }
 
-    private static Optional<ModelSpec> modelIn(Path file) {
+    private static Optional<ModelSpec> tryReadModelSpec(Path file) {
         try {
-            String json = file.endsWith("manifest.json") ? field(file, "model").toString() : smallText(file);
+            String json = file.endsWith("manifest.json") ? readJsonField(file, "model").toString() : readSmallFile(file);
             return Optional.of(ModelConfigReader.read(json, file.toString()));
         } catch (IOException | IllegalArgumentException e) {
             // Another file may have the configuration, and the recipe digest verifies that it matches the run.
@@ -209,7 +209,7 @@ public final class KeptInputs {
         }
     }
 
-    private static String smallText(Path file) throws IOException {
+    private static String readSmallFile(Path file) throws IOException {
         if (!Files.isRegularFile(file) || Files.size(file) > RecipeReader.MAX_BYTES) {
             throw new IOException(file + " is not a file of at most " + RecipeReader.MAX_BYTES + " bytes");
         }
@@ -217,7 +217,7 @@ public final class KeptInputs {
     }
 
     /** Reads one top-level field of a JSON file without keeping the other fields in memory. */
-    private static JsonNode field(Path file, String name) throws IOException {
+    private static JsonNode readJsonField(Path file, String name) throws IOException {
         return JSON.reader().at("/" + name).forType(JsonNode.class).readValue(file.toFile());
     }
 }

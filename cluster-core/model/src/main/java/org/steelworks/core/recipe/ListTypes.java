@@ -2,7 +2,7 @@ package org.steelworks.core.recipe;
 
 import static org.steelworks.core.recipe.ValueType.items;
 import static org.steelworks.core.recipe.ValueType.scalar;
-import static org.steelworks.core.recipe.ValueType.typed;
+import static org.steelworks.core.recipe.ValueType.schemaOfType;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.nio.file.Path;
@@ -28,7 +28,7 @@ final class ListTypes {
         }
 
         @Override
-        public String allowed() {
+        public String describeAllowed() {
             return "a list of strings";
         }
 
@@ -39,7 +39,7 @@ final class ListTypes {
 
         @Override
         public ObjectNode schema() {
-            return typed("array").set("items", typed("string"));
+            return schemaOfType("array").set("items", schemaOfType("string"));
         }
     }
 
@@ -55,13 +55,13 @@ final class ListTypes {
         }
 
         @Override
-        public String allowed() {
-            return "a list, each element " + element.allowed();
+        public String describeAllowed() {
+            return "a list, each element " + element.describeAllowed();
         }
 
         @Override
         public ObjectNode schema() {
-            return typed("array").set("items", element.schema());
+            return schemaOfType("array").set("items", element.schema());
         }
     }
 
@@ -79,7 +79,7 @@ final class ListTypes {
         }
 
         @Override
-        public String allowed() {
+        public String describeAllowed() {
             return "a name or a list of names";
         }
 
@@ -111,13 +111,13 @@ final class ListTypes {
         }
 
         @Override
-        public String allowed() {
+        public String describeAllowed() {
             return "two numbers of at least 0 and below 1";
         }
 
         @Override
         public ObjectNode schema() {
-            return typed("array").put("minItems", 2).put("maxItems", 2).set("items", RATE.schema());
+            return schemaOfType("array").put("minItems", 2).put("maxItems", 2).set("items", RATE.schema());
         }
     }
 
@@ -140,16 +140,16 @@ final class ListTypes {
         }
 
         @Override
-        public String allowed() {
+        public String describeAllowed() {
             return "a list of 1 to " + MAX_STAGES + " recipes, each a file or written inline";
         }
 
         @Override
         public ObjectNode schema() {
-            ObjectNode schema = typed("array").put("minItems", 1).put("maxItems", MAX_STAGES);
+            ObjectNode schema = schemaOfType("array").put("minItems", 1).put("maxItems", MAX_STAGES);
             schema.putObject("items")
                     .putArray("anyOf")
-                    .add(typed("string"))
+                    .add(schemaOfType("string"))
                     .addObject()
                     .put("$ref", "#");
             return schema;

@@ -55,7 +55,7 @@ final class LoraKeys {
         int rank = values.getInt(RANK);
         if (rank == 0) {
             if (values.rawValue(RANK) == null && (values.rawValue(ALPHA) != null || values.rawValue(TARGETS) != null)) {
-                values.contradiction(
+                values.addContradiction(
                         values.rawValue(ALPHA) != null ? ALPHA : TARGETS,
                         "without lora.rank the run would train all weights",
                         "Add lora.rank, such as 16, or remove the section lora");
@@ -63,46 +63,46 @@ final class LoraKeys {
             return base;
         }
         if (!hasWeights) {
-            values.contradiction(
+            values.addContradiction(
                     RANK,
                     "LoRA freezes the model, and without model.init its weights would stay random",
                     "Name a pretrained model with model.init, or remove the section lora");
         }
-        LoraSpec allLinear = LoraSpec.onAll(base, rank, values.getDouble(ALPHA));
+        LoraSpec allLinear = LoraSpec.allLinear(base, rank, values.getDouble(ALPHA));
         List<String> targets = new ArrayList<>();
         List<String> modules = IntStream.range(0, base.layers())
                 .boxed()
-                .flatMap(layer -> LoraSpec.adaptable(base).stream().map(name -> LoraSpec.module(layer, name)))
+                .flatMap(layer -> LoraSpec.supportedModules(base).stream().map(name -> LoraSpec.module(layer, name)))
                 .toList();
         for (String target : values.list(TARGETS, String.class)) {
             targets.addAll(target.equals(ALL_LINEAR) ? allLinear.targets() : List.of(target));
         }
         targets.stream()
                 .distinct()
-                .filter(target -> modules.stream().noneMatch(module -> LoraSpec.selects(target, module)))
+                .filter(target -> modules.stream().noneMatch(module -> LoraSpec.matches(target, module)))
                 .limit(MAX_EXPLAINED_TARGETS)
-                .forEach(target -> refuse(values, base, target, allLinear.targets()));
+                .forEach(target -> reportInvalidTarget(values, base, target, allLinear.targets()));
         return base.withLora(new LoraSpec(rank, allLinear.alpha(), targets));
     }
 
-    private static void refuse(RecipeValues values, ModelSpec model, String target, List<String> known) {
-        String choicesHint = "Choose from " + String.join(", ", known);
-        if (LoraSpec.selects(target, "model.embed_tokens") || target.equals("lm_head")) {
-            values.contradiction(
+    private static void reportInvalidTarget(RecipeValues values, ModelSpec model, String target, List<String> validTargets) {
+        String choicesHint = "Choose from " + String.join(", ", validTargets);
+        if (LoraSpec.matches(target, "model.embed_tokens") || target.equals("lm_head")) {
+            values.addContradiction(
                     TARGETS,
                     "the target " + target + " is the " + (target.equals("lm_head") ? "head" : "embedding")
                             + ", which cannot have an adapter",
                     choicesHint + ", or train all weights");
         } else if (!model.feedForward().isSwiGlu() && isInFeedForward(model, target)) {
-            values.contradiction(
+            values.addContradiction(
                     TARGETS,
                     "the target " + target + " is in one of Steel-LLM's mixtures, which cannot have an adapter",
                     choicesHint + ", or train all weights");
         } else {
-            values.contradiction(
+            values.addContradiction(
                     TARGETS,
                     "the target " + target + " names no linear layer of the model",
-                    NearestName.of(target, Set.copyOf(known))
+                    NearestName.of(target, Set.copyOf(validTargets))
                             .map(name -> "Did you mean " + name + "?")
                             .orElse(choicesHint));
         }

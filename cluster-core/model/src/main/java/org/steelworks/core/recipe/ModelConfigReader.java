@@ -18,9 +18,9 @@ public final class ModelConfigReader {
 
     private ModelConfigReader() {}
 
-    /** Reads a configuration file; see {@link #text} and {@link #read(String, String)}. */
+    /** Reads a configuration file; see {@link #readText} and {@link #read(String, String)}. */
     public static ModelSpec read(Path file) throws IOException {
-        return read(text(file), file.toString());
+        return read(readText(file), file.toString());
     }
 
     /**
@@ -52,7 +52,7 @@ public final class ModelConfigReader {
      *
      * @throws IllegalArgumentException if the file is larger than the limit
      */
-    public static String text(Path file) throws IOException {
+    public static String readText(Path file) throws IOException {
         try (InputStream in = Files.newInputStream(file)) {
             byte[] bytes = in.readNBytes(MAX_BYTES + 1);
             if (bytes.length > MAX_BYTES) {

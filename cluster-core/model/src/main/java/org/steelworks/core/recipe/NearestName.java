@@ -8,20 +8,20 @@ public final class NearestName {
     private NearestName() {}
 
     /** Returns the closest known name within a distance of 2 or a third of the typed length, whichever is larger. */
-    public static Optional<String> of(String typed, Collection<String> known) {
-        return within(Math.max(2, typed.length() / 3), typed, known);
+    public static Optional<String> of(String input, Collection<String> knownNames) {
+        return closestWithin(Math.max(2, input.length() / 3), input, knownNames);
     }
 
     /** Returns the closest known name regardless of distance, or null if there are no known names. */
-    public static String atAnyDistance(String typed, Collection<String> known) {
-        return within(Integer.MAX_VALUE - 1, typed, known).orElse(null);
+    public static String atAnyDistance(String input, Collection<String> knownNames) {
+        return closestWithin(Integer.MAX_VALUE - 1, input, knownNames).orElse(null);
     }
 
-    private static Optional<String> within(int maxDistance, String typed, Collection<String> known) {
+    private static Optional<String> closestWithin(int maxDistance, String input, Collection<String> knownNames) {
         String best = null;
         int bestDistance = maxDistance + 1;
-        for (String name : known) {
-            int distance = distance(typed, name);
+        for (String name : knownNames) {
+            int distance = distance(input, name);
             if (distance < bestDistance) {
                 best = name;
                 bestDistance = distance;

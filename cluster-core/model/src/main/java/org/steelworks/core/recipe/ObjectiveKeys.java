@@ -17,7 +17,7 @@ import org.steelworks.core.spec.ObjectiveSpec;
 final class ObjectiveKeys {
     private ObjectiveKeys() {}
 
-    static void dpo() {
+    static void declareDpo() {
         key(
                 "dpo.beta",
                 POSITIVE,
@@ -51,7 +51,7 @@ final class ObjectiveKeys {
                 "Whether the reference log-probabilities are precomputed before the first step.");
     }
 
-    static void grpo() {
+    static void declareGrpo() {
         key(
                 "grpo.completions",
                 new ScalarTypes.Whole(2, 1024),

@@ -11,33 +11,33 @@ import java.util.regex.Pattern;
 final class OddSpaces {
     static final String HINT = "Replace it with ordinary spaces";
 
-    private static final String ODD = "([\\t\\u00A0\\u2000-\\u200B\\u202F\\u3000])";
-    private static final Pattern ANYWHERE = Pattern.compile(ODD);
+    private static final String LOOKALIKE = "([\\t\\u00A0\\u2000-\\u200B\\u202F\\u3000])";
+    private static final Pattern ANYWHERE = Pattern.compile(LOOKALIKE);
     /** Matches in the indentation, or after a dash or a key's colon. */
-    private static final Pattern IN_STRUCTURE = Pattern.compile("^[ -]*+(?:[\\w.]++: *+)?" + ODD);
+    private static final Pattern IN_STRUCTURE = Pattern.compile("^[ -]*+(?:[\\w.]++: *+)?" + LOOKALIKE);
 
-    private static final Pattern AT_EDGE = Pattern.compile("^" + ODD + "|" + ODD + "$|:" + ODD);
+    private static final Pattern AT_EDGE = Pattern.compile("^" + LOOKALIKE + "|" + LOOKALIKE + "$|:" + LOOKALIKE);
 
     private OddSpaces() {}
 
     /** Describes the first such character in a text, for example {@code a tab}. */
-    static Optional<String> in(String text) {
-        return first(ANYWHERE, text);
+    static Optional<String> findIn(String text) {
+        return describeFirstMatch(ANYWHERE, text);
     }
 
     /** Describes the first such character that breaks a line's structure. */
-    static Optional<String> inStructure(String line) {
-        return first(IN_STRUCTURE, line);
+    static Optional<String> findInStructure(String line) {
+        return describeFirstMatch(IN_STRUCTURE, line);
     }
 
     /** Describes the first such character that was meant as a separator but became part of a key. */
-    static Optional<String> inKey(String key) {
-        return first(AT_EDGE, key);
+    static Optional<String> findInKey(String key) {
+        return describeFirstMatch(AT_EDGE, key);
     }
 
-    private static Optional<String> first(Pattern pattern, String text) {
-        Matcher found = pattern.matcher(text);
-        return found.find() ? Optional.of(name(text.charAt(found.end() - 1))) : Optional.empty();
+    private static Optional<String> describeFirstMatch(Pattern pattern, String text) {
+        Matcher matcher = pattern.matcher(text);
+        return matcher.find() ? Optional.of(name(text.charAt(matcher.end() - 1))) : Optional.empty();
     }
 
     private static String name(char c) {

@@ -16,10 +16,10 @@ public record Origin(Kind kind, String detail) {
         DERIVED("derived"),
         BUILT_IN("built-in");
 
-        private final String word;
+        private final String label;
 
-        Kind(String word) {
-            this.word = word;
+        Kind(String label) {
+            this.label = label;
         }
     }
 
@@ -28,6 +28,6 @@ public record Origin(Kind kind, String detail) {
         if (kind == Kind.OPTION) {
             return detail;
         }
-        return detail.isEmpty() ? kind.word : kind.word + " " + detail;
+        return detail.isEmpty() ? kind.label : kind.label + " " + detail;
     }
 }

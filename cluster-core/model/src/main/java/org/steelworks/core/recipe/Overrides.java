@@ -22,9 +22,9 @@ public record Overrides(List<String> options, Map<String, String> environment) {
      * Returns the overrides of one pipeline stage, numbered from 1. For example, {@code stages.2.train.steps=10} sets
      * {@code train.steps} in the second stage.
      */
-    Overrides ofStage(int number) {
-        String optionPrefix = optionPrefix(number);
-        String variablePrefix = variablePrefix(number);
+    Overrides forStage(int stageNumber) {
+        String optionPrefix = optionPrefix(stageNumber);
+        String variablePrefix = variablePrefix(stageNumber);
         List<String> stageOptions = new ArrayList<>();
         options.stream()
                 .map(String::strip)
@@ -39,13 +39,13 @@ public record Overrides(List<String> options, Map<String, String> environment) {
         return new Overrides(stageOptions, stageVariables);
     }
 
-    /** Returns a copy without the overrides of stages 1 to {@code stages}. */
-    Overrides withoutStages(int stages) {
+    /** Returns a copy without the overrides of stages 1 to {@code stageCount}. */
+    Overrides withoutStages(int stageCount) {
         List<String> remaining = new ArrayList<>(options);
         Map<String, String> variables = new HashMap<>(environment);
-        for (int number = 1; number <= stages; number++) {
-            String optionPrefix = optionPrefix(number);
-            String variablePrefix = variablePrefix(number);
+        for (int stageNumber = 1; stageNumber <= stageCount; stageNumber++) {
+            String optionPrefix = optionPrefix(stageNumber);
+            String variablePrefix = variablePrefix(stageNumber);
             remaining.removeIf(text -> text.strip().startsWith(optionPrefix));
             variables.keySet().removeIf(name -> name.startsWith(variablePrefix));
         }

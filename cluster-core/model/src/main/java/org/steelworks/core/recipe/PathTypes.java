@@ -5,7 +5,7 @@ import static org.steelworks.core.recipe.ValueType.items;
 import static org.steelworks.core.recipe.ValueType.quoted;
 import static org.steelworks.core.recipe.ValueType.scalar;
 import static org.steelworks.core.recipe.ValueType.text;
-import static org.steelworks.core.recipe.ValueType.typed;
+import static org.steelworks.core.recipe.ValueType.schemaOfType;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.nio.file.Files;
@@ -26,34 +26,34 @@ import org.steelworks.core.spec.PrepareSpec;
 final class PathTypes {
     private PathTypes() {}
 
-    /** A path, optionally nullable. The keywords in {@code words} are not resolved as paths. */
-    record PathText(boolean nullable, List<String> words) implements ValueType {
+    /** A path, optionally nullable. The keywords in {@code keywords} are not resolved as paths. */
+    record PathText(boolean nullable, List<String> keywords) implements ValueType {
         @Override
         public Object read(YamlValue value, Path folder) throws WrongValue {
             if (nullable && value instanceof Scalar scalar && scalar.text() == null) {
                 return null;
             }
             String text = scalar(value);
-            return words.contains(text) ? text : resolve(text, value.place(), folder);
+            return keywords.contains(text) ? text : resolve(text, value.place(), folder);
         }
 
-        static String resolve(String text, Location place, Path folder) throws WrongValue {
+        static String resolve(String text, Location location, Path folder) throws WrongValue {
             if (text.isBlank() || text.indexOf('\0') >= 0) {
-                throw new WrongValue(place, "is not a path");
+                throw new WrongValue(location, "is not a path");
             }
             if (S3Url.isUrl(text)) {
                 try {
                     return S3Url.parse(text).toString();
                 } catch (IllegalArgumentException e) {
-                    throw new WrongValue(place, "is " + e.getMessage());
+                    throw new WrongValue(location, "is " + e.getMessage());
                 }
             }
             return folder.resolve(text).toAbsolutePath().normalize().toString();
         }
 
         @Override
-        public String allowed() {
-            String keywordPrefix = words.isEmpty() ? "" : String.join(", ", words) + " or ";
+        public String describeAllowed() {
+            String keywordPrefix = keywords.isEmpty() ? "" : String.join(", ", keywords) + " or ";
             return keywordPrefix + "a path" + (nullable ? " or null" : "");
         }
 
@@ -75,12 +75,12 @@ final class PathTypes {
             Object path = new PathText(nullable, List.of()).read(value, folder);
             HubName name = path == null
                     ? null
-                    : HubName.unlessLocal(scalar(value), folder).orElse(null);
+                    : HubName.parseUnlessLocal(scalar(value), folder).orElse(null);
             return name == null ? path : name;
         }
 
         @Override
-        public String allowed() {
+        public String describeAllowed() {
             return "a path" + (nullable ? ", a hub name or null" : " or a hub name");
         }
 
@@ -111,7 +111,7 @@ final class PathTypes {
         }
 
         @Override
-        public String allowed() {
+        public String describeAllowed() {
             return "a path or a list of paths";
         }
 
@@ -126,7 +126,7 @@ final class PathTypes {
 
         @Override
         public ObjectNode schema() {
-            return anyOf(typed("string"), typed("array").put("minItems", 1).set("items", typed("string")));
+            return anyOf(schemaOfType("string"), schemaOfType("array").put("minItems", 1).set("items", schemaOfType("string")));
         }
     }
 
@@ -134,16 +134,16 @@ final class PathTypes {
      * A command line, possibly empty. Arguments that name a file in the recipe's folder are resolved to absolute paths.
      */
     record Command() implements ValueType {
-        private static final Texts WORDS = new Texts();
+        private static final Texts ARGUMENTS_TYPE = new Texts();
 
         @Override
         public Object read(YamlValue value, Path folder) throws WrongValue {
-            List<String> words = new ArrayList<>();
-            for (Object word : (List<?>) WORDS.read(value, folder)) {
-                String text = (String) word;
-                words.add(isFile(text, folder) ? PathText.resolve(text, value.place(), folder) : text);
+            List<String> arguments = new ArrayList<>();
+            for (Object argument : (List<?>) ARGUMENTS_TYPE.read(value, folder)) {
+                String text = (String) argument;
+                arguments.add(isFile(text, folder) ? PathText.resolve(text, value.place(), folder) : text);
             }
-            return words;
+            return arguments;
         }
 
         private static boolean isFile(String text, Path folder) {
@@ -155,18 +155,18 @@ final class PathTypes {
         }
 
         @Override
-        public String allowed() {
+        public String describeAllowed() {
             return "a list of strings: a program and its arguments";
         }
 
         @Override
         public String write(Object value) {
-            return WORDS.write(value);
+            return ARGUMENTS_TYPE.write(value);
         }
 
         @Override
         public ObjectNode schema() {
-            return WORDS.schema();
+            return ARGUMENTS_TYPE.schema();
         }
     }
 
@@ -191,7 +191,7 @@ final class PathTypes {
         }
 
         @Override
-        public String allowed() {
+        public String describeAllowed() {
             return "s3://BUCKET/PREFIX or null";
         }
 

@@ -18,7 +18,7 @@ import org.steelworks.core.spec.VerificationSpec;
  *     model, so neither their specs nor their settings name a starting model
  */
 public record Recipe(RunSpec spec, List<Setting> settings, List<Recipe> stages) {
-    private static final Pattern LINE = Pattern.compile("(?m)^(?=.)");
+    private static final Pattern LINE_START = Pattern.compile("(?m)^(?=.)");
 
     public Recipe {
         settings = List.copyOf(settings);
@@ -44,10 +44,10 @@ public record Recipe(RunSpec spec, List<Setting> settings, List<Recipe> stages) 
         return specAs(RunSpec.Verification.class, "verify").settings();
     }
 
-    private <T extends RunSpec> T specAs(Class<T> type, String kinds) {
+    private <T extends RunSpec> T specAs(Class<T> type, String expectedKinds) {
         if (!type.isInstance(spec)) {
             throw new IllegalArgumentException(
-                    location("kind") + ": the recipe is of kind " + spec.kind().key() + "; give one of kind " + kinds);
+                    location("kind") + ": the recipe is of kind " + spec.kind().key() + "; give one of kind " + expectedKinds);
         }
         return type.cast(spec);
     }
@@ -68,12 +68,12 @@ public record Recipe(RunSpec spec, List<Setting> settings, List<Recipe> stages) 
     }
 
     /** Returns all keys as YAML with each value's origin in a comment, as {@code config print} shows them. */
-    public String withOrigins() {
+    public String fullYamlWithOrigins() {
         return yaml(true, true);
     }
 
-    /** Returns {@link #resolvedYaml} with each value's origin. Unlike {@link #withOrigins}, it adds no keys. */
-    public String resolvedWithOrigins() {
+    /** Returns {@link #resolvedYaml} with each value's origin. Unlike {@link #fullYamlWithOrigins}, it adds no keys. */
+    public String resolvedYamlWithOrigins() {
         return yaml(true, false);
     }
 
@@ -87,7 +87,7 @@ public record Recipe(RunSpec spec, List<Setting> settings, List<Recipe> stages) 
                 .orElse("recipe");
     }
 
-    private String yaml(boolean origins, boolean allKeys) {
+    private String yaml(boolean includeOrigins, boolean allKeys) {
         StringBuilder out = new StringBuilder();
         String[] openSections = {};
         for (Setting setting : settings) {
@@ -97,18 +97,18 @@ public record Recipe(RunSpec spec, List<Setting> settings, List<Recipe> stages) 
                 continue;
             }
             String[] parts = setting.key().split("\\.");
-            int shared = 0;
-            while (shared < openSections.length
-                    && shared < parts.length - 1
-                    && openSections[shared].equals(parts[shared])) {
-                shared++;
+            int commonDepth = 0;
+            while (commonDepth < openSections.length
+                    && commonDepth < parts.length - 1
+                    && openSections[commonDepth].equals(parts[commonDepth])) {
+                commonDepth++;
             }
-            for (int depth = shared; depth < parts.length - 1; depth++) {
+            for (int depth = commonDepth; depth < parts.length - 1; depth++) {
                 out.append("  ".repeat(depth)).append(parts[depth]).append(":\n");
             }
             out.append("  ".repeat(parts.length - 1)).append(parts[parts.length - 1]);
             out.append(": ").append(setting.text());
-            if (origins) {
+            if (includeOrigins) {
                 out.append("  # ").append(setting.origin());
             }
             out.append('\n');
@@ -117,7 +117,7 @@ public record Recipe(RunSpec spec, List<Setting> settings, List<Recipe> stages) 
         if (!stages.isEmpty()) {
             out.append(RecipeKeys.STAGES).append(":\n");
             stages.forEach(stage -> out.append("  - ")
-                    .append(LINE.matcher(stage.yaml(origins, allKeys))
+                    .append(LINE_START.matcher(stage.yaml(includeOrigins, allKeys))
                             .replaceAll("    ")
                             .substring("    ".length())));
         }

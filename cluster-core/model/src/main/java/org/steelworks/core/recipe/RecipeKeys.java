@@ -1,6 +1,6 @@
 package org.steelworks.core.recipe;
 
-import static org.steelworks.core.recipe.RecipeKey.Fallback.mustBeGiven;
+import static org.steelworks.core.recipe.RecipeKey.Fallback.mandatory;
 
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -19,7 +19,7 @@ import org.steelworks.core.spec.RunKind;
  */
 final class RecipeKeys {
     static final Set<RunKind> PRETRAINING = EnumSet.of(RunKind.PRETRAIN);
-    static final Set<RunKind> TUNING = EnumSet.of(RunKind.SFT, RunKind.DPO, RunKind.GRPO);
+    static final Set<RunKind> FINE_TUNING = EnumSet.of(RunKind.SFT, RunKind.DPO, RunKind.GRPO);
     static final Set<RunKind> TRAINING = EnumSet.of(RunKind.PRETRAIN, RunKind.SFT, RunKind.DPO, RunKind.GRPO);
     static final Set<RunKind> SFT = EnumSet.of(RunKind.SFT);
     static final Set<RunKind> DPO = EnumSet.of(RunKind.DPO);
@@ -79,11 +79,11 @@ final class RecipeKeys {
     private static final List<RecipeKey> KEYS = new ArrayList<>();
 
     static {
-        key("kind", choice(RunKind.values(), RunKind::key), mustBeGiven(), ANY, "The kind of job.");
+        key("kind", choice(RunKind.values(), RunKind::key), mandatory(), ANY, "The kind of job.");
         key(
                 STAGES,
                 new ListTypes.Stages(),
-                mustBeGiven(),
+                mandatory(),
                 PIPELINE,
                 "Recipes that run in order, given as files or inline. Each stage starts from the previous "
                         + "stage's model.");
@@ -95,14 +95,14 @@ final class RecipeKeys {
         TrainingKeys.optimizer();
         TrainingKeys.schedule();
         TrainingKeys.loss();
-        ObjectiveKeys.dpo();
-        ObjectiveKeys.grpo();
-        JobKeys.prepare();
-        JobKeys.eval();
-        JobKeys.verify();
+        ObjectiveKeys.declareDpo();
+        ObjectiveKeys.declareGrpo();
+        JobKeys.declarePrepareKeys();
+        JobKeys.declareEvalKeys();
+        JobKeys.declareVerifyKeys();
         TrainingKeys.fork();
         TrainingKeys.checkpoint();
-        JobKeys.cluster();
+        JobKeys.declareClusterKeys();
     }
 
     private RecipeKeys() {}
@@ -164,18 +164,18 @@ final class RecipeKeys {
      */
     static String suggestion(String section, String name) {
         String prefix = section.isEmpty() ? "" : section + ".";
-        String neighbour = NearestName.of(name, children(section)).orElse(null);
-        if (neighbour != null) {
-            return "Did you mean " + prefix + neighbour + "?";
+        String similarSibling = NearestName.of(name, children(section)).orElse(null);
+        if (similarSibling != null) {
+            return "Did you mean " + prefix + similarSibling + "?";
         }
-        Set<String> elsewhere = new LinkedHashSet<>();
+        Set<String> sameNamePaths = new LinkedHashSet<>();
         for (RecipeKey key : KEYS) {
             if (key.name().equals(name)) {
-                elsewhere.add(key.path());
+                sameNamePaths.add(key.path());
             }
         }
-        return elsewhere.isEmpty()
+        return sameNamePaths.isEmpty()
                 ? "Known here: " + String.join(", ", children(section))
-                : "Did you mean " + String.join(" or ", elsewhere) + "?";
+                : "Did you mean " + String.join(" or ", sameNamePaths) + "?";
     }
 }

@@ -37,8 +37,8 @@ public record RecipeProblem(Code code, String place, String key, String what, St
     }
 
     /** Returns a copy whose key is prefixed with the given pipeline stage, numbered from 1. */
-    public RecipeProblem ofStage(int number) {
+    public RecipeProblem inStage(int stageNumber) {
         return new RecipeProblem(
-                code, place, RecipeKeys.STAGES + "." + number + (key.isEmpty() ? "" : "." + key), what, hint);
+                code, place, RecipeKeys.STAGES + "." + stageNumber + (key.isEmpty() ? "" : "." + key), what, hint);
     }
 }

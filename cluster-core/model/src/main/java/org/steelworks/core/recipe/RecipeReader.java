@@ -39,70 +39,70 @@ public final class RecipeReader {
     public static final int MAX_BYTES = 128 << 10;
 
     /** A placeholder, since a pipeline has no workers of its own. */
-    private static final ClusterSpec UNUSED = new ClusterSpec(1, 1, 1, 1, ClusterSpec.OtherMachines.WAIT);
+    private static final ClusterSpec PLACEHOLDER_CLUSTER = new ClusterSpec(1, 1, 1, 1, ClusterSpec.OtherMachines.WAIT);
 
-    private final Function<Path, ModelSpec> modelConfigs;
-    private final Function<ModelSource, String> templates;
+    private final Function<Path, ModelSpec> modelConfigLoader;
+    private final Function<ModelSource, String> templateDetector;
     private final HubModels hub;
     private final S3Keys.MetadataFetcher s3;
     /**
      * The run folder that holds the saved copies of inputs ({@link KeptInputs}), or null to use the recipe's folder.
      */
-    private final Path run;
+    private final Path runDir;
 
     /**
      * Creates a reader.
      *
-     * @param modelConfigs reads a model's configuration from a {@code config.json} or a model folder. On failure it
+     * @param modelConfigLoader reads a model's configuration from a {@code config.json} or a model folder. On failure it
      *     throws {@link IllegalArgumentException} or {@link UncheckedIOException} with a user-facing message
      */
-    public RecipeReader(Function<Path, ModelSpec> modelConfigs) {
-        this(modelConfigs, model -> ExamplesSpec.QWEN);
+    public RecipeReader(Function<Path, ModelSpec> modelConfigLoader) {
+        this(modelConfigLoader, model -> ExamplesSpec.QWEN);
     }
 
     /**
      * Creates a reader that also detects chat templates.
      *
-     * @param templates returns the default of {@code data.template} for a starting model
+     * @param templateDetector returns the default of {@code data.template} for a starting model
      */
-    public RecipeReader(Function<Path, ModelSpec> modelConfigs, Function<ModelSource, String> templates) {
-        this(modelConfigs, templates, HubModels.NONE, (key, model) -> {}, null);
+    public RecipeReader(Function<Path, ModelSpec> modelConfigLoader, Function<ModelSource, String> templateDetector) {
+        this(modelConfigLoader, templateDetector, HubModels.NONE, (key, model) -> {}, null);
     }
 
     private RecipeReader(
-            Function<Path, ModelSpec> modelConfigs,
-            Function<ModelSource, String> templates,
+            Function<Path, ModelSpec> modelConfigLoader,
+            Function<ModelSource, String> templateDetector,
             HubModels hub,
             S3Keys.MetadataFetcher s3,
-            Path run) {
-        this.modelConfigs = modelConfigs;
-        this.templates = templates;
+            Path runDir) {
+        this.modelConfigLoader = modelConfigLoader;
+        this.templateDetector = templateDetector;
         this.hub = hub;
         this.s3 = s3;
-        this.run = run;
+        this.runDir = runDir;
     }
 
     /**
      * Returns a reader for an existing run. A hub name without a commit gets the commit in the run's resolved recipe.
      */
-    public RecipeReader resuming(String resolvedYaml, Path dir) {
+    public RecipeReader forResume(String resolvedYaml, Path dir) {
         return withHub(hub.withRecordedCommits(hubNames(resolvedYaml, "recipe of the run", dir)))
                 .forRun(dir);
     }
 
     /** Returns a copy with another source of hub models. */
     public RecipeReader withHub(HubModels models) {
-        return new RecipeReader(modelConfigs, templates, models, s3, run);
+        return new RecipeReader(modelConfigLoader, templateDetector, models, s3, runDir);
     }
 
     /** Returns a copy that can fetch models from S3. Other readers find such models only in the cache. */
-    public RecipeReader withS3(S3Keys.MetadataFetcher models) {
-        return new RecipeReader(modelConfigs, templates, hub, models, run);
+    public RecipeReader withS3(S3Keys.MetadataFetcher fetcher) {
+        return new RecipeReader(modelConfigLoader, templateDetector, hub, fetcher, runDir);
     }
 
     /** Returns a reader for a recipe that is stored outside its run's folder. */
     public RecipeReader forRun(Path dir) {
-        return new RecipeReader(modelConfigs, templates, hub, s3, dir);
+        return new RecipeReader(modelConfigLoader, templateDetector, hub, s3, dir);
     }
 
     /**
@@ -123,7 +123,7 @@ public final class RecipeReader {
      * @throws RecipeException if the recipe is invalid
      */
     public Recipe read(String text, String name, Path folder, Overrides overrides) {
-        return TemplateDefault.ofModel(read(parse(text, name), name, folder, overrides, null), templates);
+        return TemplateDefault.applyModelDefault(read(parse(text, name), name, folder, overrides, null), templateDetector);
     }
 
     /** @param previousModel the previous stage's model if the recipe is a later stage of a pipeline, otherwise null */
@@ -131,18 +131,18 @@ public final class RecipeReader {
         RecipeValues values = values(root, name, folder, overrides, previousModel != null);
         RunKind kind = values.kind();
         if (kind.trains()) {
-            KeptInputs.apply(values, run == null ? folder : run);
+            KeptInputs.apply(values, runDir == null ? folder : runDir);
         }
-        values.pin(kind, hub, folder);
-        S3Keys.useCopies(values, s3);
+        values.pinHubModels(kind, hub, folder);
+        S3Keys.redirectToCache(values, s3);
         List<Recipe> stages = kind == RunKind.PIPELINE ? stages(values, name, folder, overrides) : List.of();
         RunSpec spec =
                 switch (kind) {
                     case PREPARE -> JobSpecs.prepareSpec(values);
-                    case PRETRAIN, SFT, DPO, GRPO -> new TrainingSpecs(modelConfigs).build(kind, values, previousModel);
+                    case PRETRAIN, SFT, DPO, GRPO -> new TrainingSpecs(modelConfigLoader).build(kind, values, previousModel);
                     case EVAL -> JobSpecs.evalSpec(values);
                     case VERIFY -> JobSpecs.verifySpec(values);
-                    case PIPELINE -> new RunSpec.Pipeline(UNUSED);
+                    case PIPELINE -> new RunSpec.Pipeline(PLACEHOLDER_CLUSTER);
                 };
         return new Recipe(spec, values.settings(kind), stages);
     }
@@ -152,30 +152,30 @@ public final class RecipeReader {
         ModelSpec previousModel = null;
         for (Object element : (List<?>) values.get(RecipeKeys.STAGES)) {
             YamlValue stage = (YamlValue) element;
-            int number = stages.size() + 1;
+            int stageNumber = stages.size() + 1;
             try {
                 Recipe recipe =
-                        stage(source(stage, name, folder), number, folder, overrides.ofStage(number), previousModel);
-                requireOwnMirror(recipe, stages);
+                        stage(source(stage, name, folder), stageNumber, folder, overrides.forStage(stageNumber), previousModel);
+                requireDistinctMirror(recipe, stages);
                 stages.add(recipe);
                 previousModel = recipe.spec().kind().trains()
                         ? recipe.training().model().spec()
                         : previousModel;
             } catch (RecipeException e) {
                 // Later stages start from this stage's model, so they cannot be checked.
-                throw ofStage(number, e);
+                throw inStage(stageNumber, e);
             }
         }
         return stages;
     }
 
-    private static void requireOwnMirror(Recipe stage, List<Recipe> earlier) {
+    private static void requireDistinctMirror(Recipe stage, List<Recipe> earlier) {
         String key = "checkpoint.mirror";
-        String mirror = Setting.texts(stage.settings()).getOrDefault(key, "null");
+        String mirror = Setting.yamlValuesByKey(stage.settings()).getOrDefault(key, "null");
         if (!mirror.equals("null")
                 && earlier.stream()
                         .anyMatch(other ->
-                                mirror.equals(Setting.texts(other.settings()).get(key)))) {
+                                mirror.equals(Setting.yamlValuesByKey(other.settings()).get(key)))) {
             throw new RecipeException(List.of(new RecipeProblem(
                     Code.CONTRADICTION,
                     stage.location(key),
@@ -200,31 +200,31 @@ public final class RecipeReader {
         }
         Map<Path, CheckpointSpec> runs = new LinkedHashMap<>();
         List<?> stages = (List<?>) values.get(RecipeKeys.STAGES);
-        for (int number = 1; number <= stages.size(); number++) {
+        for (int stageNumber = 1; stageNumber <= stages.size(); stageNumber++) {
             try {
-                Source source = source((YamlValue) stages.get(number - 1), name, folder);
+                Source source = source((YamlValue) stages.get(stageNumber - 1), name, folder);
                 RecipeValues stage = values(
-                        source.root(), source.name(), source.folder(), overrides.ofStage(number), !runs.isEmpty());
+                        source.root(), source.name(), source.folder(), overrides.forStage(stageNumber), !runs.isEmpty());
                 if (stage.kind().trains()) {
-                    runs.put(dir.resolve(number + "-" + stage.kind().key()), TrainingSpecs.checkpoint(stage));
+                    runs.put(dir.resolve(stageNumber + "-" + stage.kind().key()), TrainingSpecs.checkpoint(stage));
                 }
             } catch (RecipeException e) {
-                throw ofStage(number, e);
+                throw inStage(stageNumber, e);
             }
         }
         return runs;
     }
 
-    static RecipeException ofStage(int number, RecipeException cause) {
+    static RecipeException inStage(int stageNumber, RecipeException cause) {
         return new RecipeException(cause.problems().stream()
-                .map(problem -> problem.ofStage(number))
+                .map(problem -> problem.inStage(stageNumber))
                 .toList());
     }
 
-    private Recipe stage(Source source, int number, Path folder, Overrides overrides, ModelSpec previousModel) {
+    private Recipe stage(Source source, int stageNumber, Path folder, Overrides overrides, ModelSpec previousModel) {
         RunKind kind = values(source.root(), source.name(), source.folder(), overrides, previousModel != null)
                 .kind();
-        return forRun((run == null ? folder : run).resolve(number + "-" + kind.key()))
+        return forRun((runDir == null ? folder : runDir).resolve(stageNumber + "-" + kind.key()))
                 .read(source.root(), source.name(), source.folder(), overrides, previousModel);
     }
 
@@ -241,16 +241,16 @@ public final class RecipeReader {
             baseFolder = absolute.getParent();
             root = parse(text(absolute), file);
         }
-        requireStage(root);
+        requireValidStageKind(root);
         return new Source(root, file, baseFolder);
     }
 
     /** Throws if the recipe's kind is not allowed as a pipeline stage. */
-    static void requireStage(YamlValue root) {
+    static void requireValidStageKind(YamlValue root) {
         if (root instanceof YamlValue.Fields fields
                 && fields.fields().containsKey("kind")
                 && fields.fields().get("kind").value() instanceof YamlValue.Scalar kindValue) {
-            refuseStage(kindValue);
+            checkStageKind(kindValue);
         }
     }
 
@@ -269,12 +269,12 @@ public final class RecipeReader {
     private static List<HubUse> hubNames(Source source, boolean inheritsModel) {
         RecipeValues values = values(source.root(), source.name(), source.folder(), Overrides.none(), inheritsModel);
         List<HubUse> uses = values.hubNames(values.kind());
-        boolean trained = false;
+        boolean hasEarlierTrainingStage = false;
         if (values.get(RecipeKeys.STAGES) instanceof List<?> stages) {
             for (Object element : stages) {
                 Source stage = source((YamlValue) element, source.name(), source.folder());
-                uses.addAll(hubNames(stage, trained));
-                trained = trained
+                uses.addAll(hubNames(stage, hasEarlierTrainingStage));
+                hasEarlierTrainingStage = hasEarlierTrainingStage
                         || values(stage.root(), stage.name(), stage.folder(), Overrides.none(), false)
                                 .kind()
                                 .trains();
@@ -283,24 +283,24 @@ public final class RecipeReader {
         return uses;
     }
 
-    private static void refuseStage(YamlValue.Scalar kind) {
+    private static void checkStageKind(YamlValue.Scalar kind) {
         if (RunKind.PREPARE.key().equals(kind.text())) {
-            throw refusedStage(
+            throw invalidStage(
                     kind,
                     "a preprocessing job produces documents, which must be packed into shards before anything "
                             + "trains on them",
                     "Clean and pack first, then submit the rest");
         }
         if (RunKind.PIPELINE.key().equals(kind.text())) {
-            throw refusedStage(kind, "pipelines cannot be nested", "Name them here instead");
+            throw invalidStage(kind, "pipelines cannot be nested", "Name them here instead");
         }
         if (RunKind.VERIFY.key().equals(kind.text())) {
-            throw refusedStage(
+            throw invalidStage(
                     kind, "a verification produces no model for the next stage", "Verify the stages' jobs afterwards");
         }
     }
 
-    private static RecipeException refusedStage(YamlValue kind, String message, String hint) {
+    private static RecipeException invalidStage(YamlValue kind, String message, String hint) {
         String location = kind.place().toString();
         return new RecipeException(List.of(new RecipeProblem(Code.CONTRADICTION, location, "kind", message, hint)));
     }
@@ -321,9 +321,9 @@ public final class RecipeReader {
      *
      * @throws RecipeException if the recipe is invalid
      */
-    public static Map<String, String> texts(String resolvedYaml, String name, Path folder) {
+    public static Map<String, String> yamlValuesByKey(String resolvedYaml, String name, Path folder) {
         RecipeValues values = values(parse(resolvedYaml, name), name, folder, Overrides.none(), false);
-        return Setting.texts(values.settings(values.kind()));
+        return Setting.yamlValuesByKey(values.settings(values.kind()));
     }
 
     /**
@@ -346,7 +346,7 @@ public final class RecipeReader {
         if (tokenizer instanceof HubName pinned) {
             return hub.folder(pinned).toString();
         }
-        return tokenizer == null ? null : S3Cache.ofProcess().local((String) tokenizer);
+        return tokenizer == null ? null : S3Cache.fromEnvironment().toLocalPath((String) tokenizer);
     }
 
     /**
@@ -374,7 +374,7 @@ public final class RecipeReader {
     static RecipeValues values(YamlValue root, String name, Path folder, Overrides overrides, boolean inheritsModel) {
         RecipeValues values = new RecipeValues(name);
         values.addFile(root);
-        Overrides topLevelOverrides = overrides.withoutStages(values.stages());
+        Overrides topLevelOverrides = overrides.withoutStages(values.stageCount());
         values.addEnvironment(topLevelOverrides.environment());
         values.addOptions(topLevelOverrides.options());
         RunKind kind = values.kind();

@@ -33,14 +33,14 @@ public final class RecipeSchema {
      * Adds a key's schema. If run kinds define the key differently, the definitions are combined with {@code anyOf}.
      */
     private static void add(ObjectNode properties, RecipeKey key) {
-        ObjectNode next = property(key);
-        if (!(properties.get(key.name()) instanceof ObjectNode earlier)) {
-            properties.set(key.name(), next);
-        } else if (earlier.size() == 1 && earlier.path("anyOf") instanceof ArrayNode alternatives) {
-            alternatives.add(next);
-        } else if (!earlier.equals(next)) {
+        ObjectNode keySchema = property(key);
+        if (!(properties.get(key.name()) instanceof ObjectNode existing)) {
+            properties.set(key.name(), keySchema);
+        } else if (existing.size() == 1 && existing.path("anyOf") instanceof ArrayNode alternatives) {
+            alternatives.add(keySchema);
+        } else if (!existing.equals(keySchema)) {
             ObjectNode union = JsonNodeFactory.instance.objectNode();
-            union.putArray("anyOf").add(earlier).add(next);
+            union.putArray("anyOf").add(existing).add(keySchema);
             properties.set(key.name(), union);
         }
     }
@@ -57,20 +57,20 @@ public final class RecipeSchema {
 
     private static ObjectNode property(RecipeKey key) {
         ObjectNode schema = key.type().schema().put("description", key.description());
-        Object fallback = key.fallback().value();
-        if (fallback instanceof Long number) {
+        Object defaultValue = key.defaultValue().value();
+        if (defaultValue instanceof Long number) {
             if (key.type() instanceof ScalarTypes.Replicas) {
-                schema.put("default", key.type().write(fallback));
+                schema.put("default", key.type().write(defaultValue));
             } else {
                 schema.put("default", number);
             }
-        } else if (fallback instanceof Double number) {
+        } else if (defaultValue instanceof Double number) {
             schema.put("default", number);
-        } else if (fallback instanceof Boolean value) {
+        } else if (defaultValue instanceof Boolean value) {
             schema.put("default", value);
-        } else if (fallback instanceof List<?> list) {
+        } else if (defaultValue instanceof List<?> list) {
             list.forEach(schema.putArray("default")::addPOJO);
-        } else if (fallback instanceof String text && !key.fallback().derived()) {
+        } else if (defaultValue instanceof String text && !key.defaultValue().derived()) {
             schema.put("default", text);
         }
         return schema;

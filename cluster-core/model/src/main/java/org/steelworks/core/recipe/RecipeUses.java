@@ -19,7 +19,7 @@ public final class RecipeUses {
      * The purpose of each {@link PathTypes.PathText} key. Every such key needs an entry, because the type does not
      * distinguish inputs from outputs.
      */
-    private static final Map<String, Purpose> PATHS = Map.of(
+    private static final Map<String, Purpose> PURPOSE_BY_KEY = Map.of(
             "checkpoint.dir", Purpose.OUTPUT,
             "prepare.out", Purpose.OUTPUT,
             "prepare.recipe", Purpose.OPERATORS,
@@ -35,11 +35,11 @@ public final class RecipeUses {
         RunKind read(String key, Path file, Function<String, RunKind> parser);
     }
 
-    private final StageFiles files;
-    private final List<RecipeUse> uses = new ArrayList<>();
+    private final StageFiles stageFileReader;
+    private final List<RecipeUse> resources = new ArrayList<>();
 
-    private RecipeUses(StageFiles files) {
-        this.files = files;
+    private RecipeUses(StageFiles stageFileReader) {
+        this.stageFileReader = stageFileReader;
     }
 
     /**
@@ -49,16 +49,16 @@ public final class RecipeUses {
      * @param folder the base for relative paths
      * @throws RecipeException if a key is unknown, missing or of the wrong type
      */
-    public static List<RecipeUse> of(String text, String name, Path folder, StageFiles files) {
-        RecipeUses collector = new RecipeUses(files);
+    public static List<RecipeUse> of(String text, String name, Path folder, StageFiles stageFileReader) {
+        RecipeUses collector = new RecipeUses(stageFileReader);
         collector.add(RecipeReader.parse(text, name), name, folder, "", false);
-        return List.copyOf(collector.uses);
+        return List.copyOf(collector.resources);
     }
 
     /** @param inheritsModel whether it is a stage that starts from the model of an earlier one */
     private RunKind add(YamlValue root, String name, Path folder, String prefix, boolean inheritsModel) {
         if (!prefix.isEmpty()) {
-            RecipeReader.requireStage(root);
+            RecipeReader.requireValidStageKind(root);
         }
         RecipeValues values = RecipeReader.values(root, name, folder, Overrides.none(), inheritsModel);
         RunKind kind = values.kind();
@@ -76,10 +76,10 @@ public final class RecipeUses {
     }
 
     private void addStages(List<?> stages, String name, Path folder) {
-        boolean trained = false;
+        boolean hasEarlierTrainingStage = false;
         for (int i = 0; i < stages.size(); i++) {
             String key = RecipeKeys.STAGES + "." + (i + 1);
-            boolean inheritsModel = trained;
+            boolean inheritsModel = hasEarlierTrainingStage;
             try {
                 if (stages.get(i) instanceof YamlValue.Scalar path) {
                     Path file = folder.resolve(path.text()).toAbsolutePath().normalize();
@@ -89,13 +89,13 @@ public final class RecipeUses {
                             file.getParent(),
                             key + ".",
                             inheritsModel);
-                    trained |= files.read(key, file, parser).trains();
+                    hasEarlierTrainingStage |= stageFileReader.read(key, file, parser).trains();
                 } else {
-                    trained |= add((YamlValue) stages.get(i), name, folder, key + ".", inheritsModel)
+                    hasEarlierTrainingStage |= add((YamlValue) stages.get(i), name, folder, key + ".", inheritsModel)
                             .trains();
                 }
             } catch (RecipeException e) {
-                throw RecipeReader.ofStage(i + 1, e);
+                throw RecipeReader.inStage(i + 1, e);
             }
         }
     }
@@ -107,24 +107,24 @@ public final class RecipeUses {
         } else if (type instanceof PathTypes.ModelText) {
             String text = ((YamlValue.Scalar) rawValue).text();
             Purpose purpose = key.path().equals("eval.model") ? Purpose.SCORED_MODEL : Purpose.MODEL;
-            uses.add(new RecipeUse.File(name, purpose, folder.resolve(text).normalize(), HubName.parse(text)));
+            resources.add(new RecipeUse.File(name, purpose, folder.resolve(text).normalize(), HubName.parse(text)));
         } else if (type instanceof PathTypes.PathText path) {
-            if (!path.words().contains((String) value)) {
-                Purpose purpose = Optional.ofNullable(PATHS.get(key.path()))
+            if (!path.keywords().contains((String) value)) {
+                Purpose purpose = Optional.ofNullable(PURPOSE_BY_KEY.get(key.path()))
                         .orElseThrow(() -> new IllegalStateException("the key " + key.path() + " has no purpose"));
                 addPath(name, purpose, (String) value);
             }
-        } else if (type instanceof PathTypes.Command && rawValue instanceof YamlValue.Items words) {
-            if (!words.values().isEmpty()) {
-                uses.add(new RecipeUse.Program(
+        } else if (type instanceof PathTypes.Command && rawValue instanceof YamlValue.Items arguments) {
+            if (!arguments.values().isEmpty()) {
+                resources.add(new RecipeUse.Program(
                         name,
-                        words.values().stream()
-                                .map(word -> ((YamlValue.Scalar) word).text())
+                        arguments.values().stream()
+                                .map(argument -> ((YamlValue.Scalar) argument).text())
                                 .toList(),
                         ((List<?>) value).stream().map(String.class::cast).toList()));
             }
         } else if (type instanceof PathTypes.StorageUrl) {
-            uses.add(new RecipeUse.Stored(name, (S3Url) value, true));
+            resources.add(new RecipeUse.Stored(name, (S3Url) value, true));
         } else if (value instanceof List<?> elements) {
             for (Object element : elements) {
                 if (element instanceof ShardSource shards) {
@@ -139,7 +139,7 @@ public final class RecipeUses {
     }
 
     private void addPath(String key, Purpose purpose, String path) {
-        uses.add(
+        resources.add(
                 S3Url.isUrl(path)
                         ? new RecipeUse.Stored(key, S3Url.parse(path), purpose == Purpose.OUTPUT)
                         : new RecipeUse.File(key, purpose, Path.of(path), Optional.empty()));

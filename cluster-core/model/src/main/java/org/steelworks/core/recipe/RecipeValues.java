@@ -35,13 +35,13 @@ final class RecipeValues {
     private final Map<String, Location> keyLocations = new LinkedHashMap<>();
     private final Map<String, Object> values = new LinkedHashMap<>();
     private final Set<String> inheritedKeys = new HashSet<>();
-    private final Map<String, HubUse> pinned = new HashMap<>();
-    private final Map<String, HubException> notOnHub = new HashMap<>();
+    private final Map<String, HubUse> pinnedHubModels = new HashMap<>();
+    private final Map<String, HubException> hubLookupFailures = new HashMap<>();
     /** The recipe's original value for each key that now points to a local copy. */
     private final Map<String, Object> originals = new HashMap<>();
 
     private final String file;
-    private ModelSpec keptModel;
+    private ModelSpec storedModel;
 
     /** {@code file} names the recipe in messages. */
     RecipeValues(String file) {
@@ -53,7 +53,7 @@ final class RecipeValues {
     }
 
     /** Returns the number of pipeline stages. */
-    int stages() {
+    int stageCount() {
         return rawValues.get(RecipeKeys.STAGES) instanceof YamlValue.Items items
                 ? items.values().size()
                 : 0;
@@ -75,7 +75,7 @@ final class RecipeValues {
             int separator = option.indexOf('=');
             Location location = new Location(Origin.Kind.OPTION, "--set " + option, 1);
             if (separator < 1) {
-                problem(Code.SYNTAX, location, "", "the option has no key and value", "Write --set a.b=value");
+                addProblem(Code.SYNTAX, location, "", "the option has no key and value", "Write --set a.b=value");
             } else {
                 addOverride(option.substring(0, separator).strip(), option.substring(separator + 1), location);
             }
@@ -96,7 +96,7 @@ final class RecipeValues {
         if (value instanceof YamlValue.Fields fields) {
             fields.fields().forEach((name, field) -> addField(section, name, field.keyPlace(), field.value()));
         } else if (!(value instanceof YamlValue.Scalar scalar && scalar.text() == null)) {
-            problem(
+            addProblem(
                     Code.WRONG_VALUE,
                     keyLocation,
                     section,
@@ -113,7 +113,7 @@ final class RecipeValues {
         } else if (path.equals("lora")
                 && value instanceof YamlValue.Fields keys
                 && keys.fields().isEmpty()) {
-            problem(
+            addProblem(
                     Code.MISSING_KEY,
                     keyLocation,
                     "lora.rank",
@@ -122,19 +122,19 @@ final class RecipeValues {
         } else if (RecipeKeys.isSection(path)) {
             add(path, keyLocation, value);
         } else {
-            problem(Code.UNKNOWN_KEY, keyLocation, path, "there is no such key", unknownHint(section, name));
+            addProblem(Code.UNKNOWN_KEY, keyLocation, path, "there is no such key", unknownHint(section, name));
         }
     }
 
     private static String unknownHint(String section, String name) {
-        String known = section;
-        String missing = name;
-        while (!known.isEmpty() && !RecipeKeys.isSection(known)) {
-            int dot = known.lastIndexOf('.');
-            missing = known.substring(dot + 1);
-            known = dot < 0 ? "" : known.substring(0, dot);
+        String knownSection = section;
+        String unknownName = name;
+        while (!knownSection.isEmpty() && !RecipeKeys.isSection(knownSection)) {
+            int dot = knownSection.lastIndexOf('.');
+            unknownName = knownSection.substring(dot + 1);
+            knownSection = dot < 0 ? "" : knownSection.substring(0, dot);
         }
-        return RecipeKeys.suggestion(known, missing);
+        return RecipeKeys.suggestion(knownSection, unknownName);
     }
 
     /** Reads {@code kind}. Records a problem and returns null if it is missing or unknown. */
@@ -150,7 +150,7 @@ final class RecipeValues {
         inheritedKeys.add(path);
         YamlValue value = rawValues.get(path);
         if (value != null && value.place().kind() != Origin.Kind.FILE) {
-            contradiction(path, "a later stage starts from the previous stage's model", "Leave it out");
+            addContradiction(path, "a later stage starts from the previous stage's model", "Leave it out");
         }
     }
 
@@ -160,15 +160,15 @@ final class RecipeValues {
 
     /** Reads all keys of a run kind, and rejects keys that belong only to other kinds. */
     void readAll(RunKind kind, Path folder) {
-        Set<String> refused = new HashSet<>();
+        Set<String> rejectedKeys = new HashSet<>();
         for (RecipeKey key : RecipeKeys.all()) {
             if (key.kinds().contains(kind)) {
                 read(key, folder);
             } else if (rawValues.containsKey(key.path())
                     && !RecipeKeys.has(key.path(), kind)
-                    && !refused.contains(key.path())) {
-                refused.add(key.path());
-                problem(
+                    && !rejectedKeys.contains(key.path())) {
+                rejectedKeys.add(key.path());
+                addProblem(
                         Code.CONTRADICTION,
                         keyLocations.get(key.path()),
                         key.path(),
@@ -185,37 +185,37 @@ final class RecipeValues {
             return null;
         }
         if (value == null) {
-            if (key.fallback().required()) {
-                problem(
+            if (key.defaultValue().required()) {
+                addProblem(
                         Code.MISSING_KEY,
                         new Location(Origin.Kind.FILE, file, 1),
                         key.path(),
                         "this required key is missing",
-                        "Add " + key.path() + ": " + key.type().allowed() + ". " + key.description());
-            } else if (!key.fallback().derived()) {
-                values.put(key.path(), key.fallback().value());
+                        "Add " + key.path() + ": " + key.type().describeAllowed() + ". " + key.description());
+            } else if (!key.defaultValue().derived()) {
+                values.put(key.path(), key.defaultValue().value());
             }
-            return key.fallback().value();
+            return key.defaultValue().value();
         }
         try {
             Object parsed = key.type().read(value, folder);
-            if (S3Keys.isMisplaced(key, parsed)) {
+            if (S3Keys.isUnsupportedUrl(key, parsed)) {
                 throw new WrongValue(value.place(), "is an S3 URL, which this key does not take");
             }
             values.put(key.path(), parsed);
             return parsed;
         } catch (WrongValue e) {
-            problem(
+            addProblem(
                     Code.WRONG_VALUE,
-                    e.place(),
+                    e.location(),
                     key.path(),
                     "the value " + e.getMessage(),
-                    "It must be " + key.type().allowed());
+                    "It must be " + key.type().describeAllowed());
             return null;
         }
     }
 
-    /** Returns the keys whose values are hub names that {@link #pin} has not yet resolved. */
+    /** Returns the keys whose values are hub names that {@link #pinHubModels} has not yet resolved. */
     List<HubUse> hubNames(RunKind kind) {
         List<HubUse> uses = new ArrayList<>();
         for (RecipeKey key : RecipeKeys.all()) {
@@ -230,19 +230,19 @@ final class RecipeValues {
      * Replaces each hub name with its folder in the cache. A name that is not on the hub is treated as a path that does
      * not exist yet.
      */
-    void pin(RunKind kind, HubModels hub, Path folder) {
+    void pinHubModels(RunKind kind, HubModels hub, Path folder) {
         Map<HubName, HubName> commits = new HashMap<>();
         for (HubUse use : hubNames(kind)) {
             try {
                 // Pin each name only once, so that keys sharing a name get the same commit even if the branch moves.
                 HubName name = hub.pin(new HubUse(use.key(), commits.getOrDefault(use.name(), use.name()), use.part()));
                 commits.put(use.name(), name);
-                pinned.put(use.key(), new HubUse(use.key(), name, use.part()));
+                pinnedHubModels.put(use.key(), new HubUse(use.key(), name, use.part()));
                 Path files = hub.folder(name);
                 values.put(use.key(), (use.part() == HubPart.CONFIG ? files.resolve("config.json") : files).toString());
             } catch (HubException e) {
                 if (e.mayBePath(use.name())) {
-                    notOnHub.put(use.key(), e);
+                    hubLookupFailures.put(use.key(), e);
                     values.put(
                             use.key(),
                             folder.resolve(use.name().toString())
@@ -250,7 +250,7 @@ final class RecipeValues {
                                     .normalize()
                                     .toString());
                 } else {
-                    contradiction(use.key(), use.name() + ": " + e.reason(), e.hint());
+                    addContradiction(use.key(), use.name() + ": " + e.reason(), e.hint());
                 }
             }
         }
@@ -268,31 +268,31 @@ final class RecipeValues {
         return Set.copyOf(originals.keySet());
     }
 
-    void keepModel(ModelSpec model) {
-        keptModel = model;
+    void setStoredModel(ModelSpec model) {
+        storedModel = model;
     }
 
     /** Returns the model stored by an existing run, or null if it must be read from the file that the recipe names. */
-    ModelSpec keptModel() {
-        return keptModel;
+    ModelSpec storedModel() {
+        return storedModel;
     }
 
     /** Whether the value of a key is the folder of a hub model. */
     boolean isOnHub(String key) {
-        return pinned.containsKey(key);
+        return pinnedHubModels.containsKey(key);
     }
 
     /** Records a problem with a path that does not exist. */
-    void missing(String key, String message, String hint) {
-        HubException hub = notOnHub.get(key);
-        contradiction(
+    void addMissingPath(String key, String message, String hint) {
+        HubException hub = hubLookupFailures.get(key);
+        addContradiction(
                 key,
                 hub == null ? message : message + ", and " + hub.reason(),
                 hub == null ? hint : hint + ". " + hub.hint());
     }
 
     /** Sets a derived value unless the recipe gave one. */
-    void derive(String path, Object value) {
+    void setDerived(String path, Object value) {
         values.putIfAbsent(path, value);
     }
 
@@ -303,15 +303,15 @@ final class RecipeValues {
         }
     }
 
-    void problem(Code code, Location location, String key, String message, String hint) {
+    void addProblem(Code code, Location location, String key, String message, String hint) {
         problems.add(new RecipeProblem(code, location.toString(), key, message, hint));
     }
 
     /** Records a problem at the location of a key's value. */
-    void contradiction(String key, String message, String hint) {
+    void addContradiction(String key, String message, String hint) {
         YamlValue value = rawValues.get(key);
         Location location = value == null ? new Location(Origin.Kind.FILE, file, 1) : value.place();
-        problem(Code.CONTRADICTION, location, key, message, hint);
+        addProblem(Code.CONTRADICTION, location, key, message, hint);
     }
 
     void throwIfInvalid() {
@@ -360,10 +360,10 @@ final class RecipeValues {
             if (key.kinds().contains(kind)
                     && !inheritedKeys.contains(key.path())
                     && !key.path().equals(RecipeKeys.STAGES)) {
-                HubUse hub = pinned.get(key.path());
+                HubUse hub = pinnedHubModels.get(key.path());
                 Object value = originals.getOrDefault(key.path(), values.get(key.path()));
                 String text = key.type().write(hub == null ? value : hub.name());
-                settings.add(new Setting(key.path(), text, origin(key), hub, notOnHub.get(key.path())));
+                settings.add(new Setting(key.path(), text, origin(key), hub, hubLookupFailures.get(key.path())));
             }
         }
         return Collections.unmodifiableList(settings);
@@ -374,8 +374,8 @@ final class RecipeValues {
         if (value != null) {
             return value.place().origin();
         }
-        return key.fallback().derived()
-                ? new Origin(Origin.Kind.DERIVED, (String) key.fallback().value())
+        return key.defaultValue().derived()
+                ? new Origin(Origin.Kind.DERIVED, (String) key.defaultValue().value())
                 : new Origin(Origin.Kind.BUILT_IN, "");
     }
 }

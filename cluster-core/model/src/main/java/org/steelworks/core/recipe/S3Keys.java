@@ -10,8 +10,8 @@ import org.steelworks.core.spec.ExamplesSpec;
 
 /** Handles recipe keys whose values may be S3 URLs. A run reads such inputs from the local {@link S3Cache}. */
 public final class S3Keys {
-    private static final List<String> MODELS = List.of("model.config", "model.init", "model.tokenizer");
-    private static final List<String> DATA = List.of("data.train", "data.validation", "prepare.in");
+    private static final List<String> MODEL_KEYS = List.of("model.config", "model.init", "model.tokenizer");
+    private static final List<String> DATA_KEYS = List.of("data.train", "data.validation", "prepare.in");
 
     /** Downloads the model metadata that is needed to read a recipe. */
     public interface MetadataFetcher {
@@ -22,28 +22,28 @@ public final class S3Keys {
     private S3Keys() {}
 
     /** Whether a value is a URL although its key takes only local paths. */
-    static boolean isMisplaced(RecipeKey key, Object value) {
-        boolean path = key.type() instanceof PathTypes.PathText || key.type() instanceof PathTypes.ModelText;
-        return path && !MODELS.contains(key.path()) && value instanceof String text && S3Url.isUrl(text);
+    static boolean isUnsupportedUrl(RecipeKey key, Object value) {
+        boolean isPathKey = key.type() instanceof PathTypes.PathText || key.type() instanceof PathTypes.ModelText;
+        return isPathKey && !MODEL_KEYS.contains(key.path()) && value instanceof String text && S3Url.isUrl(text);
     }
 
     /** Replaces S3 URLs with paths in the cache. Keys that already point to a copy in the run folder are unchanged. */
-    static void useCopies(RecipeValues values, MetadataFetcher fetcher) {
-        S3Cache cache = S3Cache.ofProcess();
-        for (String key : MODELS) {
+    static void redirectToCache(RecipeValues values, MetadataFetcher fetcher) {
+        S3Cache cache = S3Cache.fromEnvironment();
+        for (String key : MODEL_KEYS) {
             if (values.get(key) instanceof String text && S3Url.isUrl(text)) {
-                values.useCopy(key, text, cache.local(text));
+                values.useCopy(key, text, cache.toLocalPath(text));
                 try {
                     fetcher.fetch(key, S3Url.parse(text));
                 } catch (IOException | IllegalArgumentException e) {
-                    values.contradiction(key, e.getMessage(), "See docs/guides/object-storage.md");
+                    values.addContradiction(key, e.getMessage(), "See docs/guides/object-storage.md");
                     values.throwIfInvalid();
                 }
             }
         }
-        for (String key : DATA) {
+        for (String key : DATA_KEYS) {
             if (values.get(key) instanceof List<?> sources) {
-                values.useCopy(key, sources, withPaths(sources, cache::local));
+                values.useCopy(key, sources, withPaths(sources, cache::toLocalPath));
             }
         }
     }

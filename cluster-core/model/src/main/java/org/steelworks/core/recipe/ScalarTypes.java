@@ -4,7 +4,7 @@ import static org.steelworks.core.recipe.ValueType.anyOf;
 import static org.steelworks.core.recipe.ValueType.quoted;
 import static org.steelworks.core.recipe.ValueType.scalar;
 import static org.steelworks.core.recipe.ValueType.text;
-import static org.steelworks.core.recipe.ValueType.typed;
+import static org.steelworks.core.recipe.ValueType.schemaOfType;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.math.BigDecimal;
@@ -33,7 +33,7 @@ final class ScalarTypes {
         }
 
         @Override
-        public String allowed() {
+        public String describeAllowed() {
             return words.size() == 1 ? words.get(0) : "one of " + String.join(", ", words);
         }
 
@@ -62,7 +62,7 @@ final class ScalarTypes {
         }
 
         @Override
-        public String allowed() {
+        public String describeAllowed() {
             if (max == Long.MAX_VALUE || max == Integer.MAX_VALUE) {
                 return min == Long.MIN_VALUE ? "a whole number" : "a whole number of at least " + min;
             }
@@ -71,7 +71,7 @@ final class ScalarTypes {
 
         @Override
         public ObjectNode schema() {
-            ObjectNode schema = typed("integer");
+            ObjectNode schema = schemaOfType("integer");
             if (min != Long.MIN_VALUE) {
                 schema.put("minimum", min);
             }
@@ -83,10 +83,10 @@ final class ScalarTypes {
     }
 
     /**
-     * A finite number from {@code min} to {@code below}, exclusive. {@code min} is also excluded if {@code minOpen} is
+     * A finite number from {@code min} to {@code exclusiveMax}, exclusive. {@code min} is also excluded if {@code minExclusive} is
      * set.
      */
-    record Decimal(double min, boolean minOpen, double below) implements ValueType {
+    record Decimal(double min, boolean minExclusive, double exclusiveMax) implements ValueType {
         @Override
         public Object read(YamlValue value, Path folder) throws WrongValue {
             String text = scalar(value);
@@ -96,23 +96,23 @@ final class ScalarTypes {
             } catch (NumberFormatException e) {
                 throw new WrongValue(value.place(), "is " + value.describe() + ", not a number");
             }
-            boolean lowEnough = number < below && !Double.isInfinite(number);
-            if (lowEnough && (minOpen ? number > min : number >= min)) {
+            boolean lowEnough = number < exclusiveMax && !Double.isInfinite(number);
+            if (lowEnough && (minExclusive ? number > min : number >= min)) {
                 return number;
             }
             throw new WrongValue(value.place(), "is " + text);
         }
 
         @Override
-        public String allowed() {
-            String low = minOpen ? "above " + min : "of at least " + min;
-            return "a number " + low + (below == Double.POSITIVE_INFINITY ? "" : " and below " + below);
+        public String describeAllowed() {
+            String low = minExclusive ? "above " + min : "of at least " + min;
+            return "a number " + low + (exclusiveMax == Double.POSITIVE_INFINITY ? "" : " and below " + exclusiveMax);
         }
 
         @Override
         public ObjectNode schema() {
-            ObjectNode schema = typed("number").put(minOpen ? "exclusiveMinimum" : "minimum", min);
-            return below == Double.POSITIVE_INFINITY ? schema : schema.put("exclusiveMaximum", below);
+            ObjectNode schema = schemaOfType("number").put(minExclusive ? "exclusiveMinimum" : "minimum", min);
+            return exclusiveMax == Double.POSITIVE_INFINITY ? schema : schema.put("exclusiveMaximum", exclusiveMax);
         }
     }
 
@@ -131,13 +131,13 @@ final class ScalarTypes {
         }
 
         @Override
-        public String allowed() {
+        public String describeAllowed() {
             return "true or false";
         }
 
         @Override
         public ObjectNode schema() {
-            return typed("boolean");
+            return schemaOfType("boolean");
         }
     }
 
@@ -149,7 +149,7 @@ final class ScalarTypes {
         }
 
         @Override
-        public String allowed() {
+        public String describeAllowed() {
             return "a string or null";
         }
 
@@ -174,7 +174,7 @@ final class ScalarTypes {
         }
 
         @Override
-        public String allowed() {
+        public String describeAllowed() {
             return "all or a whole number of at least 1";
         }
 

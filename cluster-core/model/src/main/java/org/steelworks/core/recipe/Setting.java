@@ -23,9 +23,9 @@ public record Setting(String key, String text, Origin origin, HubUse hub, HubExc
     }
 
     /** Maps each setting's key to its YAML value, preserving order. */
-    public static Map<String, String> texts(List<Setting> settings) {
-        Map<String, String> texts = new LinkedHashMap<>();
-        settings.forEach(setting -> texts.put(setting.key(), setting.text()));
-        return texts;
+    public static Map<String, String> yamlValuesByKey(List<Setting> settings) {
+        Map<String, String> yamlValuesByKey = new LinkedHashMap<>();
+        settings.forEach(setting -> yamlValuesByKey.put(setting.key(), setting.text()));
+        return yamlValuesByKey;
     }
 }

@@ -4,7 +4,7 @@ import static org.steelworks.core.recipe.ValueType.anyOf;
 import static org.steelworks.core.recipe.ValueType.items;
 import static org.steelworks.core.recipe.ValueType.quoted;
 import static org.steelworks.core.recipe.ValueType.scalar;
-import static org.steelworks.core.recipe.ValueType.typed;
+import static org.steelworks.core.recipe.ValueType.schemaOfType;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.nio.file.Path;
@@ -51,7 +51,7 @@ final class SourceTypes {
         }
 
         private static ShardSource source(YamlValue element, Path folder) throws WrongValue {
-            Map<String, YamlValue.Field> fields = withPath(element);
+            Map<String, YamlValue.Field> fields = requireFieldsWithPath(element);
             for (var field : fields.entrySet()) {
                 if (!Set.of("path", "weight").contains(field.getKey())) {
                     throw new WrongValue(
@@ -67,7 +67,7 @@ final class SourceTypes {
         }
 
         @Override
-        public String allowed() {
+        public String describeAllowed() {
             return "a list of {path: FOLDER, weight: number above 0}, each folder once";
         }
 
@@ -82,7 +82,7 @@ final class SourceTypes {
 
         @Override
         public ObjectNode schema() {
-            return (mayBeEmpty ? typed("array") : typed("array").put("minItems", 1)).set("items", weightedPath());
+            return (mayBeEmpty ? schemaOfType("array") : schemaOfType("array").put("minItems", 1)).set("items", weightedPathSchema());
         }
     }
 
@@ -90,7 +90,7 @@ final class SourceTypes {
      * A list of distinct example files or folders. A validation set may instead be a fraction of the training examples.
      */
     record Examples(boolean forValidation) implements ValueType {
-        private static final Decimal SHARE = new Decimal(0, true, 0.5);
+        private static final Decimal VALIDATION_FRACTION = new Decimal(0, true, 0.5);
         private static final Choice LEARN = new Choice(Keyed.keys(Learn.class));
 
         @Override
@@ -98,7 +98,7 @@ final class SourceTypes {
             if (forValidation
                     && value instanceof YamlValue.Fields fields
                     && fields.fields().keySet().equals(Set.of("share"))) {
-                return SHARE.read(fields.fields().get("share").value(), folder);
+                return VALIDATION_FRACTION.read(fields.fields().get("share").value(), folder);
             }
             List<Source> sources = new ArrayList<>();
             Set<String> seenPaths = new HashSet<>();
@@ -113,14 +113,14 @@ final class SourceTypes {
                 throw new WrongValue(value.place(), "is an empty list");
             }
             boolean concatenated = sources.size() > 1 && sources.stream().noneMatch(Source::hasWeight);
-            return concatenated ? sources : Source.weighted(sources);
+            return concatenated ? sources : Source.withDefaultWeights(sources);
         }
 
         private static Source source(YamlValue element, Path folder) throws WrongValue {
             double weight = Source.NO_WEIGHT;
             Learn learn = Learn.ANSWERS;
             String path = "";
-            for (var field : withPath(element).entrySet()) {
+            for (var field : requireFieldsWithPath(element).entrySet()) {
                 YamlValue fieldValue = field.getValue().value();
                 switch (field.getKey()) {
                     case "path" -> path = PathText.resolve(scalar(fieldValue), fieldValue.place(), folder);
@@ -138,15 +138,15 @@ final class SourceTypes {
         }
 
         @Override
-        public String allowed() {
+        public String describeAllowed() {
             return "a list of {path: FILE, weight: number above 0, learn: answers, last_answer or all}, each file once"
                     + (forValidation ? ", or {share: S}" : "");
         }
 
         @Override
         public String write(Object value) {
-            if (value instanceof Double share) {
-                return "{share: " + share + "}";
+            if (value instanceof Double fraction) {
+                return "{share: " + fraction + "}";
             }
             return ((List<?>) value)
                     .stream()
@@ -159,21 +159,21 @@ final class SourceTypes {
 
         @Override
         public ObjectNode schema() {
-            ObjectNode entry = weightedPath();
+            ObjectNode entry = weightedPathSchema();
             entry.withObject("/properties/weight").remove("default");
             entry.withObject("/properties").set("learn", LEARN.schema().put("default", Learn.ANSWERS.key()));
-            ObjectNode list = typed("array").set("items", entry);
+            ObjectNode list = schemaOfType("array").set("items", entry);
             if (!forValidation) {
                 return list.put("minItems", 1);
             }
-            ObjectNode share = typed("object").put("additionalProperties", false);
-            share.putObject("properties").set("share", SHARE.schema());
-            return anyOf(list, share);
+            ObjectNode fractionSchema = schemaOfType("object").put("additionalProperties", false);
+            fractionSchema.putObject("properties").set("share", VALIDATION_FRACTION.schema());
+            return anyOf(list, fractionSchema);
         }
     }
 
     /** Returns the fields of a list element. Throws if it has no {@code path} field. */
-    private static Map<String, YamlValue.Field> withPath(YamlValue element) throws WrongValue {
+    private static Map<String, YamlValue.Field> requireFieldsWithPath(YamlValue element) throws WrongValue {
         if (element instanceof YamlValue.Fields entry && entry.fields().containsKey("path")) {
             return entry.fields();
         }
@@ -181,10 +181,10 @@ final class SourceTypes {
     }
 
     /** Returns the schema of a list element with a path and a weight. */
-    private static ObjectNode weightedPath() {
-        ObjectNode entry = typed("object").put("additionalProperties", false);
+    private static ObjectNode weightedPathSchema() {
+        ObjectNode entry = schemaOfType("object").put("additionalProperties", false);
         entry.putArray("required").add("path");
-        ObjectNode properties = entry.putObject("properties").set("path", typed("string"));
+        ObjectNode properties = entry.putObject("properties").set("path", schemaOfType("string"));
         properties.set("weight", Shards.WEIGHT.schema().put("default", Shards.DEFAULT_WEIGHT));
         return entry;
     }

@@ -16,8 +16,8 @@ public final class TemplateDefault {
     /** The recipe key. */
     public static final String KEY = "data.template";
 
-    private static final Origin OF_MODEL = new Origin(Origin.Kind.DERIVED, "from the starting model's chat template");
-    private static final Origin OF_RUN = new Origin(Origin.Kind.DERIVED, "from the run that is resumed");
+    private static final Origin MODEL_ORIGIN = new Origin(Origin.Kind.DERIVED, "from the starting model's chat template");
+    private static final Origin RUN_ORIGIN = new Origin(Origin.Kind.DERIVED, "from the run that is resumed");
 
     private TemplateDefault() {}
 
@@ -34,65 +34,65 @@ public final class TemplateDefault {
      *
      * @param run the settings of that run
      */
-    public static Recipe ofRun(Recipe recipe, FixedRecipeKeys run) {
+    public static Recipe applyRunDefault(Recipe recipe, FixedRecipeKeys run) {
         String template = run.values().get(KEY);
-        return template != null && applies(recipe) ? with(recipe, template, OF_RUN) : recipe;
+        return template != null && applies(recipe) ? withTemplate(recipe, template, RUN_ORIGIN) : recipe;
     }
 
     /** Applies the legacy default, which is always {@code qwen}, to the recipe and its stages. */
-    public static Recipe ofEarlierVersions(Recipe recipe) {
-        Recipe resolved = applies(recipe) ? with(recipe, ExamplesSpec.QWEN, OF_RUN) : recipe;
+    public static Recipe applyLegacyDefault(Recipe recipe) {
+        Recipe resolved = applies(recipe) ? withTemplate(recipe, ExamplesSpec.QWEN, RUN_ORIGIN) : recipe;
         return new Recipe(
                 resolved.spec(),
                 resolved.settings(),
                 resolved.stages().stream()
-                        .map(TemplateDefault::ofEarlierVersions)
+                        .map(TemplateDefault::applyLegacyDefault)
                         .toList());
     }
 
     /**
      * Applies the starting model's default to a new run's recipe and its stages.
      *
-     * @param templates returns the default for a starting model
+     * @param templateDetector returns the default for a starting model
      */
-    static Recipe ofModel(Recipe recipe, Function<ModelSource, String> templates) {
+    static Recipe applyModelDefault(Recipe recipe, Function<ModelSource, String> templateDetector) {
         List<Recipe> stages = new ArrayList<>();
         RunSpec.Training previousStage = null;
         for (Recipe stage : recipe.stages()) {
-            Recipe resolved = ofModel(stage, previousStage, templates);
+            Recipe resolved = applyModelDefault(stage, previousStage, templateDetector);
             stages.add(resolved);
             previousStage = resolved.spec().kind().trains() ? resolved.training() : previousStage;
         }
-        return ofModel(new Recipe(recipe.spec(), recipe.settings(), stages), null, templates);
+        return applyModelDefault(new Recipe(recipe.spec(), recipe.settings(), stages), null, templateDetector);
     }
 
     /** @param previousStage the stage that will produce the starting model, or null */
-    private static Recipe ofModel(
-            Recipe recipe, RunSpec.Training previousStage, Function<ModelSource, String> templates) {
+    private static Recipe applyModelDefault(
+            Recipe recipe, RunSpec.Training previousStage, Function<ModelSource, String> templateDetector) {
         if (!applies(recipe)) {
             return recipe;
         }
-        ModelSource start = recipe.training().model();
+        ModelSource initialModel = recipe.training().model();
         String template;
         if (previousStage == null) {
-            template = templates.apply(start);
+            template = templateDetector.apply(initialModel);
         } else if (previousStage.kind().isFineTuning()) {
-            ExamplesSpec earlier = previousStage.examples();
+            ExamplesSpec previousExamples = previousStage.examples();
             boolean hasCustomTemplate =
-                    List.of(ExamplesSpec.MODEL, ExamplesSpec.PLAIN).contains(earlier.template())
-                            || earlier.system() != null
-                            || earlier.thinking() != Thinking.AUTO;
+                    List.of(ExamplesSpec.MODEL, ExamplesSpec.PLAIN).contains(previousExamples.template())
+                            || previousExamples.system() != null
+                            || previousExamples.thinking() != Thinking.AUTO;
             template = hasCustomTemplate ? ExamplesSpec.MODEL : ExamplesSpec.QWEN;
         } else {
-            String tokenizer = start.tokenizer() != null
-                    ? start.tokenizer()
+            String tokenizer = initialModel.tokenizer() != null
+                    ? initialModel.tokenizer()
                     : previousStage.model().tokenizer();
-            template = templates.apply(new ModelSource(null, start.spec(), null, tokenizer));
+            template = templateDetector.apply(new ModelSource(null, initialModel.spec(), null, tokenizer));
         }
-        return template.equals(recipe.training().examples().template()) ? recipe : with(recipe, template, OF_MODEL);
+        return template.equals(recipe.training().examples().template()) ? recipe : withTemplate(recipe, template, MODEL_ORIGIN);
     }
 
-    private static Recipe with(Recipe recipe, String template, Origin origin) {
+    private static Recipe withTemplate(Recipe recipe, String template, Origin origin) {
         return new Recipe(
                 recipe.training().withTemplate(template),
                 recipe.settings().stream()

@@ -2,7 +2,7 @@ package org.steelworks.core.recipe;
 
 import static org.steelworks.core.recipe.RecipeKey.Fallback.builtIn;
 import static org.steelworks.core.recipe.RecipeKey.Fallback.derivedAs;
-import static org.steelworks.core.recipe.RecipeKey.Fallback.mustBeGiven;
+import static org.steelworks.core.recipe.RecipeKey.Fallback.mandatory;
 import static org.steelworks.core.recipe.RecipeKeys.CONFIG;
 import static org.steelworks.core.recipe.RecipeKeys.COUNT;
 import static org.steelworks.core.recipe.RecipeKeys.COUNT_OR_ZERO;
@@ -18,7 +18,7 @@ import static org.steelworks.core.recipe.RecipeKeys.STEPS;
 import static org.steelworks.core.recipe.RecipeKeys.STEPS_OR_ZERO;
 import static org.steelworks.core.recipe.RecipeKeys.TOKENIZER;
 import static org.steelworks.core.recipe.RecipeKeys.TRAINING;
-import static org.steelworks.core.recipe.RecipeKeys.TUNING;
+import static org.steelworks.core.recipe.RecipeKeys.FINE_TUNING;
 import static org.steelworks.core.recipe.RecipeKeys.choice;
 import static org.steelworks.core.recipe.RecipeKeys.key;
 
@@ -34,7 +34,7 @@ final class TrainingKeys {
         key(
                 "model.config",
                 CONFIG,
-                mustBeGiven(),
+                mandatory(),
                 PRETRAINING,
                 "Model architecture: a Hugging Face config.json or a hub name.");
         key(
@@ -53,14 +53,14 @@ final class TrainingKeys {
         key(
                 "model.init",
                 MODEL,
-                mustBeGiven(),
-                TUNING,
+                mandatory(),
+                FINE_TUNING,
                 "Model to fine-tune: a Hugging Face folder (local or s3://), hub name, PEFT adapter, checkpoint, run or RUN@STEP.");
         key(
                 "model.tokenizer",
                 TOKENIZER,
                 builtIn(null),
-                TUNING,
+                FINE_TUNING,
                 "Folder or hub name of the tokenizer; null: the model's own.");
     }
 
@@ -68,7 +68,7 @@ final class TrainingKeys {
         key(
                 "data.train",
                 new SourceTypes.Shards(false),
-                mustBeGiven(),
+                mandatory(),
                 PRETRAINING,
                 "Shard folders or s3:// URLs, and their mixture weights.");
         key(
@@ -93,13 +93,13 @@ final class TrainingKeys {
     }
 
     static void train() {
-        key("train.steps", STEPS, mustBeGiven(), PRETRAINING, "Optimizer steps.");
-        key("train.steps", STEPS_OR_ZERO, builtIn(0L), TUNING, "Optimizer steps; 0: as many as train.epochs takes.");
-        key("train.epochs", NOT_NEGATIVE, builtIn(0.0), TUNING, "Number of epochs, if train.steps is not given.");
+        key("train.steps", STEPS, mandatory(), PRETRAINING, "Optimizer steps.");
+        key("train.steps", STEPS_OR_ZERO, builtIn(0L), FINE_TUNING, "Optimizer steps; 0: as many as train.epochs takes.");
+        key("train.epochs", NOT_NEGATIVE, builtIn(0.0), FINE_TUNING, "Number of epochs, if train.steps is not given.");
         key(
                 "train.global_batch",
                 COUNT,
-                mustBeGiven(),
+                mandatory(),
                 TRAINING,
                 "Global batch size: sequences per optimizer step across all workers (prompts for grpo, pairs "
                         + "for dpo).");
@@ -236,7 +236,7 @@ final class TrainingKeys {
                 "train.schedule.decay_steps",
                 STEPS_OR_ZERO,
                 builtIn(0L),
-                TUNING,
+                FINE_TUNING,
                 "Step at which the learning rate reaches min_lr; 0: the run's last step.");
     }
 

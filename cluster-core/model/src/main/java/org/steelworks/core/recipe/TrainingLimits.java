@@ -14,7 +14,7 @@ final class TrainingLimits {
     private static final int MAX_LEAVES = 1 << 16;
     private static final int MAX_LEAF_TOKENS = 1 << 26;
 
-    private static final String BATCH = "train.global_batch";
+    private static final String GLOBAL_BATCH_KEY = "train.global_batch";
 
     private TrainingLimits() {}
 
@@ -23,11 +23,11 @@ final class TrainingLimits {
      * a time.
      */
     static synchronized void check(RunKind kind, RecipeValues values, ModelSpec model) {
-        checkStep(kind, values);
+        checkBatchSize(kind, values);
         try {
             BucketPlan.checkSize(ParameterTable.of(model));
         } catch (IllegalArgumentException e) {
-            values.contradiction(
+            values.addContradiction(
                     kind.isFineTuning() ? "model.init" : "model.config",
                     e.getMessage(),
                     "With LoRA, only the adapter's parameters count");
@@ -35,28 +35,28 @@ final class TrainingLimits {
         values.throwIfInvalid();
     }
 
-    private static void checkStep(RunKind kind, RecipeValues values) {
-        long batch = values.getLong(BATCH);
-        long leaf = values.getLong("train.micro_batch") * values.getLong("train.accumulate");
-        long length = kind == RunKind.GRPO
+    private static void checkBatchSize(RunKind kind, RecipeValues values) {
+        long globalBatch = values.getLong(GLOBAL_BATCH_KEY);
+        long sequencesPerLeaf = values.getLong("train.micro_batch") * values.getLong("train.accumulate");
+        long sequenceLength = kind == RunKind.GRPO
                 ? values.getLong("grpo.prompt_tokens") + values.getLong("grpo.new_tokens")
                 : values.getLong("data.sequence_length");
-        if (batch > MAX_GLOBAL_BATCH) {
-            values.contradiction(
-                    BATCH,
-                    "the value " + batch + " is above the limit of " + MAX_GLOBAL_BATCH,
+        if (globalBatch > MAX_GLOBAL_BATCH) {
+            values.addContradiction(
+                    GLOBAL_BATCH_KEY,
+                    "the value " + globalBatch + " is above the limit of " + MAX_GLOBAL_BATCH,
                     "Give the number of sequences in a step, not the number of tokens");
-        } else if (batch / leaf > MAX_LEAVES) {
-            values.contradiction(
-                    BATCH,
-                    "a step has " + batch / leaf
+        } else if (globalBatch / sequencesPerLeaf > MAX_LEAVES) {
+            values.addContradiction(
+                    GLOBAL_BATCH_KEY,
+                    "a step has " + globalBatch / sequencesPerLeaf
                             + " leaves (train.global_batch / (micro_batch x accumulate)), and the limit is "
                             + MAX_LEAVES,
                     "Raise train.accumulate, or lower train.global_batch");
-        } else if (leaf * length > MAX_LEAF_TOKENS) {
-            values.contradiction(
+        } else if (sequencesPerLeaf * sequenceLength > MAX_LEAF_TOKENS) {
+            values.addContradiction(
                     "train.micro_batch",
-                    "a leaf of " + leaf + " sequences of " + length + " tokens is above the limit of " + MAX_LEAF_TOKENS
+                    "a leaf of " + sequencesPerLeaf + " sequences of " + sequenceLength + " tokens is above the limit of " + MAX_LEAF_TOKENS
                             + " tokens",
                     "Lower train.micro_batch or train.accumulate, or shorten the sequences");
         }

@@ -34,17 +34,17 @@ final class TrainingSpecs {
 
     RunSpec.Training build(RunKind kind, RecipeValues values, ModelSpec previousModel) {
         long leafSize = values.getLong("train.micro_batch") * values.getLong("train.accumulate");
-        long batch = values.getLong("train.global_batch");
-        if (batch % leafSize != 0) {
-            values.contradiction(
+        long globalBatch = values.getLong("train.global_batch");
+        if (globalBatch % leafSize != 0) {
+            values.addContradiction(
                     "train.global_batch",
-                    "the value " + batch + " is not a multiple of train.micro_batch x train.accumulate = " + leafSize,
-                    "Choose " + Math.max(leafSize, batch / leafSize * leafSize) + " or "
-                            + (batch / leafSize + 1) * leafSize);
+                    "the value " + globalBatch + " is not a multiple of train.micro_batch x train.accumulate = " + leafSize,
+                    "Choose " + Math.max(leafSize, globalBatch / leafSize * leafSize) + " or "
+                            + (globalBatch / leafSize + 1) * leafSize);
             values.throwIfInvalid();
         }
-        values.derive("train.schedule.micro_steps", batch / leafSize * values.getLong("train.accumulate"));
-        values.derive("train.schedule.decay_steps", values.getLong("train.steps"));
+        values.setDerived("train.schedule.micro_steps", globalBatch / leafSize * values.getLong("train.accumulate"));
+        values.setDerived("train.schedule.decay_steps", values.getLong("train.steps"));
         if (TrainSpec.Device.CUDA.key().equals(values.text("train.device"))) {
             values.overrideDefault("cluster.replicas", (long) ClusterSpec.CUDA_REPLICAS);
             values.overrideDefault(FixedRecipeKeys.THREADS, (long) ClusterSpec.CUDA_THREADS);
@@ -57,22 +57,22 @@ final class TrainingSpecs {
                 values,
                 values.getLong("cluster.replicas"),
                 values.choice("cluster.other_machines", ClusterSpec.OtherMachines.class));
-        if (cluster.minWorkers() > batch / leafSize) {
-            values.contradiction(
+        if (cluster.minWorkers() > globalBatch / leafSize) {
+            values.addContradiction(
                     "cluster.workers.min",
-                    "the value " + cluster.minWorkers() + " is more than the " + batch / leafSize
+                    "the value " + cluster.minWorkers() + " is more than the " + globalBatch / leafSize
                             + " leaves of a step (train.global_batch / (micro_batch x accumulate)), and each worker needs "
                             + "at least one",
                     "Lower cluster.workers.min, or train.micro_batch or train.accumulate");
         }
         if (kind.isFineTuning()) {
-            ModelSource start = model(values, INIT, previousModel);
+            ModelSource initialModel = model(values, INIT, previousModel);
             values.throwIfInvalid();
-            TrainingLimits.check(kind, values, start.spec());
-            TuningKeys.checkModel(kind, values, start.spec());
+            TrainingLimits.check(kind, values, initialModel.spec());
+            TuningKeys.checkModel(kind, values, initialModel.spec());
             values.throwIfInvalid();
             return new RunSpec.Training(
-                    start,
+                    initialModel,
                     new DataSpec(List.of(), List.of(), TuningKeys.sequenceLength(kind, values), order(values)),
                     train(values),
                     TuningKeys.examples(values),
@@ -94,18 +94,18 @@ final class TrainingSpecs {
         if (keepEvery % values.getLong("checkpoint.every_steps") != 0) {
             values.overrideDefault("checkpoint.every_steps", keepEvery);
         }
-        long every = values.getLong("checkpoint.every_steps");
-        if (keepEvery % every != 0) {
-            values.contradiction(
+        long saveEvery = values.getLong("checkpoint.every_steps");
+        if (keepEvery % saveEvery != 0) {
+            values.addContradiction(
                     "checkpoint.keep_every",
-                    "the value " + keepEvery + " is not a multiple of checkpoint.every_steps " + every
+                    "the value " + keepEvery + " is not a multiple of checkpoint.every_steps " + saveEvery
                             + ", so those steps are not saved",
-                    "Choose " + (keepEvery / every + 1) * every + ", or change checkpoint.every_steps");
+                    "Choose " + (keepEvery / saveEvery + 1) * saveEvery + ", or change checkpoint.every_steps");
         }
-        boolean forks = values.getLong("fork.step") > 0
+        boolean hasForkSettings = values.getLong("fork.step") > 0
                 || !values.list("fork.weights", Double.class).isEmpty();
-        if (forks && values.text("fork.run") == null) {
-            values.contradiction("fork.run", "the fork names no run", "Give the parent's folder, or use steel fork");
+        if (hasForkSettings && values.text("fork.run") == null) {
+            values.addContradiction("fork.run", "the fork names no run", "Give the parent's folder, or use steel fork");
         }
     }
 
@@ -115,14 +115,14 @@ final class TrainingSpecs {
      */
     private ModelSource model(RecipeValues values, String key, ModelSpec previousModel) {
         if (values.isInherited(key)) {
-            checkLength(values, previousModel);
+            capAndCheckSequenceLength(values, previousModel);
             return new ModelSource(
                     null, LoraKeys.apply(values, previousModel, true), null, values.text("model.tokenizer"));
         }
         Path config = key.equals(INIT) ? StepName.folderOf(Path.of(values.text(key))) : Path.of(values.text(key));
-        ModelSpec spec = values.keptModel();
+        ModelSpec spec = values.storedModel();
         if (key.equals(INIT) ? !Files.exists(config) : spec == null && !Files.isRegularFile(config)) {
-            values.missing(
+            values.addMissingPath(
                     key,
                     "there is no " + (key.equals("model.config") ? "file " : "folder ") + config,
                     "Paths are relative to the recipe's folder");
@@ -133,12 +133,12 @@ final class TrainingSpecs {
                 spec = spec != null ? spec : modelConfigs.apply(onHub ? config.resolve("config.json") : config);
                 spec = LoraKeys.apply(values, spec, values.text(INIT) != null || values.isInherited(INIT));
                 if (key.equals(INIT)) {
-                    checkLength(values, spec);
+                    capAndCheckSequenceLength(values, spec);
                 } else {
                     checkAgainstModel(values, spec);
                 }
             } catch (IllegalArgumentException | UncheckedIOException e) {
-                values.contradiction(
+                values.addContradiction(
                         key,
                         config + ": " + e.getMessage(),
                         values.isOnHub(key) ? "Name another model" : "Correct that file");
@@ -151,7 +151,7 @@ final class TrainingSpecs {
      * Caps the default sequence length at the model's context length. Fine-tuning examples vary in length, so a short
      * context is not an error.
      */
-    private static void checkLength(RecipeValues values, ModelSpec spec) {
+    private static void capAndCheckSequenceLength(RecipeValues values, ModelSpec spec) {
         if (values.get("data.sequence_length") != null) {
             long length = Math.min(values.getLong("data.sequence_length"), spec.maxPositions());
             values.overrideDefault("data.sequence_length", length);
@@ -162,14 +162,14 @@ final class TrainingSpecs {
     private static void checkAgainstModel(RecipeValues values, ModelSpec spec) {
         if (values.get("data.sequence_length") != null
                 && values.getLong("data.sequence_length") > spec.maxPositions()) {
-            values.contradiction(
+            values.addContradiction(
                     "data.sequence_length",
                     "the value " + values.getLong("data.sequence_length") + " is longer than the model's "
                             + spec.maxPositionsKey() + " " + spec.maxPositions(),
                     "Shorten the sequences or change the model");
         }
         if (values.getLong("train.recompute_layers") > spec.layers()) {
-            values.contradiction(
+            values.addContradiction(
                     "train.recompute_layers",
                     "the value " + values.getLong("train.recompute_layers") + " is more than the model's "
                             + spec.layers() + " layers",
@@ -183,7 +183,7 @@ final class TrainingSpecs {
                     .map(ShardSource::weight)
                     .toList());
         } catch (IllegalArgumentException e) {
-            values.contradiction("data.train", e.getMessage(), "Correct the weights");
+            values.addContradiction("data.train", e.getMessage(), "Correct the weights");
         }
     }
 

@@ -21,7 +21,7 @@ final class TuningKeys {
 
     static void check(RecipeValues values) {
         if (values.getLong("train.steps") > 0 && values.getDouble("train.epochs") > 0) {
-            values.contradiction("train.epochs", "train.steps is given, too", "Set either train.steps or train.epochs");
+            values.addContradiction("train.epochs", "train.steps is given, too", "Set either train.steps or train.epochs");
         }
     }
 
@@ -30,16 +30,16 @@ final class TuningKeys {
      * leaks information between packed examples.
      */
     static void checkModel(RunKind kind, RecipeValues values, ModelSpec spec) {
-        boolean mixes = spec.feedForward().mixesPositions();
-        if (mixes && kind == RunKind.GRPO) {
-            values.contradiction(
+        boolean mixesPositions = spec.feedForward().mixesPositions();
+        if (mixesPositions && kind == RunKind.GRPO) {
+            values.addContradiction(
                     "kind",
                     "the model's " + spec.feedForward().kind().key()
                             + " mixes all tokens of a call, so generation would not match the model that is trained",
                     "Use sft or dpo, or a model with another FFN_type");
         }
-        if (mixes && "apart".equals(values.text("data.packing"))) {
-            values.contradiction(
+        if (mixesPositions && "apart".equals(values.text("data.packing"))) {
+            values.addContradiction(
                     "data.packing",
                     "the model's " + spec.feedForward().kind().key()
                             + " mixes all tokens of a row, so an example would see its neighbours",
@@ -48,7 +48,7 @@ final class TuningKeys {
         if (kind == RunKind.DPO
                 && !(boolean) values.get("dpo.keep_reference")
                 && values.text("dpo.reference") != null) {
-            values.contradiction(
+            values.addContradiction(
                     "dpo.keep_reference",
                     "dpo.reference names another model, but workers on other machines receive only the run's "
                             + "initial model",
@@ -57,7 +57,7 @@ final class TuningKeys {
         }
         long length = sequenceLength(kind, values);
         if (length > spec.maxPositions()) {
-            values.contradiction(
+            values.addContradiction(
                     kind == RunKind.GRPO ? "grpo.new_tokens" : "data.sequence_length",
                     "prompt and answer of " + length + " tokens are longer than the model's " + spec.maxPositionsKey()
                             + " " + spec.maxPositions(),
@@ -86,7 +86,7 @@ final class TuningKeys {
                 values.text("data.system"),
                 values.choice("data.thinking", Thinking.class),
                 values.text("data.special_in_text"),
-                tooLong(values.text("data.too_long")),
+                overlengthPolicy(values.text("data.too_long")),
                 "apart".equals(values.text("data.packing")),
                 values.getDouble("data.max_bad"),
                 stepsGiven ? 0 : epochs > 0 ? epochs : DEFAULT_EPOCHS);
@@ -95,14 +95,14 @@ final class TuningKeys {
     private static Map<FieldRole, String> fields(RecipeValues values) {
         Map<FieldRole, String> fields = new EnumMap<>(FieldRole.class);
         for (FieldRole role : FieldRole.values()) {
-            fields.compute(role, (key, none) -> values.text(key.recipeKey()));
+            fields.compute(role, (key, unused) -> values.text(key.recipeKey()));
         }
         return fields;
     }
 
-    /** @param word the value of {@code data.too_long}; null for GRPO, whose prompts are never truncated */
-    private static TooLong tooLong(String word) {
-        return word == null ? TooLong.DROP : Keyed.find(TooLong.class, word).orElseThrow();
+    /** @param policyName the value of {@code data.too_long}; null for GRPO, whose prompts are never truncated */
+    private static TooLong overlengthPolicy(String policyName) {
+        return policyName == null ? TooLong.DROP : Keyed.find(TooLong.class, policyName).orElseThrow();
     }
 
     private static List<ExamplesSpec.Source> sources(Object list) {

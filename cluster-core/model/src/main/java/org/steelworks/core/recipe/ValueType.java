@@ -17,7 +17,7 @@ interface ValueType {
     Object read(YamlValue value, Path folder) throws WrongValue;
 
     /** Completes the sentence "it must be …". */
-    String allowed();
+    String describeAllowed();
 
     /** Formats a value as YAML that {@link #read} can parse. */
     default String write(Object value) {
@@ -28,15 +28,15 @@ interface ValueType {
 
     /** Thrown for an invalid value. The message completes the sentence "the value …". */
     final class WrongValue extends Exception {
-        private final transient Location place;
+        private final transient Location location;
 
-        WrongValue(Location place, String message) {
+        WrongValue(Location location, String message) {
             super(message);
-            this.place = place;
+            this.location = location;
         }
 
-        Location place() {
-            return place;
+        Location location() {
+            return location;
         }
     }
 
@@ -51,14 +51,14 @@ interface ValueType {
         return JSON.textNode(text).toString();
     }
 
-    static ObjectNode typed(String type) {
+    static ObjectNode schemaOfType(String type) {
         return JSON.objectNode().put("type", type);
     }
 
     static ObjectNode text(boolean nullable) {
         return nullable
                 ? JSON.objectNode().set("type", JSON.arrayNode().add("string").add("null"))
-                : typed("string");
+                : schemaOfType("string");
     }
 
     static ObjectNode anyOf(ObjectNode first, ObjectNode second) {

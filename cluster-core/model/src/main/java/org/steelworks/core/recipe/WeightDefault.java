@@ -25,34 +25,34 @@ public final class WeightDefault {
     public static boolean applies(Recipe recipe) {
         ExamplesSpec examples = recipe.spec() instanceof RunSpec.Training run ? run.examples() : null;
         return examples != null
-                && (Source.concatenated(examples.train()) || Source.concatenated(examples.validation()));
+                && (Source.isConcatenated(examples.train()) || Source.isConcatenated(examples.validation()));
     }
 
     /** Gives unweighted files the mixture weight 1 if the existing run's recipe did so. */
-    public static Recipe ofRun(Recipe recipe, FixedRecipeKeys run) {
-        return weighted(recipe, key -> WEIGHTED.matcher(run.values().getOrDefault(key, ""))
+    public static Recipe inheritFromRun(Recipe recipe, FixedRecipeKeys run) {
+        return withUnitWeights(recipe, key -> WEIGHTED.matcher(run.values().getOrDefault(key, ""))
                 .find());
     }
 
     /**
      * Resolves the recipe and its stages as earlier versions did, with the mixture weight 1 for each unweighted file.
      */
-    public static Recipe ofEarlierVersions(Recipe recipe) {
-        Recipe resolved = weighted(recipe, key -> true);
+    public static Recipe withLegacyDefaults(Recipe recipe) {
+        Recipe resolved = withUnitWeights(recipe, key -> true);
         return new Recipe(
                 resolved.spec(),
                 resolved.settings(),
-                resolved.stages().stream().map(WeightDefault::ofEarlierVersions).toList());
+                resolved.stages().stream().map(WeightDefault::withLegacyDefaults).toList());
     }
 
-    private static Recipe weighted(Recipe recipe, Predicate<String> keys) {
+    private static Recipe withUnitWeights(Recipe recipe, Predicate<String> keyFilter) {
         if (!applies(recipe)) {
             return recipe;
         }
         ExamplesSpec examples = recipe.training().examples();
-        List<Source> train = keys.test(TRAIN) ? Source.weighted(examples.train()) : examples.train();
+        List<Source> train = keyFilter.test(TRAIN) ? Source.withDefaultWeights(examples.train()) : examples.train();
         List<Source> validation =
-                keys.test(VALIDATION) ? Source.weighted(examples.validation()) : examples.validation();
+                keyFilter.test(VALIDATION) ? Source.withDefaultWeights(examples.validation()) : examples.validation();
         return new Recipe(
                 recipe.training().withExamples(examples.withSources(train, validation)),
                 recipe.settings().stream()
@@ -66,7 +66,7 @@ public final class WeightDefault {
         return setting.key().equals(key) && !sources.isEmpty()
                 ? new Setting(
                         key,
-                        new SourceTypes.Examples(false).write(S3Keys.withPaths(sources, S3Cache.ofProcess()::name)),
+                        new SourceTypes.Examples(false).write(S3Keys.withPaths(sources, S3Cache.fromEnvironment()::toPortableName)),
                         setting.origin())
                 : setting;
     }

@@ -27,18 +27,18 @@ public final class YamlText {
     private final YAMLParser parser;
     private final IntFunction<Location> locations;
     private final Errors errors;
-    private final boolean dataJuicer;
+    private final boolean dataJuicerMode;
 
     /** Creates the exception for invalid input. */
     public interface Errors {
         RuntimeException at(int line, String message, String hint);
     }
 
-    private YamlText(YAMLParser parser, IntFunction<Location> locations, Errors errors, boolean dataJuicer) {
+    private YamlText(YAMLParser parser, IntFunction<Location> locations, Errors errors, boolean dataJuicerMode) {
         this.parser = parser;
         this.locations = locations;
         this.errors = errors;
-        this.dataJuicer = dataJuicer;
+        this.dataJuicerMode = dataJuicerMode;
     }
 
     /**
@@ -61,15 +61,15 @@ public final class YamlText {
         return parse(text, line -> new Location(Origin.Kind.FILE, file, line), errors, true);
     }
 
-    private static YamlValue parse(String text, IntFunction<Location> locations, Errors errors, boolean dataJuicer) {
+    private static YamlValue parse(String text, IntFunction<Location> locations, Errors errors, boolean dataJuicerMode) {
         try (YAMLParser parser = FACTORY.createParser(text)) {
-            YamlText yaml = new YamlText(parser, locations, errors, dataJuicer);
+            YamlText yaml = new YamlText(parser, locations, errors, dataJuicerMode);
             if (parser.nextToken() == null) {
                 return new YamlValue.Fields(Map.of(), locations.apply(1));
             }
             YamlValue value = yaml.value(0);
             if (parser.nextToken() != null) {
-                throw yaml.refuse("a second YAML document begins here", "Keep one document in a recipe");
+                throw yaml.syntaxError("a second YAML document begins here", "Keep one document in a recipe");
             }
             return value;
         } catch (JsonProcessingException e) {
@@ -78,7 +78,7 @@ public final class YamlText {
             if (e.getCause() instanceof MarkedYAMLException marked && marked.getProblemMark() != null) {
                 checkSpaces(text, marked.getProblemMark().getLine() + 1, errors);
             }
-            if (dataJuicer && e.getCause() instanceof MarkedYAMLException marked && marked.getProblemMark() != null) {
+            if (dataJuicerMode && e.getCause() instanceof MarkedYAMLException marked && marked.getProblemMark() != null) {
                 line = marked.getProblemMark().getLine() + 1;
                 problem = (marked.getContext() == null ? "" : marked.getContext() + ": ") + marked.getProblem();
             }
@@ -97,7 +97,7 @@ public final class YamlText {
         List<String> lines = text.lines().limit(errorLine).toList();
         for (int line = lines.size(); line > 0; line--) {
             String content = lines.get(line - 1);
-            Optional<String> space = OddSpaces.inStructure(content);
+            Optional<String> space = OddSpaces.findInStructure(content);
             if (space.isPresent()) {
                 throw errors.at(line, "this line has " + space.get() + " where YAML needs a space", OddSpaces.HINT);
             }
@@ -109,10 +109,10 @@ public final class YamlText {
 
     private YamlValue value(int depth) throws IOException {
         if (depth > MAX_DEPTH) {
-            throw refuse("values nest deeper than " + MAX_DEPTH, "A recipe needs four levels at most");
+            throw syntaxError("values nest deeper than " + MAX_DEPTH, "A recipe needs four levels at most");
         }
         if (parser.isCurrentAlias()) {
-            throw refuse("aliases (*" + parser.getText() + ") are not supported", "Write the value itself");
+            throw syntaxError("aliases (*" + parser.getText() + ") are not supported", "Write the value itself");
         }
         JsonToken token = parser.currentToken();
         if (token == JsonToken.START_OBJECT) {
@@ -122,10 +122,10 @@ public final class YamlText {
             return items(depth);
         }
         String text = token == JsonToken.VALUE_NULL ? null : parser.getText();
-        return new YamlValue.Scalar(text, typed(token, text), currentLocation());
+        return new YamlValue.Scalar(text, typedValue(token, text), currentLocation());
     }
 
-    private Object typed(JsonToken token, String text) throws IOException {
+    private Object typedValue(JsonToken token, String text) throws IOException {
         try {
             return switch (token) {
                 case VALUE_TRUE, VALUE_FALSE -> token == JsonToken.VALUE_TRUE;
@@ -147,26 +147,26 @@ public final class YamlText {
         Map<String, YamlValue.Field> fields = new LinkedHashMap<>();
         while (parser.nextToken() == JsonToken.FIELD_NAME) {
             String name = parser.currentName();
-            Optional<String> space = OddSpaces.inKey(name);
+            Optional<String> space = OddSpaces.findInKey(name);
             if (space.isPresent()) {
-                throw refuse("this line has " + space.get() + " where YAML needs a space", OddSpaces.HINT);
+                throw syntaxError("this line has " + space.get() + " where YAML needs a space", OddSpaces.HINT);
             }
-            Location keyPlace = currentLocation();
+            Location keyLocation = currentLocation();
             YamlValue.Field first = fields.get(name);
-            if (first != null && !dataJuicer) {
-                throw refuse(
+            if (first != null && !dataJuicerMode) {
+                throw syntaxError(
                         "the key '" + name + "' is repeated; the first is at " + first.keyPlace(), "Keep one of them");
             }
             parser.nextToken();
             YamlValue value = value(depth + 1);
             if (first != null && !content(first.value()).equals(content(value))) {
                 throw errors.at(
-                        keyPlace.line(),
+                        keyLocation.line(),
                         "key \"" + name + "\" was given on line "
                                 + first.value().line() + " with another value",
                         "Keep one of them");
             }
-            fields.putIfAbsent(name, new YamlValue.Field(keyPlace, value));
+            fields.putIfAbsent(name, new YamlValue.Field(keyLocation, value));
         }
         return new YamlValue.Fields(fields, start);
     }
@@ -184,7 +184,7 @@ public final class YamlText {
         return locations.apply(parser.currentTokenLocation().getLineNr());
     }
 
-    private RuntimeException refuse(String message, String hint) {
+    private RuntimeException syntaxError(String message, String hint) {
         return errors.at(parser.currentTokenLocation().getLineNr(), message, hint);
     }
 

@@ -39,7 +39,7 @@ public sealed interface YamlValue {
             return text == null
                     ? "null"
                     : "'" + text + "'"
-                            + OddSpaces.in(text)
+                            + OddSpaces.findIn(text)
                                     .map(space -> ", which contains " + space)
                                     .orElse("");
         }

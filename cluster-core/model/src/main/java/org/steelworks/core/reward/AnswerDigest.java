@@ -22,13 +22,13 @@ public final class AnswerDigest {
     /**
      * Returns one prompt's contribution to the digest.
      *
-     * @param sample the prompt's index in the run
+     * @param sampleIndex the prompt's index in the run
      * @param answers the token IDs of each answer
      */
-    public static double[] words(long sample, List<int[]> answers, double[] rewards) {
+    public static double[] words(long sampleIndex, List<int[]> answers, double[] rewards) {
         int tokens = answers.stream().mapToInt(ids -> ids.length + 1).sum();
         ByteBuffer answerBytes = ByteBuffer.allocate(Long.BYTES + tokens * Integer.BYTES);
-        answerBytes.putLong(sample);
+        answerBytes.putLong(sampleIndex);
         for (int[] ids : answers) {
             answerBytes.putInt(ids.length);
             for (int id : ids) {
@@ -36,7 +36,7 @@ public final class AnswerDigest {
             }
         }
         ByteBuffer rewardBytes = ByteBuffer.allocate((rewards.length + 1) * Long.BYTES);
-        rewardBytes.putLong(sample);
+        rewardBytes.putLong(sampleIndex);
         for (double reward : rewards) {
             rewardBytes.putDouble(reward);
         }
@@ -47,10 +47,10 @@ public final class AnswerDigest {
 
     /** Builds a step's digest from the element-wise sum of {@link #words} over its prompts. */
     public static Digest128 of(List<Double> sums) {
-        return new Digest128(half(sums.get(0), sums.get(1)), half(sums.get(2), sums.get(3)));
+        return new Digest128(packWords(sums.get(0), sums.get(1)), packWords(sums.get(2), sums.get(3)));
     }
 
-    private static long half(double high, double low) {
+    private static long packWords(double high, double low) {
         return ((long) high << BITS) | ((long) low & MASK);
     }
 }

@@ -29,10 +29,10 @@ public record AnsweredPrompt(long step, long sample, String prompt, List<Scored>
         return new AnsweredPrompt(
                 step,
                 sample,
-                shortened(prompt, charsPerText),
+                elideMiddle(prompt, charsPerText),
                 answers.stream()
                         .map(answer -> new Scored(
-                                shortened(answer.text, charsPerText),
+                                elideMiddle(answer.text, charsPerText),
                                 answer.tokens,
                                 answer.verdict,
                                 answer.reward,
@@ -40,7 +40,7 @@ public record AnsweredPrompt(long step, long sample, String prompt, List<Scored>
                         .toList());
     }
 
-    private static String shortened(String text, int maxChars) {
+    private static String elideMiddle(String text, int maxChars) {
         if (text.length() <= maxChars) {
             return text;
         }

@@ -52,7 +52,7 @@ public interface RewardFunction extends AutoCloseable {
      * @return one result per answer, in order
      * @throws RewardFailed if the reward rule itself fails. A failure is never turned into a reward of 0
      */
-    List<Judged> judge(int[] prompt, String row, List<Answer> answers, Runnable onProgress);
+    List<Judged> score(int[] prompt, String row, List<Answer> answers, Runnable onProgress);
 
     /** Returns the readable text of a prompt. */
     String prompt(int[] prompt, String row);

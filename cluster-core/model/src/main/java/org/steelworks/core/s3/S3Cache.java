@@ -10,12 +10,12 @@ import org.steelworks.core.hub.HubCache;
  */
 public record S3Cache(Path root) {
     /** The environment variable that names the folder. */
-    public static final String VARIABLE = "STEEL_S3_CACHE";
+    public static final String ENV_VARIABLE = "STEEL_S3_CACHE";
 
-    public static S3Cache ofProcess() {
+    public static S3Cache fromEnvironment() {
         HubCache variables = HubCache.ofProcess();
         return new S3Cache(
-                variables.path(VARIABLE).orElseGet(() -> variables.userCaches().resolve("steelworks/s3")));
+                variables.path(ENV_VARIABLE).orElseGet(() -> variables.userCacheDir().resolve("steelworks/s3")));
     }
 
     private Path objects() {
@@ -36,7 +36,7 @@ public record S3Cache(Path root) {
         return Optional.of(new S3Url(parts[0], parts.length == 1 ? "" : parts[1]));
     }
 
-    public boolean holds(Path path) {
+    public boolean contains(Path path) {
         return url(path).isPresent();
     }
 
@@ -44,12 +44,12 @@ public record S3Cache(Path root) {
      * Returns the S3 URL of a path in the cache, for use in recipes and on other machines. Other paths are returned
      * unchanged.
      */
-    public String name(String path) {
+    public String toPortableName(String path) {
         return url(Path.of(path)).map(S3Url::toString).orElse(path);
     }
 
-    /** The inverse of {@link #name}. */
-    public String local(String name) {
-        return S3Url.isUrl(name) ? path(S3Url.parse(name)).toString() : name;
+    /** The inverse of {@link #toPortableName}. */
+    public String toLocalPath(String urlOrPath) {
+        return S3Url.isUrl(urlOrPath) ? path(S3Url.parse(urlOrPath)).toString() : urlOrPath;
     }
 }

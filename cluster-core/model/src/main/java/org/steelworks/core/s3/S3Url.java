@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 public record S3Url(String bucket, String key) {
     private static final String SCHEME = "s3://";
     private static final Pattern BUCKET = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,254}");
-    private static final Pattern SIGNED =
+    private static final Pattern CREDENTIAL_QUERY =
             Pattern.compile("(?i)[?&][\\w-]*(signature|credential|secret|key|token)[\\w-]*=");
     private static final int MAX_KEY_BYTES = 1024;
 
@@ -51,7 +51,7 @@ public record S3Url(String bucket, String key) {
         String[] parts = text.substring(SCHEME.length()).split("/", 2);
         if (parts[0].contains("@")
                 || parts[0].contains(":")
-                || SIGNED.matcher(text).find()) {
+                || CREDENTIAL_QUERY.matcher(text).find()) {
             throw new IllegalArgumentException("an S3 URL with credentials or a port: write s3://BUCKET/KEY, and set"
                     + " AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_ENDPOINT_URL");
         }
@@ -62,13 +62,13 @@ public record S3Url(String bucket, String key) {
      * Recovers an S3 URL that was parsed as a {@link Path}, which collapses the double slash. Returns empty for an
      * ordinary path.
      */
-    public static Optional<S3Url> givenAs(Path path) {
+    public static Optional<S3Url> fromPath(Path path) {
         String text = (path + "/").replaceFirst("/", "//");
         return isUrl(text) ? Optional.of(parse(text)) : Optional.empty();
     }
 
-    private static IllegalArgumentException invalid(String fault) {
-        return new IllegalArgumentException("an S3 URL with " + fault + ": write s3://BUCKET/KEY");
+    private static IllegalArgumentException invalid(String problem) {
+        return new IllegalArgumentException("an S3 URL with " + problem + ": write s3://BUCKET/KEY");
     }
 
     /** Returns the key prefix of the objects in this folder. */
@@ -86,11 +86,11 @@ public record S3Url(String bucket, String key) {
     }
 
     /** The inverse of {@link #resolve}. */
-    public String relativize(S3Url inside) {
-        if (!contains(inside)) {
-            throw new IllegalArgumentException(inside + " is not inside " + this);
+    public String relativize(S3Url descendant) {
+        if (!contains(descendant)) {
+            throw new IllegalArgumentException(descendant + " is not inside " + this);
         }
-        return equals(inside) ? "" : inside.key.substring(prefix().length());
+        return equals(descendant) ? "" : descendant.key.substring(prefix().length());
     }
 
     /** The last segment. */

@@ -21,9 +21,9 @@ public record AttentionSpec(int heads, int kvHeads, int headSize, Bias bias, boo
     }
 
     public AttentionSpec {
-        ModelSpec.positive("num_attention_heads", heads);
-        ModelSpec.positive("num_key_value_heads", kvHeads);
-        ModelSpec.positive("head_dim", headSize);
+        ModelSpec.requirePositive("num_attention_heads", heads);
+        ModelSpec.requirePositive("num_key_value_heads", kvHeads);
+        ModelSpec.requirePositive("head_dim", headSize);
         if (headSize % 2 != 0) {
             throw new IllegalArgumentException(
                     "head size " + headSize

@@ -29,7 +29,7 @@ public record CheckpointSpec(
      * Returns the maximum number of timed checkpoints that a run of this duration retains, in addition to the
      * step-based ones.
      */
-    public long timedKept(double runMinutes) {
+    public long maxTimedCheckpoints(double runMinutes) {
         return everyMinutes == 0 ? 0 : (long) Math.min(keep, runMinutes / everyMinutes);
     }
 }

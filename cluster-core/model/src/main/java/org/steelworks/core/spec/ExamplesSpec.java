@@ -92,12 +92,12 @@ public record ExamplesSpec(
         }
 
         /** Returns whether the files are concatenated instead of mixed, so that an epoch has each row once. */
-        public static boolean concatenated(List<Source> sources) {
+        public static boolean isConcatenated(List<Source> sources) {
             return !sources.stream().allMatch(Source::hasWeight);
         }
 
         /** Returns the sources with missing weights set to 1. */
-        public static List<Source> weighted(List<Source> sources) {
+        public static List<Source> withDefaultWeights(List<Source> sources) {
             return sources.stream()
                     .map(source -> source.hasWeight() ? source : new Source(source.path, 1, source.learn))
                     .toList();
@@ -118,7 +118,7 @@ public record ExamplesSpec(
             String format,
             String template,
             String specialInText,
-            boolean cut,
+            boolean truncate,
             boolean packed,
             double maxBad,
             double epochs) {
@@ -132,7 +132,7 @@ public record ExamplesSpec(
                 null,
                 Thinking.AUTO,
                 specialInText,
-                cut ? TooLong.CUT : TooLong.DROP,
+                truncate ? TooLong.CUT : TooLong.DROP,
                 packed,
                 maxBad,
                 epochs);

@@ -21,10 +21,10 @@ public record FeedForwardSpec(
         boolean bias) {
 
     public FeedForwardSpec {
-        ModelSpec.positive("intermediate_size", intermediateSize);
-        ModelSpec.positive("mlp_div_ratio", divRatio);
-        ModelSpec.positive("n_experts", experts);
-        ModelSpec.positive("slots_per_expert", slotsPerExpert);
+        ModelSpec.requirePositive("intermediate_size", intermediateSize);
+        ModelSpec.requirePositive("mlp_div_ratio", divRatio);
+        ModelSpec.requirePositive("n_experts", experts);
+        ModelSpec.requirePositive("slots_per_expert", slotsPerExpert);
         if (intermediateSize / divRatio == 0) {
             throw new IllegalArgumentException("intermediate_size " + intermediateSize + " divided by mlp_div_ratio "
                     + divRatio + " leaves no inner width");

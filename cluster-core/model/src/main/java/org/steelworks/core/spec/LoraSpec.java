@@ -12,29 +12,29 @@ import java.util.stream.Stream;
  */
 public record LoraSpec(int rank, double alpha, List<String> targets) {
     /** The linear layers of attention, by their names inside a decoder layer. */
-    public static final List<String> ATTENTION =
+    public static final List<String> ATTENTION_MODULES =
             List.of("self_attn.q_proj", "self_attn.k_proj", "self_attn.v_proj", "self_attn.o_proj");
 
-    private static final List<String> ALL = Stream.concat(
-                    ATTENTION.stream(), Stream.of("mlp.gate_proj", "mlp.up_proj", "mlp.down_proj"))
+    private static final List<String> ALL_MODULES = Stream.concat(
+                    ATTENTION_MODULES.stream(), Stream.of("mlp.gate_proj", "mlp.up_proj", "mlp.down_proj"))
             .toList();
 
     public LoraSpec {
-        ModelSpec.positive("lora.rank", rank);
+        ModelSpec.requirePositive("lora.rank", rank);
         targets = targets.stream().distinct().sorted().toList();
     }
 
     /** Creates a configuration that targets all supported linear layers. */
-    public static LoraSpec onAll(ModelSpec model, int rank, double alpha) {
-        return new LoraSpec(rank, alpha, adaptable(model)).inEveryLayer();
+    public static LoraSpec allLinear(ModelSpec model, int rank, double alpha) {
+        return new LoraSpec(rank, alpha, supportedModules(model)).inEveryLayer();
     }
 
     /**
      * Returns the linear modules of a decoder layer that support LoRA. Steel-LLM's MoE and SENet feed-forward layers do
      * not.
      */
-    public static List<String> adaptable(ModelSpec model) {
-        return model.feedForward().isSwiGlu() ? ALL : ATTENTION;
+    public static List<String> supportedModules(ModelSpec model) {
+        return model.feedForward().isSwiGlu() ? ALL_MODULES : ATTENTION_MODULES;
     }
 
     /** The full name of a linear layer in a decoder layer. */
@@ -43,14 +43,14 @@ public record LoraSpec(int rank, double alpha, List<String> targets) {
     }
 
     /** Whether a target selects the layer with this full name. */
-    public static boolean selects(String target, String module) {
+    public static boolean matches(String target, String module) {
         int start = module.length() - target.length();
         return module.endsWith(target) && (start == 0 || module.charAt(start - 1) == '.');
     }
 
     /** Whether the layer with this full name has an adapter. */
     public boolean adapts(String module) {
-        return targets.stream().anyMatch(target -> selects(target, module));
+        return targets.stream().anyMatch(target -> matches(target, module));
     }
 
     /** The factor of {@code B A}. */

@@ -43,13 +43,13 @@ public record ModelSpec(
     public static final String QWEN2 = "qwen2";
 
     public ModelSpec {
-        positive("vocab_size", vocabSize);
-        positive("hidden_size", hiddenSize);
-        positive("num_hidden_layers", layers);
-        positive("max_position_embeddings", maxPositionEmbeddings);
+        requirePositive("vocab_size", vocabSize);
+        requirePositive("hidden_size", hiddenSize);
+        requirePositive("num_hidden_layers", layers);
+        requirePositive("max_position_embeddings", maxPositionEmbeddings);
     }
 
-    static void positive(String key, int value) {
+    static void requirePositive(String key, int value) {
         if (value <= 0) {
             throw new IllegalArgumentException(key + " is " + value + ", must be at least 1");
         }
@@ -127,7 +127,7 @@ public record ModelSpec(
     }
 
     /** Returns whether {@code heads * head_dim} differs from the hidden size. */
-    public boolean hasOwnHeadSize() {
+    public boolean hasCustomHeadDim() {
         return attention.queryWidth() != hiddenSize;
     }
 
@@ -255,7 +255,7 @@ public record ModelSpec(
                     rmsNormEps,
                     tied,
                     new AttentionSpec(
-                            heads, kvHeads, headSize.orElseGet(this::widthPerHead), attentionBias, qkNorm, window),
+                            heads, kvHeads, headSize.orElseGet(this::defaultHeadDim), attentionBias, qkNorm, window),
                     rope,
                     Objects.requireNonNull(feedForward, "feedForward"),
                     bosId,
@@ -263,9 +263,9 @@ public record ModelSpec(
                     lora);
         }
 
-        private int widthPerHead() {
-            positive("hidden_size", hiddenSize);
-            positive("num_attention_heads", heads);
+        private int defaultHeadDim() {
+            requirePositive("hidden_size", hiddenSize);
+            requirePositive("num_attention_heads", heads);
             if (hiddenSize % heads != 0) {
                 throw new IllegalArgumentException(
                         "hidden_size " + hiddenSize + " must be a multiple of num_attention_heads " + heads);

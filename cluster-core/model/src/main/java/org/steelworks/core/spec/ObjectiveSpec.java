@@ -137,7 +137,7 @@ public record ObjectiveSpec(int sampleLength, Method method) {
             return grpo.apply(this);
         }
 
-        private Grpo with(boolean isConfined, List<Integer> ends) {
+        private Grpo with(boolean isConfined, List<Integer> eosTokenIds) {
             return new Grpo(
                     completions,
                     promptTokens,
@@ -153,7 +153,7 @@ public record ObjectiveSpec(int sampleLength, Method method) {
                     command,
                     seesAll,
                     isConfined,
-                    ends);
+                    eosTokenIds);
         }
     }
 
@@ -172,12 +172,12 @@ public record ObjectiveSpec(int sampleLength, Method method) {
     }
 
     /** Returns the number of sequences per sample: one for SFT, two for DPO, and one per completion for GRPO. */
-    public int rows() {
+    public int sequencesPerSample() {
         return method.match(sft -> 1, dpo -> 2, Grpo::completions);
     }
 
     /** Returns whether every worker needs the starting weights at each step, as the reference model. */
-    public boolean needsStartingWeights() {
+    public boolean needsReferenceModel() {
         return method.match(sft -> false, dpo -> !dpo.keepReference, grpo -> grpo.kl != 0);
     }
 
@@ -186,8 +186,8 @@ public record ObjectiveSpec(int sampleLength, Method method) {
         return method instanceof Grpo grpo ? new ObjectiveSpec(sampleLength, grpo.with(true, grpo.listedEnds)) : this;
     }
 
-    ObjectiveSpec withListedEnds(List<Integer> ends) {
-        return method instanceof Grpo grpo ? new ObjectiveSpec(sampleLength, grpo.with(grpo.confined, ends)) : this;
+    ObjectiveSpec withExtraEosTokenIds(List<Integer> eosTokenIds) {
+        return method instanceof Grpo grpo ? new ObjectiveSpec(sampleLength, grpo.with(grpo.confined, eosTokenIds)) : this;
     }
 
     public ObjectiveSpec withSampleLength(int length) {

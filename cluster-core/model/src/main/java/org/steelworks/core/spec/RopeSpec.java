@@ -63,7 +63,7 @@ public record RopeSpec(
     }
 
     /** Returns the {@code rope_scaling} entries with defaults filled in, or an empty map if there is no scaling. */
-    public Map<String, Object> scalingKeys() {
+    public Map<String, Object> scalingConfig() {
         Map<String, Object> keys = new LinkedHashMap<>();
         if (scaling != Scaling.NONE) {
             keys.put("rope_type", scaling.key);

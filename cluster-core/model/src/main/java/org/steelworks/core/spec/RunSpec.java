@@ -77,20 +77,20 @@ public sealed interface RunSpec {
         /**
          * Returns a copy of a fine-tuning run that reads its encoded examples.
          *
-         * @param start the folder of the initial weights
+         * @param initFolder the folder of the initial weights
          * @param tokenizer folder of the tokenizer that made the rows
          * @param rows the location of the encoded rows
          * @param steps the number of steps, which is derived from the rows if the recipe gives epochs
          */
-        public Training withRows(String start, String tokenizer, DataSpec rows, int sampleLength, long steps) {
-            ModelSource begun = new ModelSource(model.config(), model.spec(), start, tokenizer);
-            return with(begun, rows, train.withSteps(steps), examples, objective.withSampleLength(sampleLength));
+        public Training withEncodedData(String initFolder, String tokenizer, DataSpec rows, int sampleLength, long steps) {
+            ModelSource initialModel = new ModelSource(model.config(), model.spec(), initFolder, tokenizer);
+            return with(initialModel, rows, train.withSteps(steps), examples, objective.withSampleLength(sampleLength));
         }
 
         /** Returns a copy with its initial weights in another folder. */
-        public Training withInit(String start) {
+        public Training withInit(String initFolder) {
             return with(
-                    new ModelSource(model.config(), model.spec(), start, model.tokenizer()),
+                    new ModelSource(model.config(), model.spec(), initFolder, model.tokenizer()),
                     data,
                     train,
                     examples,
@@ -106,25 +106,25 @@ public sealed interface RunSpec {
         }
 
         /** Returns a copy with {@link ObjectiveSpec.Grpo#listedEnds}. */
-        public Training withListedEnds(List<Integer> ends) {
-            return with(model, data, train, examples, objective.withListedEnds(ends));
+        public Training withExtraEosTokenIds(List<Integer> eosTokenIds) {
+            return with(model, data, train, examples, objective.withExtraEosTokenIds(eosTokenIds));
         }
 
-        public Training withTraining(TrainSpec training, ObjectiveSpec goal) {
-            return with(model, data, training, examples, goal);
+        public Training withTraining(TrainSpec training, ObjectiveSpec newObjective) {
+            return with(model, data, training, examples, newObjective);
         }
 
         public Training withTemplate(String template) {
             return with(model, data, train, examples.withTemplate(template), objective);
         }
 
-        public Training withExamples(ExamplesSpec other) {
-            return with(model, data, train, other, objective);
+        public Training withExamples(ExamplesSpec newExamples) {
+            return with(model, data, train, newExamples, objective);
         }
 
         private Training with(
-                ModelSource start, DataSpec rows, TrainSpec training, ExamplesSpec read, ObjectiveSpec goal) {
-            return new Training(start, rows, training, read, goal, checkpoint, cluster, fork);
+                ModelSource newModel, DataSpec newData, TrainSpec training, ExamplesSpec newExamples, ObjectiveSpec newObjective) {
+            return new Training(newModel, newData, training, newExamples, newObjective, checkpoint, cluster, fork);
         }
     }
 }

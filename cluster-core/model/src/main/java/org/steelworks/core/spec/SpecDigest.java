@@ -25,33 +25,33 @@ public final class SpecDigest {
     /**
      * Computes a run's digest.
      *
-     * @param contents the content digest of every path that the run reads ({@code model.init}, shard sets,
+     * @param digestByPath the content digest of every path that the run reads ({@code model.init}, shard sets,
      *     preprocessing inputs and operator files), keyed by the path as written in {@code spec}
      * @return 64 hexadecimal digits
      * @throws IllegalArgumentException if a path has no content digest
      */
-    public static String of(RunSpec spec, Map<String, String> contents) {
-        return Sha256.of(canonicalJson(spec, contents));
+    public static String of(RunSpec spec, Map<String, String> digestByPath) {
+        return Sha256.of(canonicalJson(spec, digestByPath));
     }
 
     /** Returns the text that {@link #of} hashes. */
-    public static String canonicalJson(RunSpec spec, Map<String, String> contents) {
+    public static String canonicalJson(RunSpec spec, Map<String, String> digestByPath) {
         ObjectNode root = JSON.objectNode();
         root.put("kind", spec.kind().key());
         if (spec instanceof RunSpec.Training run) {
-            root.set("model", model(run.model(), contents));
-            root.set("data", data(run.data(), contents));
+            root.set("model", model(run.model(), digestByPath));
+            root.set("data", data(run.data(), digestByPath));
             root.set("train", train(run.train()));
             if (run.objective() != null) {
                 root.set("objective", objective(run.objective()));
             }
         } else if (spec instanceof RunSpec.Prepare job) {
-            root.set("prepare", prepare(job.settings(), contents));
+            root.set("prepare", prepare(job.settings(), digestByPath));
         }
         return CanonicalJson.write(root);
     }
 
-    private static ObjectNode model(ModelSource source, Map<String, String> contents) {
+    private static ObjectNode model(ModelSource source, Map<String, String> digestByPath) {
         ModelSpec m = source.spec();
         ObjectNode out = JSON.objectNode();
         out.put("vocab_size", m.vocabSize());
@@ -62,9 +62,9 @@ public final class SpecDigest {
         out.put("num_attention_heads", m.attention().heads());
         out.put("num_key_value_heads", m.attention().kvHeads());
         out.put("max_position_embeddings", m.maxPositionEmbeddings());
-        out.put("initializer_range", exact(m.initializerRange()));
-        out.put("rms_norm_eps", exact(m.rmsNormEps()));
-        out.put("rope_theta", exact(m.rope().theta()));
+        out.put("initializer_range", exactDecimal(m.initializerRange()));
+        out.put("rms_norm_eps", exactDecimal(m.rmsNormEps()));
+        out.put("rope_theta", exactDecimal(m.rope().theta()));
         out.put("tie_word_embeddings", m.tied());
         out.put("FFN_type", m.feedForward().kind().key());
         out.put("mlp_type", m.feedForward().mlp().key());
@@ -75,11 +75,11 @@ public final class SpecDigest {
         addDifferencesFromQwen2(m, out);
         if (m.hasLora()) {
             ObjectNode lora = out.putObject("lora").put("rank", m.lora().rank());
-            lora.put("alpha", exact(m.lora().alpha()));
+            lora.put("alpha", exactDecimal(m.lora().alpha()));
             m.lora().targets().forEach(lora.putArray("targets")::add);
         }
         if (source.init() != null) {
-            out.put("init", content("model.init", source.init(), contents));
+            out.put("init", contentDigest("model.init", source.init(), digestByPath));
         }
         return out;
     }
@@ -90,7 +90,7 @@ public final class SpecDigest {
         if (!m.family().equals(ModelSpec.QWEN2)) {
             out.put("model_type", m.family());
         }
-        if (m.hasOwnHeadSize()) {
+        if (m.hasCustomHeadDim()) {
             out.put("head_dim", attention.headSize());
         }
         if (attention.bias() != AttentionSpec.Bias.QKV) {
@@ -105,30 +105,30 @@ public final class SpecDigest {
         if (m.feedForward().bias()) {
             out.put("mlp_bias", true);
         }
-        m.rope().scalingKeys().forEach((key, value) -> {
+        m.rope().scalingConfig().forEach((key, value) -> {
             if (value instanceof Number number) {
-                out.put("rope_scaling." + key, exact(number.doubleValue()));
+                out.put("rope_scaling." + key, exactDecimal(number.doubleValue()));
             } else {
                 out.put("rope_scaling." + key, value.toString());
             }
         });
     }
 
-    private static ObjectNode data(DataSpec data, Map<String, String> contents) {
+    private static ObjectNode data(DataSpec data, Map<String, String> digestByPath) {
         ObjectNode out = JSON.objectNode();
-        out.set("train", shards("data.train", data.train(), contents));
-        out.set("validation", shards("data.validation", data.validation(), contents));
+        out.set("train", shards("data.train", data.train(), digestByPath));
+        out.set("validation", shards("data.validation", data.validation(), digestByPath));
         out.put("sequence_length", data.sequenceLength());
         out.put("order", data.order().key());
         return out;
     }
 
-    private static ArrayNode shards(String key, List<DataSpec.ShardSource> sources, Map<String, String> contents) {
+    private static ArrayNode shards(String key, List<DataSpec.ShardSource> sources, Map<String, String> digestByPath) {
         ArrayNode out = JSON.arrayNode();
         for (DataSpec.ShardSource source : sources) {
             ObjectNode shard = JSON.objectNode();
-            shard.put("content", content(key, source.path(), contents));
-            shard.put("weight", exact(source.weight()));
+            shard.put("content", contentDigest(key, source.path(), digestByPath));
+            shard.put("weight", exactDecimal(source.weight()));
             out.add(shard);
         }
         return out;
@@ -165,12 +165,12 @@ public final class SpecDigest {
     private static ObjectNode optimizer(TrainSpec.Optimizer o) {
         ObjectNode out = JSON.objectNode();
         out.put("name", "adamw");
-        out.put("lr", exact(o.lr()));
-        out.putArray("betas").add(exact(o.beta1())).add(exact(o.beta2()));
-        out.put("eps", exact(o.eps()));
-        out.put("weight_decay", exact(o.weightDecay()));
+        out.put("lr", exactDecimal(o.lr()));
+        out.putArray("betas").add(exactDecimal(o.beta1())).add(exactDecimal(o.beta2()));
+        out.put("eps", exactDecimal(o.eps()));
+        out.put("weight_decay", exactDecimal(o.weightDecay()));
         o.noDecay().forEach(out.putArray("no_decay")::add);
-        out.put("grad_clip", exact(o.gradClip()));
+        out.put("grad_clip", exactDecimal(o.gradClip()));
         return out;
     }
 
@@ -178,7 +178,7 @@ public final class SpecDigest {
         ObjectNode out = JSON.objectNode();
         out.put("name", s.name().key());
         out.put("warmup_steps", s.warmupSteps());
-        out.put("min_lr", exact(s.minLr()));
+        out.put("min_lr", exactDecimal(s.minLr()));
         out.put("micro_steps", s.microSteps());
         return out;
     }
@@ -186,9 +186,9 @@ public final class SpecDigest {
     private static ObjectNode loss(TrainSpec.Loss l) {
         ObjectNode out = JSON.objectNode();
         out.put("normalize", l.normalize().key());
-        out.put("z_loss", exact(l.zLoss()));
-        out.put("label_smoothing", exact(l.labelSmoothing()));
-        out.put("logit_scale", exact(l.logitScale()));
+        out.put("z_loss", exactDecimal(l.zLoss()));
+        out.put("label_smoothing", exactDecimal(l.labelSmoothing()));
+        out.put("logit_scale", exactDecimal(l.logitScale()));
         return out;
     }
 
@@ -198,10 +198,10 @@ public final class SpecDigest {
         out.put("sample_length", o.sampleLength());
         if (o.kind() == RunKind.DPO) {
             ObjectNode dpo = out.putObject("dpo");
-            dpo.put("beta", exact(o.dpo().beta()));
-            dpo.put("label_smoothing", exact(o.dpo().labelSmoothing()));
+            dpo.put("beta", exactDecimal(o.dpo().beta()));
+            dpo.put("label_smoothing", exactDecimal(o.dpo().labelSmoothing()));
             dpo.put("length_normalized", o.dpo().lengthNormalized());
-            dpo.put("sft_weight", exact(o.dpo().sftWeight()));
+            dpo.put("sft_weight", exactDecimal(o.dpo().sftWeight()));
             dpo.put("keep_reference", o.dpo().keepReference());
         }
         if (o.kind() == RunKind.GRPO) {
@@ -209,11 +209,11 @@ public final class SpecDigest {
             grpo.put("completions", o.grpo().completions());
             grpo.put("prompt_tokens", o.grpo().promptTokens());
             grpo.put("new_tokens", o.grpo().newTokens());
-            grpo.put("temperature", exact(o.grpo().temperature()));
-            grpo.put("top_p", exact(o.grpo().topP()));
-            grpo.put("clip", exact(o.grpo().clip()));
-            grpo.put("kl", exact(o.grpo().kl()));
-            grpo.put("entropy", exact(o.grpo().entropy()));
+            grpo.put("temperature", exactDecimal(o.grpo().temperature()));
+            grpo.put("top_p", exactDecimal(o.grpo().topP()));
+            grpo.put("clip", exactDecimal(o.grpo().clip()));
+            grpo.put("kl", exactDecimal(o.grpo().kl()));
+            grpo.put("entropy", exactDecimal(o.grpo().entropy()));
             grpo.put("scaled", o.grpo().scaled());
             grpo.put("mean", o.grpo().mean().key());
             grpo.put("reward", o.grpo().reward());
@@ -226,18 +226,18 @@ public final class SpecDigest {
         return out;
     }
 
-    private static String withoutFolder(String word) {
-        return word.startsWith("/") ? word.substring(word.lastIndexOf('/') + 1) : word;
+    private static String withoutFolder(String argument) {
+        return argument.startsWith("/") ? argument.substring(argument.lastIndexOf('/') + 1) : argument;
     }
 
-    private static ObjectNode prepare(PrepareSpec p, Map<String, String> contents) {
+    private static ObjectNode prepare(PrepareSpec p, Map<String, String> digestByPath) {
         ArrayNode inputs = JSON.arrayNode();
         for (String input : p.inputs()) {
-            inputs.add(content("prepare.in", input, contents));
+            inputs.add(contentDigest("prepare.in", input, digestByPath));
         }
         ObjectNode out = JSON.objectNode();
         out.set("in", inputs);
-        out.put("recipe", p.operatorsBuiltIn() ? p.operators() : content("prepare.recipe", p.operators(), contents));
+        out.put("recipe", p.operatorsBuiltIn() ? p.operators() : contentDigest("prepare.recipe", p.operators(), digestByPath));
         if (!p.skippedOperators().isEmpty()) {
             p.skippedOperators().forEach(out.putArray("skip_operators")::add);
         }
@@ -245,12 +245,12 @@ public final class SpecDigest {
     }
 
     /** Converts exactly, so that a JSON writer's rounding cannot change the digest. */
-    private static BigDecimal exact(double value) {
+    private static BigDecimal exactDecimal(double value) {
         return new BigDecimal(value);
     }
 
-    private static String content(String key, String path, Map<String, String> contents) {
-        String digest = contents.get(path);
+    private static String contentDigest(String key, String path, Map<String, String> digestByPath) {
+        String digest = digestByPath.get(path);
         if (digest == null) {
             throw new IllegalArgumentException(key + " names " + path + ", but no content digest was given for it");
         }

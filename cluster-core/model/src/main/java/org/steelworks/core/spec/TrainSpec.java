@@ -200,36 +200,36 @@ public record TrainSpec(
     }
 
     /** Returns a copy whose batch sizes are multiplied by the number of sequences per sample. */
-    public TrainSpec withRows(int rowsPerSample) {
+    public TrainSpec withRowsPerSample(int rowsPerSample) {
         return with(
                 steps, globalBatch * rowsPerSample, microBatch * rowsPerSample, accumulate, schedule, recomputeLayers);
     }
 
     /** Returns a copy with the given step count. If the decay length is unset, it is fixed to that count. */
     public TrainSpec withSteps(long totalSteps) {
-        Schedule decay = schedule.decaySteps() == 0
+        Schedule pinnedSchedule = schedule.decaySteps() == 0
                 ? new Schedule(
                         schedule.name(), schedule.warmupSteps(), schedule.minLr(), schedule.microSteps(), totalSteps)
                 : schedule;
-        return with(totalSteps, globalBatch, microBatch, accumulate, decay, recomputeLayers);
+        return with(totalSteps, globalBatch, microBatch, accumulate, pinnedSchedule, recomputeLayers);
     }
 
-    /** Returns a copy that stops at step {@code last} and keeps the same learning rates. */
-    public TrainSpec truncatedAt(long last) {
+    /** Returns a copy that stops at step {@code lastStep} and keeps the same learning rates. */
+    public TrainSpec truncatedAt(long lastStep) {
         // The first call pins the decay length to the original step count.
-        return withSteps(steps).withSteps(last);
+        return withSteps(steps).withSteps(lastStep);
     }
 
     /**
-     * Returns a copy with the same leaves but a different precision, micro-batch size and recomputation. {@code micro}
+     * Returns a copy with the same leaves but a different precision, micro-batch size and recomputation. {@code newMicroBatch}
      * must divide {@link #leafSequences}.
      */
-    public TrainSpec withPass(Precision newPrecision, int micro, int recomputed) {
+    public TrainSpec withMicroBatching(Precision newPrecision, int newMicroBatch, int newRecomputeLayers) {
         return new TrainSpec(
                 steps,
                 globalBatch,
-                micro,
-                leafSequences() / micro,
+                newMicroBatch,
+                leafSequences() / newMicroBatch,
                 optimizer,
                 schedule,
                 newPrecision,
@@ -239,18 +239,18 @@ public record TrainSpec(
                 nonFinite,
                 validateEvery,
                 validateBatches,
-                recomputed,
+                newRecomputeLayers,
                 device,
                 skipSamples,
                 reduceDtype);
     }
 
-    private TrainSpec with(long total, int batch, int micro, int accumulated, Schedule newSchedule, int recomputed) {
+    private TrainSpec with(long newSteps, int newGlobalBatch, int newMicroBatch, int newAccumulate, Schedule newSchedule, int newRecomputeLayers) {
         return new TrainSpec(
-                total,
-                batch,
-                micro,
-                accumulated,
+                newSteps,
+                newGlobalBatch,
+                newMicroBatch,
+                newAccumulate,
                 optimizer,
                 newSchedule,
                 precision,
@@ -260,7 +260,7 @@ public record TrainSpec(
                 nonFinite,
                 validateEvery,
                 validateBatches,
-                recomputed,
+                newRecomputeLayers,
                 device,
                 skipSamples,
                 reduceDtype);

@@ -35,7 +35,7 @@ public interface BufferSource {
      *
      * @param name identifies the content, using letters, digits and hyphens
      */
-    default CommonBuffer common(String name, long bytes, CommonBuffer.Filler filler) throws IOException {
+    default CommonBuffer sharedReadOnly(String name, long bytes, CommonBuffer.Filler filler) throws IOException {
         return CommonBuffer.allocatePrivate(bytes, filler);
     }
 

@@ -88,7 +88,7 @@ class ModelFamiliesTest {
     @MethodSource("models")
     void shouldKeepItsFamilyInCheckpointsAndExports(String keys) {
         ModelSpec spec = read(keys);
-        ObjectNode exported = ModelFamilies.of(spec).export(spec);
+        ObjectNode exported = ModelFamilies.of(spec).exportConfig(spec);
 
         assertThat(ModelFamilies.read(ModelConfigReader.write(spec))).isEqualTo(spec);
         assertThat(ModelFamilies.read(exported)).isEqualTo(spec);

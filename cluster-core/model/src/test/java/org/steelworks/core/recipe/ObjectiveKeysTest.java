@@ -35,13 +35,13 @@ class ObjectiveKeysTest {
 
     @Test
     void shouldReportWhichObjectivesNeedTheInitialModel() throws Exception {
-        assertThat(dpo().needsStartingWeights()).isFalse();
-        assertThat(dpo("dpo.keep_reference=false").needsStartingWeights()).isTrue();
-        assertThat(RecipeReader.objective(RunKind.GRPO, List.of()).needsStartingWeights())
+        assertThat(dpo().needsReferenceModel()).isFalse();
+        assertThat(dpo("dpo.keep_reference=false").needsReferenceModel()).isTrue();
+        assertThat(RecipeReader.objective(RunKind.GRPO, List.of()).needsReferenceModel())
                 .isTrue();
-        assertThat(RecipeReader.objective(RunKind.GRPO, List.of("grpo.kl=0")).needsStartingWeights())
+        assertThat(RecipeReader.objective(RunKind.GRPO, List.of("grpo.kl=0")).needsReferenceModel())
                 .isFalse();
-        assertThat(RecipeReader.objective(RunKind.SFT, List.of()).needsStartingWeights())
+        assertThat(RecipeReader.objective(RunKind.SFT, List.of()).needsReferenceModel())
                 .isFalse();
     }
 

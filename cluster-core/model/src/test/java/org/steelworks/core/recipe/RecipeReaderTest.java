@@ -291,7 +291,7 @@ class RecipeReaderTest {
         assertThat(read(given).spec().cluster().otherMachines()).isEqualTo(ClusterSpec.OtherMachines.CHAPTER);
         assertThat(read(given).resolvedYaml()).contains("  other_machines: chapter\n");
         assertThat(read(MINIMAL).resolvedYaml()).doesNotContain("other_machines");
-        assertThat(read(MINIMAL).withOrigins()).contains("other_machines: wait  # ");
+        assertThat(read(MINIMAL).fullYamlWithOrigins()).contains("other_machines: wait  # ");
     }
 
     @Test

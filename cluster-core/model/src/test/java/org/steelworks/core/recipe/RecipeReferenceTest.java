@@ -29,7 +29,7 @@ class RecipeReferenceTest {
                 page.row(
                         code(key.path()),
                         kinds(key),
-                        escaped(key.type().allowed()),
+                        escaped(key.type().describeAllowed()),
                         fallback(key),
                         escaped(key.description()));
             }
@@ -49,7 +49,7 @@ class RecipeReferenceTest {
     }
 
     private static String fallback(RecipeKey key) {
-        RecipeKey.Fallback fallback = key.fallback();
+        RecipeKey.Fallback fallback = key.defaultValue();
         if (fallback.required()) {
             return "required";
         }

@@ -18,12 +18,12 @@ class S3KeysTest {
     @Test
     void shouldKeepTheUrlInTheTextAndGiveTheRunItsCopy() {
         Recipe recipe = prepare("in: [s3://corpus/raw text/, local]");
-        S3Cache cache = S3Cache.ofProcess();
+        S3Cache cache = S3Cache.fromEnvironment();
 
         assertThat(recipe.resolvedYaml()).contains("[\"s3://corpus/raw text\", \"/project/local\"]");
         assertThat(recipe.prepare().inputs())
                 .containsExactly(cache.root() + "/objects/corpus/raw text", "/project/local")
-                .map(cache::name)
+                .map(cache::toPortableName)
                 .containsExactly("s3://corpus/raw text", "/project/local");
     }
 

@@ -13,7 +13,7 @@ import org.steelworks.core.protocol.StepNotice;
  */
 final class Complaints {
     /** How long complaints about a step are collected before a member is blamed. */
-    static final long COLLECTION_NS = 300_000_000L;
+    static final long COLLECTION_WINDOW_NS = 300_000_000L;
 
     private final Map<Integer, BlameRule.Complaint> received = new TreeMap<>();
     private List<BlameRule.Complaint> lastRound = List.of();
@@ -34,13 +34,13 @@ final class Complaints {
     }
 
     /** Whether the collection period has expired. */
-    boolean due(long nowNs) {
-        return !received.isEmpty() && nowNs - sinceNs >= COLLECTION_NS;
+    boolean isCollectionOver(long nowNs) {
+        return !received.isEmpty() && nowNs - sinceNs >= COLLECTION_WINDOW_NS;
     }
 
     /** Returns the member that all others report missing. */
-    Optional<Integer> silent(int members) {
-        return BlameRule.missedByAll(members, received.values());
+    Optional<Integer> missedByAll(int memberCount) {
+        return BlameRule.missedByAll(memberCount, received.values());
     }
 
     /** Ends the round when its complaints cause the generation to be abandoned. */
@@ -50,8 +50,8 @@ final class Complaints {
     }
 
     /** Decides which member to expel, based on the last round. */
-    BlameRule verdict(int members) {
-        return BlameRule.decide(members, lastRound, rounds);
+    BlameRule verdict(int memberCount) {
+        return BlameRule.decide(memberCount, lastRound, rounds);
     }
 
     /** Discards the current complaints when the generation changes. */
@@ -60,17 +60,17 @@ final class Complaints {
     }
 
     /** Resolves complaints about the decided step or an earlier one. */
-    void decided(long decided) {
-        if (decided > step) {
+    void decided(long decidedStep) {
+        if (decidedStep > step) {
             rounds = 0;
         }
-        if (decided >= step) {
+        if (decidedStep >= step) {
             received.clear();
         }
     }
 
     /** Extends the collection period by the length of a pause of this process. */
-    void paused(long ns) {
+    void onPause(long ns) {
         sinceNs += ns;
     }
 

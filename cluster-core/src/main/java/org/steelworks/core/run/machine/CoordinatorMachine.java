@@ -43,9 +43,9 @@ public final class CoordinatorMachine {
      * The minimum time that a worker has to answer Stop. A worker that still sends heartbeats gets the full silence
      * timeout.
      */
-    public static final long STOP_ANSWER_NS = 1_000_000_000L;
+    public static final long STOP_REPLY_TIMEOUT_NS = 1_000_000_000L;
 
-    private static final long RESEND_NS = 200_000_000L;
+    private static final long RESEND_INTERVAL_NS = 200_000_000L;
 
     /** The run fails after this many worker crashes with no step in between. */
     private static final int MAX_CONSECUTIVE_CRASHES = 3;
@@ -53,53 +53,53 @@ public final class CoordinatorMachine {
      * A gap this long between ticks means that this process was paused, so it does not count towards any worker's
      * timeout.
      */
-    private static final long PAUSE_NS = 500_000_000L;
+    private static final long PAUSE_THRESHOLD_NS = 500_000_000L;
 
     private final RunPlanSettings settings;
     private final CoordinatorPort port;
     private final Generations generations = new Generations();
-    private final PendingData data = new PendingData();
-    private final StopRound round = new StopRound();
-    private final LastStep last = new LastStep();
+    private final PendingData pendingData = new PendingData();
+    private final StopRound stopRound = new StopRound();
+    private final LastStep lastStepReports = new LastStep();
     private final RunHistory history;
     private final RunSaves saves;
     private final Notices notices;
-    private final StopIntent intent;
+    private final StopIntent stopIntent;
     private final Membership workers;
     private final StepRecorder recorder;
     private final GenerationPlanner planner;
-    private final ProgressWatch watch;
+    private final ProgressWatch progressWatch;
     private final Takeover takeover;
 
     private Phase phase = Phase.WAITING;
     /** A worker that is to join after the step in progress, or null. */
-    private Member joiner;
+    private Member joiningMember;
     /** Whether the current generation change was caused by a step or member timing out. */
-    private boolean someoneLate;
+    private boolean changeCausedByTimeout;
 
     private long phaseStartNs;
     private long lastSendNs;
     private long lastTickNs = -1;
 
     /**
-     * @param recorded the last step in the ledger. Replayed steps are compared with the ledger, not rewritten
-     * @param published the step of the newest published checkpoint, or 0 if there is none
+     * @param lastRecordedStep the last step in the ledger. Replayed steps are compared with the ledger, not rewritten
+     * @param lastCheckpointStep the step of the newest published checkpoint, or 0 if there is none
      */
-    public CoordinatorMachine(RunPlanSettings settings, CoordinatorPort port, long recorded, long published) {
+    public CoordinatorMachine(RunPlanSettings settings, CoordinatorPort port, long lastRecordedStep, long lastCheckpointStep) {
         this.settings = settings;
         this.port = port;
         Liveness liveness = new Liveness(settings.stateBytes());
-        this.history = new RunHistory(recorded, published);
+        this.history = new RunHistory(lastRecordedStep, lastCheckpointStep);
         this.saves = new RunSaves(settings, port, history);
         this.notices = new Notices(port, generations, history);
-        this.intent = new StopIntent(saves);
-        this.workers = new Membership(settings, port, generations, history, round, liveness, notices);
-        this.recorder = new StepRecorder(settings, port, history, saves, last);
+        this.stopIntent = new StopIntent(saves);
+        this.workers = new Membership(settings, port, generations, history, stopRound, liveness, notices);
+        this.recorder = new StepRecorder(settings, port, history, saves, lastStepReports);
         this.planner =
-                new GenerationPlanner(settings, port, generations, history, saves, recorder, workers, data, intent);
-        this.watch = new ProgressWatch(port, generations, workers, liveness, saves, last, notices);
+                new GenerationPlanner(settings, port, generations, history, saves, recorder, workers, pendingData, stopIntent);
+        this.progressWatch = new ProgressWatch(port, generations, workers, liveness, saves, lastStepReports, notices);
         this.takeover =
-                new Takeover(settings, generations, history, saves, data, intent, workers, recorder, planner, watch);
+                new Takeover(settings, generations, history, saves, pendingData, stopIntent, workers, recorder, planner, progressWatch);
     }
 
     public Phase phase() {
@@ -112,13 +112,13 @@ public final class CoordinatorMachine {
     }
 
     /** Number of the newest generation formed or being formed. */
-    public long number() {
+    public long generationNumber() {
         return generations.number();
     }
 
     /** Returns the last step passed to the ledger and metrics since any rollback, or -1 before the first generation. */
-    public long accepted() {
-        return history.accepted();
+    public long lastAcceptedStep() {
+        return history.lastAcceptedStep();
     }
 
     /** Whether a worker has registered and has not been lost since. */
@@ -153,7 +153,7 @@ public final class CoordinatorMachine {
      * training.
      */
     public void onDataChanged(long nowNs) {
-        data.changed();
+        pendingData.markPending();
         if (phase == Phase.RUNNING) {
             changeGeneration(ReasonCode.DATA_CHANGED.of(), nowNs);
         }
@@ -164,7 +164,7 @@ public final class CoordinatorMachine {
         if (phase == Phase.RUNNING || phase == Phase.FORMING) {
             changeGeneration(reason, nowNs);
         } else if (phase == Phase.WAITING) {
-            data.feedMoved(true);
+            pendingData.feedMoved(true);
         }
     }
 
@@ -174,7 +174,7 @@ public final class CoordinatorMachine {
      * ({@link Doubt}).
      */
     public void onChapter(long step) {
-        if (workers.doubt() != null) {
+        if (workers.pendingRollback() != null) {
             workers.discardState();
         }
         if (phase != Phase.WAITING || !workers.isEmpty()) {
@@ -182,7 +182,7 @@ public final class CoordinatorMachine {
                     "a chapter cannot begin while the run is " + phase + " with " + workers.all());
         }
         takeover.beginChapter(step);
-        if (intent.isEnding()) {
+        if (stopIntent.isEnding()) {
             end(step, false);
         }
     }
@@ -195,7 +195,7 @@ public final class CoordinatorMachine {
             port.release(member, "the run has ended");
             return;
         }
-        workers.predecessors(member).forEach(older -> onExited(older, ReasonCode.WORKER_RESTARTED.of(), nowNs));
+        workers.earlierIncarnations(member).forEach(older -> onExited(older, ReasonCode.WORKER_RESTARTED.of(), nowNs));
         if (!workers.register(member)) {
             return;
         }
@@ -204,26 +204,26 @@ public final class CoordinatorMachine {
             if (workers.count() == 1) {
                 phaseStartNs = nowNs;
             }
-            leaveWaiting(nowNs);
+            tryLeaveWaiting(nowNs);
         } else if (phase == Phase.STOPPING) {
             workers.askToStop(member);
         } else if (phase == Phase.RUNNING && workers.canGrow()) {
-            joiner = member;
+            joiningMember = member;
         }
     }
 
-    private void leaveWaiting(long nowNs) {
-        if (workers.doubt() != null || workers.awaitsHolders()) {
+    private void tryLeaveWaiting(long nowNs) {
+        if (workers.pendingRollback() != null || workers.awaitsHolders()) {
             return;
         }
-        if (workers.areAllResident()) {
-            workers.clearResidents();
-            watch.start(nowNs);
-            watch.onAllReady();
+        if (workers.areAllReattached()) {
+            workers.clearReattached();
+            progressWatch.start(nowNs);
+            progressWatch.onAllReady();
             enter(Phase.RUNNING, nowNs);
             takeover.outdatedReason().ifPresent(reason -> changeGeneration(reason, nowNs));
-        } else if (workers.areEnough() && takeover.hasWaitedEnough(nowNs - phaseStartNs)) {
-            workers.clearResidents();
+        } else if (workers.hasEnoughWorkers() && takeover.isGracePeriodOver(nowNs - phaseStartNs)) {
+            workers.clearReattached();
             changeGeneration(planner.reason(), nowNs);
         }
     }
@@ -256,16 +256,16 @@ public final class CoordinatorMachine {
      */
     public void onCrashed(Member member, Reason reason, long nowNs) {
         boolean countsAsCrash = workers.contains(member) && phase != Phase.WAITING && phase != Phase.ENDED;
-        int crashes = countsAsCrash ? watch.crashed() : 0;
+        int crashes = countsAsCrash ? progressWatch.recordCrash() : 0;
         onExited(member, reason, nowNs);
         if (crashes >= MAX_CONSECUTIVE_CRASHES) {
             onFailure(
-                    ReasonCode.WORKERS_CRASH.of(crashes, Math.max(0, accepted()) + 1, member.worker(), reason), nowNs);
+                    ReasonCode.WORKERS_CRASH.of(crashes, Math.max(0, lastAcceptedStep()) + 1, member.worker(), reason), nowNs);
         }
     }
 
     private void onWorkerLost(Member member, Reason reason, long nowNs) {
-        if (!workers.lose(member, reason)) {
+        if (!workers.removeLost(member, reason)) {
             return;
         }
         boolean affected =
@@ -278,7 +278,7 @@ public final class CoordinatorMachine {
         if (phase == Phase.STOPPING) {
             tryFinishStopping(nowNs);
         } else if (affected) {
-            watch.faultAt(nowNs);
+            progressWatch.recordFault(nowNs);
             changeGeneration(ReasonCode.WORKER_LOST.of(member.worker(), reason), nowNs);
         }
     }
@@ -289,15 +289,15 @@ public final class CoordinatorMachine {
      */
     public void onLeaving(Member member, Reason reason, long nowNs) {
         workers.drain(member, reason);
-        if (intent.isEnding()) {
+        if (stopIntent.isEnding()) {
             return;
         }
         boolean isMember = plan() != null && (generations.includes(member) || generations.pendingIncludes(member));
-        if (!isMember || phase == Phase.WAITING || phase == Phase.FINDING_BASE || workers.othersHoldAll()) {
+        if (!isMember || phase == Phase.WAITING || phase == Phase.FINDING_BASE || workers.remainingWorkersHoldAllBuckets()) {
             workers.releaseDrained(member);
             onExited(member, reason, nowNs);
         } else {
-            endWith(ReasonCode.DRAIN_SAVE.of(), nowNs);
+            saveAndEnd(ReasonCode.DRAIN_SAVE.of(), nowNs);
         }
     }
 
@@ -305,12 +305,12 @@ public final class CoordinatorMachine {
 
     /** Handles the user's stop request: saves the last decided step and ends the run. */
     public void onStopRequested(long nowNs) {
-        endWith(ReasonCode.STOP_REQUESTED.of(), nowNs);
+        saveAndEnd(ReasonCode.STOP_REQUESTED.of(), nowNs);
     }
 
     /** Handles a shutdown of the run's node: saves the last decided step, so that nothing is recomputed on resume. */
     public void onSuspended(long nowNs) {
-        endWith(ReasonCode.SUSPENDED.of(), nowNs);
+        saveAndEnd(ReasonCode.SUSPENDED.of(), nowNs);
     }
 
     /**
@@ -318,23 +318,23 @@ public final class CoordinatorMachine {
      * the run.
      */
     public void onFailure(Reason reason, long nowNs) {
-        if (phase == Phase.ENDED || intent.isFailing()) {
+        if (phase == Phase.ENDED || stopIntent.isFailing()) {
             return;
         }
-        intent.fail(reason, nowNs);
-        endWith(ReasonCode.RUN_FAILS.of(reason), nowNs);
+        stopIntent.fail(reason, nowNs);
+        saveAndEnd(ReasonCode.RUN_FAILS.of(reason), nowNs);
     }
 
-    private void endWith(Reason reason, long nowNs) {
+    private void saveAndEnd(Reason reason, long nowNs) {
         if (phase == Phase.ENDED) {
             return;
         }
-        intent.end(reason);
+        stopIntent.requestEnd(reason);
         switch (phase) {
             // No worker has state newer than the newest checkpoint.
             case WAITING, FINDING_BASE -> {
-                if (workers.doubt() == null) {
-                    end(history.published(), false);
+                if (workers.pendingRollback() == null) {
+                    end(history.lastCheckpointStep(), false);
                 }
             }
             case FORMING, JOURNALING, RUNNING -> changeGeneration(reason, nowNs);
@@ -348,36 +348,36 @@ public final class CoordinatorMachine {
      * Returns a user-facing reason why saves are failing or which workers the run is waiting for. Empty if neither
      * applies.
      */
-    public Reason trouble() {
-        return workers.awaitsHolders() ? workers.holderWaitReason() : intent.saveTrouble();
+    public Reason blockedReason() {
+        return workers.awaitsHolders() ? workers.holderWaitReason() : stopIntent.saveFailureReason();
     }
 
     // ---- changing the generation
 
     private void changeGeneration(Reason reason, long nowNs) {
         planner.setReason(reason);
-        someoneLate = false;
-        joiner = null;
+        changeCausedByTimeout = false;
+        joiningMember = null;
         workers.awaitHolders(false);
-        round.begin();
-        watch.onGenerationEnds();
+        stopRound.begin();
+        progressWatch.onGenerationEnds();
         generations.dropPending();
         if (workers.isEmpty()) {
-            notices.at(Type.WAITING, accepted(), ReasonCode.NO_WORKER_LEFT.of(reason));
+            notices.emit(Type.WAITING, lastAcceptedStep(), ReasonCode.NO_WORKER_LEFT.of(reason));
             enter(Phase.WAITING, nowNs);
-            if (intent.isEnding()) {
-                end(history.published(), false);
+            if (stopIntent.isEnding()) {
+                end(history.lastCheckpointStep(), false);
             }
             return;
         }
         enter(Phase.STOPPING, nowNs);
-        notices.at(Type.STOPPING, accepted(), reason);
+        notices.emit(Type.STOPPING, lastAcceptedStep(), reason);
         workers.all().forEach(workers::askToStop);
     }
 
-    private void changeForLateness(Reason reason, long nowNs) {
+    private void changeGenerationAfterTimeout(Reason reason, long nowNs) {
         changeGeneration(reason, nowNs);
-        someoneLate = true;
+        changeCausedByTimeout = true;
     }
 
     /**
@@ -385,14 +385,14 @@ public final class CoordinatorMachine {
      * slow to open.
      */
     public boolean isStoppingWithoutTimeout() {
-        return phase == Phase.STOPPING && !someoneLate;
+        return phase == Phase.STOPPING && !changeCausedByTimeout;
     }
 
     /** Handles a worker's reply to Stop. */
     public void onStopReport(Member member, long stoppedGeneration, StopReport report, long nowNs) {
-        watch.markAlive(member);
-        if (phase == Phase.STOPPING && stoppedGeneration == number() && round.isAsked(member)) {
-            workers.onStopped(member, report, data.position());
+        progressWatch.markAlive(member);
+        if (phase == Phase.STOPPING && stoppedGeneration == generationNumber() && stopRound.isAsked(member)) {
+            workers.onStopped(member, report, pendingData.position());
             tryFinishStopping(nowNs);
         }
     }
@@ -400,19 +400,19 @@ public final class CoordinatorMachine {
     private void tryFinishStopping(long nowNs) {
         if (workers.isEmpty()) {
             changeGeneration(planner.reason(), nowNs);
-        } else if (round.isComplete()) {
+        } else if (stopRound.isComplete()) {
             chooseStart(nowNs);
         }
     }
 
     /** Chooses the state from which the next generation starts, once all workers have stopped. */
     private void chooseStart(long nowNs) {
-        planner.addReasonDetail(watch.blame(round));
-        if (round.isEmpty()) {
+        planner.addReasonDetail(progressWatch.blame(stopRound));
+        if (stopRound.isEmpty()) {
             changeGeneration(planner.reason(), nowNs);
             return;
         }
-        GenerationPlanner.Start start = planner.choose(round);
+        GenerationPlanner.Start start = planner.choose(stopRound);
         if (start instanceof GenerationPlanner.FromMembers from) {
             enter(Phase.JOURNALING, nowNs);
             planner.form(from);
@@ -422,10 +422,10 @@ public final class CoordinatorMachine {
             port.findBase();
         } else if (start instanceof GenerationPlanner.AwaitHolders) {
             workers.awaitHolders(true);
-            notices.at(Type.WAITING, accepted(), workers.holderWaitReason());
+            notices.emit(Type.WAITING, lastAcceptedStep(), workers.holderWaitReason());
             enter(Phase.WAITING, nowNs);
         } else {
-            end(history.published(), false);
+            end(history.lastCheckpointStep(), false);
         }
     }
 
@@ -444,11 +444,11 @@ public final class CoordinatorMachine {
             return;
         }
         Reason reason = generations.commit();
-        last.begin();
+        lastStepReports.reset();
         enter(Phase.FORMING, nowNs);
-        saves.enter(plan());
-        notices.at(Type.GENERATION, plan().base().step(), reason);
-        watch.onGeneration(reason, nowNs);
+        saves.onGeneration(plan());
+        notices.emit(Type.GENERATION, plan().base().step(), reason);
+        progressWatch.onGeneration(reason, nowNs);
         generations.sendPlan(port);
     }
 
@@ -459,7 +459,7 @@ public final class CoordinatorMachine {
         boolean current = generations.isNewest(notice.generation())
                 && generations.includes(member)
                 && (phase == Phase.FORMING || phase == Phase.RUNNING || phase == Phase.ENDING);
-        watch.onNotice(member, notice, current, nowNs);
+        progressWatch.onNotice(member, notice, current, nowNs);
         if (!current) {
             return;
         }
@@ -470,13 +470,13 @@ public final class CoordinatorMachine {
         } else if (notice instanceof StepNotice.Finished end) {
             onFinished(member, end, nowNs);
         } else if (notice instanceof StepNotice.Overdue overdue && phase == Phase.RUNNING) {
-            watch.onOverdue(member, overdue, nowNs).ifPresent(reason -> changeForLateness(reason, nowNs));
+            progressWatch.onOverdue(member, overdue, nowNs).ifPresent(reason -> changeGenerationAfterTimeout(reason, nowNs));
         } else if (notice instanceof StepNotice.NonFinite nonFinite) {
             onNonFinite(nonFinite, nowNs);
         } else if (notice instanceof StepNotice.Differs differs) {
-            onDiffers(member, differs, nowNs);
+            onReplicaMismatch(member, differs, nowNs);
         } else if (notice instanceof StepNotice.Settled) {
-            onSettled(member, nowNs);
+            onStateReceived(member, nowNs);
         } else if (notice instanceof StepNotice.Failed failed) {
             onFailure(Reason.plain(failed.reason()), nowNs);
         }
@@ -485,14 +485,14 @@ public final class CoordinatorMachine {
     private void onReady(Member member, long nowNs) {
         generations.onReady(member);
         if (phase == Phase.FORMING && generations.notReady().isEmpty()) {
-            watch.onAllReady();
+            progressWatch.onAllReady();
             enter(Phase.RUNNING, nowNs);
-            notices.at(Type.READY, plan().base().step(), ReasonCode.ALL_READY.of());
-            if (last.isFinishedBy(generations.size()) || intent.isEnding()) {
+            notices.emit(Type.READY, plan().base().step(), ReasonCode.ALL_READY.of());
+            if (lastStepReports.isFinishedBy(generations.size()) || stopIntent.isEnding()) {
                 tryEnd(nowNs);
             } else if (workers.canGrow()) {
                 changeGeneration(ReasonCode.LATE_WORKER_JOINS.of(), nowNs);
-            } else if (data.hasPending()) {
+            } else if (pendingData.hasPending()) {
                 changeGeneration(ReasonCode.DATA_CHANGED.of(), nowNs);
             }
         }
@@ -502,23 +502,23 @@ public final class CoordinatorMachine {
      * Forms a new generation once all members have their state, which relieves temporary holders and rebalances the
      * reduction.
      */
-    private void onSettled(Member member, long nowNs) {
-        if (workers.settled(member) && phase == Phase.RUNNING && !last.hasBegun()) {
+    private void onStateReceived(Member member, long nowNs) {
+        if (workers.markStateReceived(member) && phase == Phase.RUNNING && !lastStepReports.hasAnyReport()) {
             changeGeneration(ReasonCode.STATE_COPIED.of(), nowNs);
         }
     }
 
     private void onStable(StepNotice.Stable stable, long nowNs) {
-        watch.onStable(stable.decided(), nowNs);
+        progressWatch.onStable(stable.decided(), nowNs);
         recorder.record(history.accept(stable.steps()));
-        if (!stable.steps().isEmpty() && stable.steps().get(0).step() > accepted() + 1 && phase == Phase.RUNNING) {
+        if (!stable.steps().isEmpty() && stable.steps().get(0).step() > lastAcceptedStep() + 1 && phase == Phase.RUNNING) {
             changeGeneration(history.lostRecordsReason(stable.steps().get(0).step() - 1), nowNs);
             return;
         }
-        if (stable.decided() > watch.decided()) {
-            watch.stepsDecided(stable.decided(), nowNs);
-            if (joiner != null && phase == Phase.RUNNING && workers.canGrow()) {
-                changeGeneration(ReasonCode.WORKER_JOINS.of(joiner.worker()), nowNs);
+        if (stable.decided() > progressWatch.lastDecidedStep()) {
+            progressWatch.stepsDecided(stable.decided(), nowNs);
+            if (joiningMember != null && phase == Phase.RUNNING && workers.canGrow()) {
+                changeGeneration(ReasonCode.WORKER_JOINS.of(joiningMember.worker()), nowNs);
             }
         }
     }
@@ -533,11 +533,11 @@ public final class CoordinatorMachine {
         if (end.step() != plan().lastStep()) {
             return;
         }
-        last.finished(member, end);
-        if (!last.isFinishedBy(generations.size())) {
+        lastStepReports.addReport(member, end);
+        if (!lastStepReports.isFinishedBy(generations.size())) {
             return;
         }
-        watch.recovered(end.step(), nowNs);
+        progressWatch.recovered(end.step(), nowNs);
         if (!recorder.recordLast(plan())) {
             changeGeneration(history.lostRecordsReason(end.step()), nowNs);
             return;
@@ -554,7 +554,7 @@ public final class CoordinatorMachine {
         }
         long step = plan().lastStep();
         boolean completed = step >= settings.lastStep() && !recorder.lacksValidation(step);
-        if (completed || intent.isEnding()) {
+        if (completed || stopIntent.isEnding()) {
             enter(Phase.ENDED, nowNs);
             end(step, completed);
         } else {
@@ -563,34 +563,34 @@ public final class CoordinatorMachine {
     }
 
     private void end(long step, boolean completed) {
-        if (!completed && intent.isFailing()) {
-            fail(intent.failure());
-        } else if (!completed && intent.reason().is(ReasonCode.DRAIN_SAVE)) {
+        if (!completed && stopIntent.isFailing()) {
+            fail(stopIntent.failure());
+        } else if (!completed && stopIntent.reason().is(ReasonCode.DRAIN_SAVE)) {
             // This checkpoint was only for draining workers. Release them and resume training.
-            intent.resume();
+            stopIntent.resume();
             workers.releaseAllDrained();
             changeGeneration(ReasonCode.TRAINING_RESUMES.of(step), Math.max(lastTickNs, phaseStartNs));
         } else {
-            close(Type.ENDED, step, completed ? ReasonCode.COMPLETED.of() : intent.reason());
+            close(Type.ENDED, step, completed ? ReasonCode.COMPLETED.of() : stopIntent.reason());
             port.ended(step, completed);
         }
     }
 
     /** Fails the run without another checkpoint, because its state is absent, suspect or already saved. */
     private void fail(Reason reason) {
-        close(Type.FAILED, accepted(), reason);
+        close(Type.FAILED, lastAcceptedStep(), reason);
         port.failed(reason);
     }
 
     private void close(Type type, long step, Reason reason) {
         enter(Phase.ENDED, phaseStartNs);
-        notices.at(type, step, reason);
+        notices.emit(type, step, reason);
         workers.releaseAll(reason);
     }
 
     private void onNonFinite(StepNotice.NonFinite notice, long nowNs) {
         Reason description = ReasonCode.NON_FINITE.of(notice.step(), notice.what());
-        notices.at(Type.NON_FINITE, notice.step(), description);
+        notices.emit(Type.NON_FINITE, notice.step(), description);
         switch (planner.nonFinite().recordAttempt(notice)) {
             case ALIKE -> {
                 if (settings.skipNonFinite()) {
@@ -604,7 +604,7 @@ public final class CoordinatorMachine {
                 fail(ReasonCode.NON_FINITE_VARIES.of(
                         description, planner.nonFinite().attempts()));
             case OPEN -> {
-                planner.rotate();
+                planner.rotateLeafRanges();
                 changeGeneration(ReasonCode.NON_FINITE_RETRIED.of(description), nowNs);
             }
         }
@@ -613,18 +613,18 @@ public final class CoordinatorMachine {
     /**
      * Handles diverged replicas. It is unknown which is wrong, so the run rolls back to a step at which all matched.
      */
-    private void onDiffers(Member member, StepNotice.Differs notice, long nowNs) {
+    private void onReplicaMismatch(Member member, StepNotice.Differs notice, long nowNs) {
         if (generations.size() <= notice.primary()) {
             return;
         }
-        planner.setReason(workers.distrust(member, notice));
+        planner.setReason(workers.onReplicaMismatch(member, notice));
         generations.dropPending();
         enter(Phase.WAITING, nowNs);
     }
 
     /** Returns the pending rollback of suspect state, or null if there is none. Beginning a chapter clears it. */
-    public Doubt doubt() {
-        return workers.doubt();
+    public Doubt pendingRollback() {
+        return workers.pendingRollback();
     }
 
     /** Called when the checkpoint of {@code step} is on disk and valid. */
@@ -639,18 +639,18 @@ public final class CoordinatorMachine {
     public void onTick(long nowNs) {
         long elapsedNs = lastTickNs < 0 ? 0 : nowNs - lastTickNs;
         lastTickNs = nowNs;
-        if (elapsedNs >= PAUSE_NS) {
+        if (elapsedNs >= PAUSE_THRESHOLD_NS) {
             phaseStartNs += elapsedNs;
-            watch.paused(elapsedNs);
+            progressWatch.paused(elapsedNs);
         } else {
-            watch.elapsed(elapsedNs);
+            progressWatch.elapsed(elapsedNs);
             workers.elapsed(elapsedNs);
         }
-        if (intent.isFailing() && phase != Phase.ENDED && intent.givesUpSaving(workers.isAnyWorking(), nowNs)) {
-            fail(intent.failure().and(saves.failureReason()));
+        if (stopIntent.isFailing() && phase != Phase.ENDED && stopIntent.shouldAbandonFinalSave(workers.isAnyWorking(), nowNs)) {
+            fail(stopIntent.failure().and(saves.failureReason()));
         }
         switch (phase) {
-            case WAITING -> leaveWaiting(nowNs);
+            case WAITING -> tryLeaveWaiting(nowNs);
             case STOPPING -> tickStopping(nowNs);
             case FORMING -> tickForming(nowNs);
             case RUNNING, ENDING -> tickRunning(nowNs);
@@ -659,11 +659,11 @@ public final class CoordinatorMachine {
     }
 
     private void tickStopping(long nowNs) {
-        if (claimResend(nowNs)) {
-            round.silent().forEach(member -> port.stop(member, number()));
+        if (tryStartResend(nowNs)) {
+            stopRound.pendingMembers().forEach(member -> port.stop(member, generationNumber()));
         }
-        if (nowNs - phaseStartNs >= STOP_ANSWER_NS && workers.expelSilent(nowNs - phaseStartNs)) {
-            watch.dropBlame();
+        if (nowNs - phaseStartNs >= STOP_REPLY_TIMEOUT_NS && workers.expelSilent(nowNs - phaseStartNs)) {
+            progressWatch.dropBlame();
             tryFinishStopping(nowNs);
         }
     }
@@ -672,26 +672,26 @@ public final class CoordinatorMachine {
         if (replaceDeadOrHung(nowNs)) {
             return;
         }
-        Optional<Reason> late = watch.checkForming();
-        if (late.isPresent()) {
-            changeForLateness(late.get(), nowNs);
+        Optional<Reason> timeoutReason = progressWatch.checkForming();
+        if (timeoutReason.isPresent()) {
+            changeGenerationAfterTimeout(timeoutReason.get(), nowNs);
             return;
         }
-        watch.reportLongWork(nowNs);
-        if (claimResend(nowNs)) {
+        progressWatch.reportLongWork(nowNs);
+        if (tryStartResend(nowNs)) {
             generations.sendPlan(port);
         }
     }
 
     private boolean replaceDeadOrHung(long nowNs) {
-        Optional<Reason> lost = watch.expelDeadOrHung(nowNs);
+        Optional<Reason> lost = progressWatch.expelDeadOrHung(nowNs);
         lost.ifPresent(reason -> changeGeneration(reason, nowNs));
         return lost.isPresent();
     }
 
     private void tickRunning(long nowNs) {
-        boolean finished = last.isFinishedBy(generations.size());
-        if (saves.isRetryDue(nowNs) && (!last.hasBegun() || (finished && history.published() < plan().lastStep()))) {
+        boolean finished = lastStepReports.isFinishedBy(generations.size());
+        if (saves.isRetryDue(nowNs) && (!lastStepReports.hasAnyReport() || (finished && history.lastCheckpointStep() < plan().lastStep()))) {
             changeGeneration(ReasonCode.SAVE_RETRIED.of(), nowNs);
             return;
         }
@@ -699,24 +699,24 @@ public final class CoordinatorMachine {
         if (!(finished && saves.isPublishing()) && replaceDeadOrHung(nowNs)) {
             return;
         }
-        Optional<Reason> late = watch.checkStep(finished, nowNs);
-        if (late.isPresent()) {
-            changeForLateness(late.get(), nowNs);
+        Optional<Reason> timeoutReason = progressWatch.checkStep(finished, nowNs);
+        if (timeoutReason.isPresent()) {
+            changeGenerationAfterTimeout(timeoutReason.get(), nowNs);
         } else {
-            watch.reportLongWork(nowNs);
+            progressWatch.reportLongWork(nowNs);
             requestTimedSave(nowNs);
         }
     }
 
     private void requestTimedSave(long nowNs) {
-        long step = saves.timedStep(watch.decided(), nowNs);
-        if (step >= 0 && claimResend(nowNs)) {
-            generations.members().forEach(member -> port.save(member, number(), step));
+        long step = saves.nextTimedSaveStep(progressWatch.lastDecidedStep(), nowNs);
+        if (step >= 0 && tryStartResend(nowNs)) {
+            generations.members().forEach(member -> port.save(member, generationNumber(), step));
         }
     }
 
-    private boolean claimResend(long nowNs) {
-        boolean due = nowNs - lastSendNs >= RESEND_NS;
+    private boolean tryStartResend(long nowNs) {
+        boolean due = nowNs - lastSendNs >= RESEND_INTERVAL_NS;
         if (due) {
             lastSendNs = nowNs;
         }

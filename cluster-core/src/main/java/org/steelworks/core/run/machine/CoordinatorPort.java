@@ -13,11 +13,11 @@ import org.steelworks.core.reason.Reason;
  * machine.
  */
 public interface CoordinatorPort {
-    /** Asks a worker to stop generations up to {@code number}. The worker replies with a stop report. */
-    void stop(Member member, long number);
+    /** Asks a worker to stop generations up to {@code generation}. The worker replies with a stop report. */
+    void stop(Member member, long generation);
 
     /** Sends a generation's plan to one of its members, which replies with Ready. */
-    void plan(Member member, GenerationPlan plan);
+    void sendPlan(Member member, GenerationPlan sendPlan);
 
     /** Notifies a member that the ledger and metrics have all steps up to {@code step}. */
     void acknowledge(Member member, long step);
@@ -41,12 +41,12 @@ public interface CoordinatorPort {
     void expelIfSilent(Member member, Reason reason);
 
     /** Makes a plan durable before any member receives it. Completes with {@link CoordinatorMachine#onJournaled}. */
-    void journal(GenerationPlan plan);
+    void journal(GenerationPlan sendPlan);
 
     /**
      * Persists the point at which pending data changes take effect. It must be durable before the next journalled plan.
      */
-    void placeData(DataPlace place);
+    void persistDataChangePoint(DataPlace changePoint);
 
     /**
      * Finds the newest valid checkpoint, or falls back to the initial weights. Completes with
@@ -69,13 +69,13 @@ public interface CoordinatorPort {
      *
      * @param timed whether this is a timed checkpoint, which must not evict scheduled ones
      */
-    void part(WorkerProtocol.PartReport part, boolean timed);
+    void part(WorkerProtocol.PartReport report, boolean timed);
 
     /** Abandons the checkpoint of a step and removes its parts. There is no reply. */
     void abandonSave(long step);
 
     /** Publishes an event to the run's event file and to subscribers. */
-    void event(RunNotice notice);
+    void publishEvent(RunNotice notice);
 
     /**
      * Reports that the run ended at {@code step}. {@code completed} is false if it was stopped before its last step.

@@ -45,8 +45,8 @@ final class GenerationPlanner {
     private final RunSaves saves;
     private final StepRecorder recorder;
     private final Membership workers;
-    private final PendingData data;
-    private final StopIntent intent;
+    private final PendingData pendingData;
+    private final StopIntent stopIntent;
     private final NonFiniteTries nonFinite = new NonFiniteTries();
     /**
      * The target placement of buckets. Not journalled, because a restarted coordinator computes its own balanced
@@ -57,7 +57,7 @@ final class GenerationPlanner {
     /** Why the next generation is formed. */
     private Reason reason = ReasonCode.RUN_STARTS.of();
 
-    private List<Member> chosen = List.of();
+    private List<Member> selectedMembers = List.of();
     /**
      * The offset by which leaf ranges are rotated among members, so that a non-finite step is recomputed on different
      * workers.
@@ -74,8 +74,8 @@ final class GenerationPlanner {
             RunSaves saves,
             StepRecorder recorder,
             Membership workers,
-            PendingData data,
-            StopIntent intent) {
+            PendingData pendingData,
+            StopIntent stopIntent) {
         this.settings = settings;
         this.port = port;
         this.generations = generations;
@@ -83,8 +83,8 @@ final class GenerationPlanner {
         this.saves = saves;
         this.recorder = recorder;
         this.workers = workers;
-        this.data = data;
-        this.intent = intent;
+        this.pendingData = pendingData;
+        this.stopIntent = stopIntent;
     }
 
     Reason reason() {
@@ -96,11 +96,11 @@ final class GenerationPlanner {
     }
 
     void addReasonDetail(Reason detail) {
-        reason = reason.with(detail);
+        reason = reason.withDetail(detail);
     }
 
     boolean hasChosen(Member member) {
-        return chosen.contains(member);
+        return selectedMembers.contains(member);
     }
 
     /**
@@ -108,10 +108,10 @@ final class GenerationPlanner {
      * reports.
      */
     Start choose(StopRound round) {
-        chosen = round.selectMembers(
+        selectedMembers = round.selectMembers(
                 workers.maxMembers(),
                 generations.plan() == null ? null : generations.plan().generation());
-        List<StopReport> reports = round.answers(chosen);
+        List<StopReport> reports = round.reports(selectedMembers);
         Decision knownDecision =
                 generations.plan() == null ? null : generations.plan().decision();
         RecoveryPlan recovery = RecoveryPlan.of(
@@ -119,47 +119,47 @@ final class GenerationPlanner {
                 knownDecision,
                 generations.plan() == null ? 0 : generations.plan().decidedIn(),
                 settings.bucketElements().length);
-        if (intent.isEnding() && recovery.step() <= history.published()) {
+        if (stopIntent.isEnding() && recovery.step() <= history.lastCheckpointStep()) {
             return new AlreadySaved();
         }
-        if (!intent.isEnding()
+        if (!stopIntent.isEnding()
                 && !workers.missing().isEmpty()
-                && Math.max(recovery.step(), history.published()) < history.accepted()) {
+                && Math.max(recovery.step(), history.lastCheckpointStep()) < history.lastAcceptedStep()) {
             return new AwaitHolders();
         }
         // workers that return after a long absence may have state that is older than the newest checkpoint
         boolean outdated = recovery.step() >= 0
-                && recovery.step() < history.accepted()
+                && recovery.step() < history.lastAcceptedStep()
                 && reports.stream()
                         .noneMatch(report ->
                                 report.decided() == recovery.step() && report.enteredIn() >= generations.journalled());
         if (recovery.step() < 0 || outdated) {
-            return new FromCheckpoint(outdated ? ReasonCode.STEP_LOST.of(history.accepted()) : recovery.reason());
+            return new FromCheckpoint(outdated ? ReasonCode.STEP_LOST.of(history.lastAcceptedStep()) : recovery.reason());
         }
         recorder.record(history.accept(reports, recovery.step()));
-        boolean unknown = recovery.decision() == null && !history.contains(recovery.step());
-        if (unknown || history.accepted() < recovery.step() - 1) {
-            return new FromCheckpoint(history.lostRecordsReason(unknown ? recovery.step() : recovery.step() - 1));
+        boolean decisionUnknown = recovery.decision() == null && !history.contains(recovery.step());
+        if (decisionUnknown || history.lastAcceptedStep() < recovery.step() - 1) {
+            return new FromCheckpoint(history.lostRecordsReason(decisionUnknown ? recovery.step() : recovery.step() - 1));
         }
-        return new FromMembers(intent.isEnding() ? withState(recovery) : recovery);
+        return new FromMembers(stopIntent.isEnding() ? restrictToMembersWithState(recovery) : recovery);
     }
 
     /** Restricts a save-only generation to the members that have state. The others would have to copy it first. */
-    private RecoveryPlan withState(RecoveryPlan recovery) {
+    private RecoveryPlan restrictToMembersWithState(RecoveryPlan recovery) {
         List<Member> members = new ArrayList<>();
         List<BitSet> heldBuckets = new ArrayList<>();
-        for (int i = 0; i < chosen.size(); i++) {
-            if (!recovery.has().get(i).isEmpty()) {
-                members.add(chosen.get(i));
-                heldBuckets.add(recovery.has().get(i));
+        for (int i = 0; i < selectedMembers.size(); i++) {
+            if (!recovery.bucketsByMember().get(i).isEmpty()) {
+                members.add(selectedMembers.get(i));
+                heldBuckets.add(recovery.bucketsByMember().get(i));
             }
         }
-        chosen = members;
+        selectedMembers = members;
         return new RecoveryPlan(
                 recovery.step(),
                 recovery.appliedSteps(),
                 recovery.decision(),
-                recovery.decidedIn(),
+                recovery.decisionGeneration(),
                 heldBuckets,
                 recovery.reason());
     }
@@ -173,81 +173,81 @@ final class GenerationPlanner {
 
     /** Journals a generation that starts from a checkpoint or from the initial weights. */
     void form(Base base, Reason baseReason) {
-        List<BitSet> none = chosen.stream().map(m -> new BitSet()).toList();
+        List<BitSet> noHeldBuckets = selectedMembers.stream().map(m -> new BitSet()).toList();
         addReasonDetail(baseReason);
         history.resumeFrom(base.step());
-        form(base, new RecoveryPlan(base.step(), base.appliedSteps(), null, 0, none, baseReason), base.step());
+        form(base, new RecoveryPlan(base.step(), base.appliedSteps(), null, 0, noHeldBuckets, baseReason), base.step());
     }
 
     private void form(Base base, RecoveryPlan recovery, long recordedThrough) {
-        List<BitSet> heldBuckets = recovery.has();
-        if (history.accepted() < 0) {
+        List<BitSet> heldBuckets = recovery.bucketsByMember();
+        if (history.lastAcceptedStep() < 0) {
             history.resumeFrom(recordedThrough);
         }
         generations.nextNumber();
-        Machines machines = Machines.of(chosen);
+        Machines machines = Machines.of(selectedMembers);
         RankPlan ranks = RankPlan.of(settings.leaves(), machines);
         if (rotation > 0) {
-            ranks = ranks.rotated(rotation % chosen.size());
+            ranks = ranks.rotated(rotation % selectedMembers.size());
         }
         Generation generation =
-                new Generation(generations.number(), chosen, ranks.ranges(), holders(base, machines, heldBuckets));
-        workers.expectSettling(recovery.membersNeedingCopies(generation));
+                new Generation(generations.number(), selectedMembers, ranks.ranges(), holders(base, machines, heldBuckets));
+        workers.expectStateTransfers(recovery.membersNeedingCopies(generation));
         BaseValidation validation = baseValidation(base);
         long lastStep =
                 validation == BaseValidation.AS_DUE ? settings.lastStep() : Math.min(base.step(), settings.lastStep());
-        RunSaves.Start saving = saves.plan(generation, base, heldBuckets, lastStep);
-        data.feedMoved(false);
+        RunSaves.Start savePlan = saves.plan(generation, base, heldBuckets, lastStep);
+        pendingData.feedMoved(false);
         // A restarted coordinator only accepts a data position whose generation directly follows the newest journalled
         // plan.
-        boolean appliesDataChange = data.hasPending() && generations.number() == generations.journalled() + 1;
+        boolean appliesDataChange = pendingData.hasPending() && generations.number() == generations.journalled() + 1;
         if (appliesDataChange) {
-            data.takeEffect(Math.max(base.step(), history.highestAccepted()), generations.number());
+            pendingData.applyPending(Math.max(base.step(), history.highestAccepted()), generations.number());
             // Later steps no longer use the samples that gave the non-finite result.
-            nonFinite.forget();
-            skipStep = skipStep > data.position().step() ? -1 : skipStep;
+            nonFinite.reset();
+            skipStep = skipStep > pendingData.position().step() ? -1 : skipStep;
         }
-        Reason why = reason.with(ranks.reason());
+        Reason planReason = reason.withDetail(ranks.reason());
         GenerationPlan pending = new GenerationPlan(
                 generation,
                 base,
                 recovery.decision(),
-                recovery.decidedIn(),
+                recovery.decisionGeneration(),
                 GenerationPlan.sources(base, generation, heldBuckets),
                 lastStep,
-                saving.snapshotBase(),
+                savePlan.snapshotBase(),
                 skipStep,
                 recordedThrough,
-                data.position(),
-                saving.since(),
+                pendingData.position(),
+                savePlan.oldestValidGeneration(),
                 validation,
-                why.english());
-        generations.propose(pending, why);
+                planReason.english());
+        generations.propose(pending, planReason);
         if (appliesDataChange) {
-            port.placeData(data.position());
+            port.persistDataChangePoint(pendingData.position());
         }
         port.journal(pending);
     }
 
     private List<int[]> holders(Base base, Machines machines, List<BitSet> heldBuckets) {
-        if (intent.isEnding() && base.source() == Base.Source.MEMBERS) {
-            return HolderPlan.forSaving(settings.bucketElements(), heldBuckets);
+        if (stopIntent.isEnding() && base.source() == Base.Source.MEMBERS) {
+            return HolderPlan.forCheckpointOnly(settings.bucketElements(), heldBuckets);
         }
-        List<BitSet> previous = chosen.stream()
+        List<BitSet> previous = selectedMembers.stream()
                 .map(member -> placement.getOrDefault(member, new BitSet()))
                 .toList();
         HolderPlan plan =
                 HolderPlan.of(settings.bucketElements(), machines, settings.replicas(), heldBuckets, previous);
         placement.clear();
-        for (int member = 0; member < chosen.size(); member++) {
-            placement.put(chosen.get(member), plan.placement().get(member));
+        for (int member = 0; member < selectedMembers.size(); member++) {
+            placement.put(selectedMembers.get(member), plan.placement().get(member));
         }
         return plan.holders();
     }
 
     /** A run that is ending skips validation. On resume, a dedicated generation runs the skipped validation. */
     private BaseValidation baseValidation(Base base) {
-        if (intent.isEnding()) {
+        if (stopIntent.isEnding()) {
             return BaseValidation.SKIP;
         }
         return recorder.lacksValidation(base.step()) ? BaseValidation.MAKE_UP : BaseValidation.AS_DUE;
@@ -259,7 +259,7 @@ final class GenerationPlanner {
         return nonFinite;
     }
 
-    void rotate() {
+    void rotateLeafRanges() {
         rotation++;
     }
 
@@ -273,15 +273,15 @@ final class GenerationPlanner {
      * samples, so it cancels a planned skip of such a step.
      */
     void recoverData(DataPlace current, boolean hasPending) {
-        data.recover(current, hasPending, generations.number());
-        if (data.position().generation() > generations.number()
-                && skipStep > data.position().step()) {
+        pendingData.recover(current, hasPending, generations.number());
+        if (pendingData.position().generation() > generations.number()
+                && skipStep > pendingData.position().step()) {
             skipStep = -1;
         }
     }
 
     void beginChapter() {
         skipStep = -1;
-        nonFinite.forget();
+        nonFinite.reset();
     }
 }

@@ -15,7 +15,7 @@ final class Generations {
     private long number;
     private long journalled;
     /** State from generations up to this one belongs to an earlier chapter. */
-    private long closedThrough;
+    private long previousChapterLastGeneration;
 
     private GenerationPlan plan;
     private GenerationPlan pending;
@@ -59,17 +59,17 @@ final class Generations {
 
     /** Whether state from {@code generation} comes from another cluster or from an earlier chapter. */
     boolean isForeign(long generation) {
-        return generation > number || (generation > 0 && generation <= closedThrough);
+        return generation > number || (generation > 0 && generation <= previousChapterLastGeneration);
     }
 
-    void recover(GenerationPlan durable) {
-        plan = durable;
-        number = durable.generation().number();
+    void recover(GenerationPlan journalledPlan) {
+        plan = journalledPlan;
+        number = journalledPlan.generation().number();
         journalled = number;
     }
 
     void closeChapter() {
-        closedThrough = number;
+        previousChapterLastGeneration = number;
     }
 
     long nextNumber() {
@@ -101,7 +101,7 @@ final class Generations {
 
     /** Sends the current plan to the members that are not ready yet. */
     void sendPlan(CoordinatorPort port) {
-        notReady().forEach(member -> port.plan(member, plan));
+        notReady().forEach(member -> port.sendPlan(member, plan));
     }
 
     void onReady(Member member) {

@@ -13,29 +13,29 @@ import org.steelworks.core.protocol.StepNotice;
 final class LastStep {
     private final Map<Member, StepNotice.Finished> reports = new TreeMap<>();
 
-    void begin() {
+    void reset() {
         reports.clear();
     }
 
-    void finished(Member member, StepNotice.Finished report) {
+    void addReport(Member member, StepNotice.Finished report) {
         reports.put(member, report);
     }
 
-    boolean hasBegun() {
+    boolean hasAnyReport() {
         return !reports.isEmpty();
     }
 
-    boolean isFinishedBy(int members) {
-        return reports.size() == members;
+    boolean isFinishedBy(int memberCount) {
+        return reports.size() == memberCount;
     }
 
     /**
      * Returns the last step's record, with its weights digest and validation loss.
      *
-     * @param fold combines the bucket digests into a digest of all weights
+     * @param combineDigests combines the bucket digests into a digest of all weights
      * @return null if no member has the decision because it was already recorded
      */
-    StableStep decision(int buckets, Function<Digest128[], Digest128> fold) {
+    StableStep decision(int bucketCount, Function<Digest128[], Digest128> combineDigests) {
         StableStep last = reports.values().stream()
                 .map(StepNotice.Finished::last)
                 .filter(step -> step != null)
@@ -44,25 +44,25 @@ final class LastStep {
         if (last == null) {
             return null;
         }
-        return last.withWeightsDigest(digest(buckets, fold)).withValidationLoss(validation());
+        return last.withWeightsDigest(digest(bucketCount, combineDigests)).withValidationLoss(meanValidationLoss());
     }
 
     /** The mean validation loss; null if none was due, NaN if it was skipped. */
-    Double validation() {
+    Double meanValidationLoss() {
         return ValidationLosses.mean(
                 reports.values().stream().map(StepNotice.Finished::validation).toList());
     }
 
-    private Digest128 digest(int buckets, Function<Digest128[], Digest128> fold) {
-        Digest128[] parts = new Digest128[buckets];
+    private Digest128 digest(int bucketCount, Function<Digest128[], Digest128> combineDigests) {
+        Digest128[] bucketDigests = new Digest128[bucketCount];
         for (StepNotice.Finished report : reports.values()) {
             if (report.weightsDigests().size() != report.buckets().size()) {
                 return null;
             }
             for (int i = 0; i < report.buckets().size(); i++) {
-                parts[report.buckets().get(i)] = report.weightsDigests().get(i);
+                bucketDigests[report.buckets().get(i)] = report.weightsDigests().get(i);
             }
         }
-        return fold.apply(parts);
+        return combineDigests.apply(bucketDigests);
     }
 }

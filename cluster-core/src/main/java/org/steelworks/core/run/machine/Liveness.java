@@ -19,28 +19,28 @@ import org.steelworks.core.reason.ReasonCode;
  */
 final class Liveness {
     /** The heartbeat timeout for one worker while others still send heartbeats. */
-    static final long SILENT_NS = 3_500_000_000L;
+    static final long HEARTBEAT_TIMEOUT_NS = 3_500_000_000L;
     /** The heartbeat timeout if all workers are silent and run on the coordinator's machine. */
-    static final long ALL_LOCAL_SILENT_NS = 5_000_000_000L;
+    static final long ALL_LOCAL_SILENT_TIMEOUT_NS = 5_000_000_000L;
     /**
      * The heartbeat timeout if all workers are silent and some are remote. It is longer because the coordinator may be
      * the one that is cut off, and the workers have the newest state.
      */
-    static final long ALL_SILENT_NS = 10_000_000_000L;
+    static final long ALL_SILENT_TIMEOUT_NS = 10_000_000_000L;
     /** The minimum stall timeout for a device thread that uses no CPU, once the worker has completed a step. */
-    static final long BLOCKED_NS = 4_000_000_000L;
+    static final long BLOCKED_TIMEOUT_NS = 4_000_000_000L;
     /**
-     * Replaces {@link #BLOCKED_NS} while the thread may be waiting for a disk: when loading weights, and before its
+     * Replaces {@link #BLOCKED_TIMEOUT_NS} while the thread may be waiting for a disk: when loading weights, and before its
      * first step completes.
      */
-    static final long READING_NS = 60_000_000_000L;
+    static final long DISK_READ_TIMEOUT_NS = 60_000_000_000L;
     /**
      * The minimum stall timeout for a device thread that uses the CPU, as it does in a kernel call of unknown length.
      */
-    static final long BUSY_NS = 300_000_000_000L;
+    static final long BUSY_TIMEOUT_NS = 300_000_000_000L;
 
     /** A worker counts as responsive for this long after a message. */
-    private static final long RECENT_NS = 1_000_000_000L;
+    private static final long RESPONSIVE_WINDOW_NS = 1_000_000_000L;
     /**
      * Allocating memory can pause a whole JVM, so each byte of training state adds this much to the heartbeat timeouts.
      */
@@ -54,8 +54,8 @@ final class Liveness {
         /** The part of {@link #silentNs} during which another worker was responsive. */
         private long silentAloneNs;
 
-        private Progress last = Progress.NONE;
-        private long beatNs = -1;
+        private Progress lastProgress = Progress.NONE;
+        private long lastHeartbeatNs = -1;
         private long stalledNs;
         /** The part of {@link #stalledNs} since the device thread last used the CPU. */
         private long blockedNs;
@@ -64,12 +64,12 @@ final class Liveness {
     }
 
     private final Map<Member, Worker> workers = new TreeMap<>();
-    private final StallLimit stalls = new StallLimit();
-    private final long pauseNs;
+    private final StallLimit stallLimit = new StallLimit();
+    private final long pauseAllowanceNs;
 
     /** @param stateBytes size of weights and optimizer state */
     Liveness(long stateBytes) {
-        this.pauseNs = stateBytes * PAUSE_NS_PER_BYTE;
+        this.pauseAllowanceNs = stateBytes * PAUSE_NS_PER_BYTE;
     }
 
     void add(Member member) {
@@ -90,29 +90,29 @@ final class Liveness {
     }
 
     /** Records a heartbeat and returns the counters of the previous one. */
-    Progress onHeartbeat(Member member, Progress now, long nowNs) {
+    Progress onHeartbeat(Member member, Progress progress, long nowNs) {
         Worker worker = workers.get(member);
         if (worker == null) {
-            return now;
+            return progress;
         }
-        Progress before = worker.last;
-        long elapsedNs = worker.beatNs < 0 ? 0 : Math.min(RECENT_NS, nowNs - worker.beatNs);
-        if (now.activity().onDevice() && before.activity().onDevice() && now.done() == before.done()) {
+        Progress previousProgress = worker.lastProgress;
+        long elapsedNs = worker.lastHeartbeatNs < 0 ? 0 : Math.min(RESPONSIVE_WINDOW_NS, nowNs - worker.lastHeartbeatNs);
+        if (progress.activity().onDevice() && previousProgress.activity().onDevice() && progress.done() == previousProgress.done()) {
             worker.stalledNs += elapsedNs;
-            worker.blockedNs = now.cpuNs() == before.cpuNs() ? worker.blockedNs + elapsedNs : 0;
+            worker.blockedNs = progress.cpuNs() == previousProgress.cpuNs() ? worker.blockedNs + elapsedNs : 0;
         } else {
-            stalls.measured(worker.stalledNs);
+            stallLimit.recordInterval(worker.stalledNs);
             worker.stalledNs = 0;
             worker.blockedNs = 0;
         }
-        worker.last = now;
-        worker.beatNs = nowNs;
-        return before;
+        worker.lastProgress = progress;
+        worker.lastHeartbeatNs = nowNs;
+        return previousProgress;
     }
 
     /** Marks all members as alive, since deciding a step requires every member. */
     void stepDecided(List<Member> members) {
-        stalls.completed();
+        stallLimit.recordCompletion();
         for (Member member : members) {
             markAlive(member);
             workers.computeIfPresent(member, (key, worker) -> {
@@ -124,7 +124,7 @@ final class Liveness {
 
     /** Advances the silence timers by time during which the coordinator was able to receive messages. */
     void elapsed(long ns) {
-        boolean anyResponsive = workers.values().stream().anyMatch(worker -> worker.silentNs < RECENT_NS);
+        boolean anyResponsive = workers.values().stream().anyMatch(worker -> worker.silentNs < RESPONSIVE_WINDOW_NS);
         for (Worker worker : workers.values()) {
             worker.silentNs += ns;
             worker.silentAloneNs += anyResponsive ? ns : 0;
@@ -132,22 +132,22 @@ final class Liveness {
     }
 
     /** Returns the heartbeat timeout for one worker while others are responsive. */
-    long silenceLimitNs() {
-        return SILENT_NS + pauseNs;
+    long heartbeatTimeoutNs() {
+        return HEARTBEAT_TIMEOUT_NS + pauseAllowanceNs;
     }
 
     boolean isSilent(Member member) {
-        return workers.get(member).silentNs >= silenceLimitNs();
+        return workers.get(member).silentNs >= heartbeatTimeoutNs();
     }
 
     boolean allResponsive(Collection<Member> members) {
-        return members.stream().map(workers::get).allMatch(worker -> worker != null && worker.silentNs < RECENT_NS);
+        return members.stream().map(workers::get).allMatch(worker -> worker != null && worker.silentNs < RESPONSIVE_WINDOW_NS);
     }
 
     /** Returns the activity in a worker's latest heartbeat. */
     Activity activity(Member member) {
         Worker worker = workers.get(member);
-        return worker == null ? Activity.IDLE : worker.last.activity();
+        return worker == null ? Activity.IDLE : worker.lastProgress.activity();
     }
 
     /**
@@ -155,32 +155,32 @@ final class Liveness {
      *
      * @param allLocal whether all members run on the coordinator's machine
      */
-    List<Verdict> verdicts(List<Member> members, boolean allLocal, long nowNs) {
-        long allSilentNs = (allLocal ? ALL_LOCAL_SILENT_NS : ALL_SILENT_NS) + pauseNs;
-        List<Verdict> verdicts = new ArrayList<>();
+    List<Verdict> failedWorkers(List<Member> members, boolean allLocal, long nowNs) {
+        long allSilentNs = (allLocal ? ALL_LOCAL_SILENT_TIMEOUT_NS : ALL_SILENT_TIMEOUT_NS) + pauseAllowanceNs;
+        List<Verdict> failedWorkers = new ArrayList<>();
         boolean anyHung = false;
         for (Member member : members) {
             Worker worker = workers.get(member);
-            if (worker.silentAloneNs >= silenceLimitNs() || worker.silentNs >= allSilentNs) {
-                verdicts.add(new Verdict(
+            if (worker.silentAloneNs >= heartbeatTimeoutNs() || worker.silentNs >= allSilentNs) {
+                failedWorkers.add(new Verdict(
                         member, nowNs - worker.silentNs, ReasonCode.NO_HEARTBEAT.of(seconds(worker.silentNs))));
             } else if (isHung(worker)) {
                 anyHung = true;
                 Reason reason = ReasonCode.NO_PROGRESS.of(
-                        seconds(worker.stalledNs), worker.last.activity().reason());
-                verdicts.add(new Verdict(member, nowNs - worker.stalledNs, reason));
+                        seconds(worker.stalledNs), worker.lastProgress.activity().reason());
+                failedWorkers.add(new Verdict(member, nowNs - worker.stalledNs, reason));
             }
         }
         if (anyHung) {
-            stalls.exceeded();
+            stallLimit.recordTimeout();
         }
-        return verdicts;
+        return failedWorkers;
     }
 
     private boolean isHung(Worker worker) {
-        boolean mayBeReading = !worker.completedStep || worker.last.activity() == Activity.LOADING;
-        return worker.stalledNs >= stalls.limitNs(BUSY_NS)
-                || worker.blockedNs >= stalls.limitNs(mayBeReading ? READING_NS : BLOCKED_NS);
+        boolean mayBeReading = !worker.completedStep || worker.lastProgress.activity() == Activity.LOADING;
+        return worker.stalledNs >= stallLimit.limitNs(BUSY_TIMEOUT_NS)
+                || worker.blockedNs >= stallLimit.limitNs(mayBeReading ? DISK_READ_TIMEOUT_NS : BLOCKED_TIMEOUT_NS);
     }
 
     static long seconds(long ns) {

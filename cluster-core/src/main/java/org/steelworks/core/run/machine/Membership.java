@@ -25,36 +25,36 @@ final class Membership {
     private final CoordinatorPort port;
     private final Generations generations;
     private final RunHistory history;
-    private final StopRound round;
+    private final StopRound stopRound;
     private final Liveness liveness;
     private final Notices notices;
     private final Set<Member> registered = new TreeSet<>();
     /** The members that re-registered after a coordinator restart and are still running the recovered generation. */
-    private final Set<Member> residents = new HashSet<>();
+    private final Set<Member> reattachedMembers = new HashSet<>();
     /** The workers being drained, each with its reason. They are released after the next checkpoint. */
-    private final Map<Member, Reason> leaving = new TreeMap<>();
+    private final Map<Member, Reason> draining = new TreeMap<>();
     /** Members of the newest generation that are still receiving bucket state in the background. */
-    private final Set<Member> settling = new HashSet<>();
+    private final Set<Member> receivingState = new HashSet<>();
 
     private final MissingHolders missing = new MissingHolders();
     /** Whether the registered workers have stopped and lack recorded steps that a missing member may have. */
     private boolean awaitsHolders;
 
-    private Doubt doubt;
+    private Doubt pendingRollback;
 
     Membership(
             RunPlanSettings settings,
             CoordinatorPort port,
             Generations generations,
             RunHistory history,
-            StopRound round,
+            StopRound stopRound,
             Liveness liveness,
             Notices notices) {
         this.settings = settings;
         this.port = port;
         this.generations = generations;
         this.history = history;
-        this.round = round;
+        this.stopRound = stopRound;
         this.liveness = liveness;
         this.notices = notices;
     }
@@ -86,7 +86,7 @@ final class Membership {
     }
 
     /** Whether enough workers have registered to form a generation. Only the first generation needs more than one. */
-    boolean areEnough() {
+    boolean hasEnoughWorkers() {
         return registered.size()
                 >= (generations.plan() == null ? Math.min(settings.minWorkers(), settings.leaves()) : 1);
     }
@@ -98,7 +98,7 @@ final class Membership {
     // ---- joining and leaving
 
     /** Registered processes of the same worker that were started before this one. */
-    List<Member> predecessors(Member member) {
+    List<Member> earlierIncarnations(Member member) {
         return registered.stream()
                 .filter(older -> older.worker().equals(member.worker()) && older.incarnation() < member.incarnation())
                 .toList();
@@ -114,28 +114,28 @@ final class Membership {
             return false;
         }
         liveness.add(member);
-        notices.about(Type.JOINED, member, ReasonCode.REGISTERED.of());
+        notices.emitForMember(Type.JOINED, member, ReasonCode.REGISTERED.of());
         return true;
     }
 
     /** Removes a lost worker. Returns false if it was not registered. */
-    boolean lose(Member member, Reason reason) {
+    boolean removeLost(Member member, Reason reason) {
         if (!registered.contains(member)) {
             return false;
         }
         remove(member);
-        round.forget(member);
-        residents.remove(member);
-        notices.about(Type.LOST, member, reason);
+        stopRound.remove(member);
+        reattachedMembers.remove(member);
+        notices.emitForMember(Type.LOST, member, reason);
         return true;
     }
 
     /** Expels a worker. A silent worker may only be cut off, so its own node decides whether to kill the process. */
     void expel(Member member, Reason reason) {
-        boolean keepsState = doubt == null && !liveness.allResponsive(List.of(member));
+        boolean keepsState = pendingRollback == null && !liveness.allResponsive(List.of(member));
         remove(member);
-        round.forget(member);
-        notices.about(Type.EXPELLED, member, reason);
+        stopRound.remove(member);
+        notices.emitForMember(Type.EXPELLED, member, reason);
         if (keepsState) {
             missing.add(member);
             port.expelIfSilent(member, reason);
@@ -156,7 +156,7 @@ final class Membership {
     // ---- stopping
 
     void askToStop(Member member) {
-        round.asked(member);
+        stopRound.asked(member);
         port.stop(member, generations.number());
     }
 
@@ -165,14 +165,14 @@ final class Membership {
         if (generations.isForeign(report.enteredIn())) {
             expel(member, ReasonCode.FOREIGN_STATE.of(report.enteredIn()));
         } else {
-            round.answered(member, data.outdates(report) ? StopReport.empty() : report);
+            stopRound.onReport(member, data.outdates(report) ? StopReport.empty() : report);
         }
     }
 
     /** Expels workers that have not answered Stop in time, and returns whether there were any. */
     boolean expelSilent(long waitedNs) {
-        List<Member> silent = round.silent().stream()
-                .filter(member -> liveness.isSilent(member) || waitedNs >= liveness.silenceLimitNs())
+        List<Member> silent = stopRound.pendingMembers().stream()
+                .filter(member -> liveness.isSilent(member) || waitedNs >= liveness.heartbeatTimeoutNs())
                 .toList();
         silent.forEach(member -> expel(member, ReasonCode.NO_STOP_ANSWER.of(waitedNs / 1_000_000)));
         return !silent.isEmpty();
@@ -180,23 +180,23 @@ final class Membership {
 
     // ---- after a restart of the coordinator
 
-    void addResident(Member member) {
-        residents.add(member);
+    void addReattached(Member member) {
+        reattachedMembers.add(member);
     }
 
     /**
      * Returns whether every member of the recovered generation has re-registered and is still running that generation.
      */
-    boolean areAllResident() {
-        return generations.plan() != null && residents.containsAll(generations.members());
+    boolean areAllReattached() {
+        return generations.plan() != null && reattachedMembers.containsAll(generations.members());
     }
 
-    void clearResidents() {
-        residents.clear();
+    void clearReattached() {
+        reattachedMembers.clear();
     }
 
     /** Whether every member of the recovered plan has registered, in the same or a later incarnation. */
-    boolean allSeen() {
+    boolean allMembersRegistered() {
         return generations.members().stream().allMatch(member -> registered.stream()
                 .anyMatch(seen -> seen.worker().equals(member.worker()) && seen.incarnation() >= member.incarnation()));
     }
@@ -204,30 +204,30 @@ final class Membership {
     // ---- draining
 
     void drain(Member member, Reason reason) {
-        leaving.put(member, reason);
+        draining.put(member, reason);
     }
 
     void releaseDrained(Member member) {
-        port.release(member, leaving.remove(member).english());
+        port.release(member, draining.remove(member).english());
     }
 
     /** Releases the drained workers once the checkpoint that they waited for is published. */
     void releaseAllDrained() {
-        leaving.forEach((member, reason) -> {
+        draining.forEach((member, reason) -> {
             if (registered.contains(member)) {
                 remove(member);
-                notices.about(Type.LOST, member, reason);
+                notices.emitForMember(Type.LOST, member, reason);
                 port.release(member, reason.english());
             }
         });
-        leaving.clear();
+        draining.clear();
     }
 
     /**
      * Returns whether every bucket has a holder that is not being drained. Conservatively false while the next
      * generation is being journalled.
      */
-    boolean othersHoldAll() {
+    boolean remainingWorkersHoldAllBuckets() {
         Generation generation = generations.plan().generation();
         return generation.number() == generations.number()
                 && generation.holders().stream().allMatch(holders -> Arrays.stream(holders)
@@ -236,19 +236,19 @@ final class Membership {
                         .limit(holders.length > settings.replicas() ? 1 : holders.length)
                         .mapToObj(generation.members()::get)
                         .anyMatch(holder -> registered.contains(holder)
-                                && !leaving.containsKey(holder)
-                                && !settling.contains(holder)));
+                                && !draining.containsKey(holder)
+                                && !receivingState.contains(holder)));
     }
 
-    void expectSettling(Collection<Member> lacking) {
-        settling.clear();
-        settling.addAll(lacking);
+    void expectStateTransfers(Collection<Member> receivers) {
+        receivingState.clear();
+        receivingState.addAll(receivers);
     }
 
     /** Records that a member has received its state. Returns whether all state transfers are complete. */
-    boolean settled(Member member) {
-        settling.remove(member);
-        return settling.isEmpty();
+    boolean markStateReceived(Member member) {
+        receivingState.remove(member);
+        return receivingState.isEmpty();
     }
 
     // ---- missing holders
@@ -267,12 +267,12 @@ final class Membership {
 
     void elapsed(long ns) {
         if (awaitsHolders && !registered.isEmpty()) {
-            missing.waited(ns, registered);
+            missing.addWaitTime(ns, registered);
         }
     }
 
     Set<WorkerId> possibleHolders() {
-        if (generations.plan() == null || missing.isEmpty() || history.accepted() <= history.published()) {
+        if (generations.plan() == null || missing.isEmpty() || history.lastAcceptedStep() <= history.lastCheckpointStep()) {
             return Set.of();
         }
         Set<WorkerId> holders = new HashSet<>(missing.workers());
@@ -282,27 +282,27 @@ final class Membership {
 
     Reason holderWaitReason() {
         return ReasonCode.AWAITS_HOLDERS.of(
-                Liveness.seconds(MissingHolders.WAIT_NS),
+                Liveness.seconds(MissingHolders.MAX_WAIT_NS),
                 missing.workers().stream().map(WorkerId::toString).collect(Collectors.joining(", ")),
-                history.accepted());
+                history.lastAcceptedStep());
     }
 
     // ---- suspect state
 
     /** Returns the pending rollback, or null if no replicas have diverged in this chapter. */
-    Doubt doubt() {
-        return doubt;
+    Doubt pendingRollback() {
+        return pendingRollback;
     }
 
     /** Schedules a rollback because a member's replica differs from the primary's, and returns the reason. */
-    Reason distrust(Member member, StepNotice.Differs notice) {
+    Reason onReplicaMismatch(Member member, StepNotice.Differs notice) {
         Member primary = generations.members().get(notice.primary());
-        long trusted = Math.max(0, notice.step() - settings.weightsDigestEvery());
+        long lastMatchingStep = Math.max(0, notice.step() - settings.weightsDigestEvery());
         Reason reason = ReasonCode.WEIGHTS_DIFFER.of(
-                member.worker(), primary.worker(), notice.bucket(), notice.step(), trusted);
-        notices.about(Type.DIFFERS, member, reason);
+                member.worker(), primary.worker(), notice.bucket(), notice.step(), lastMatchingStep);
+        notices.emitForMember(Type.DIFFERS, member, reason);
         // The state may have been corrupted between that comparison and the save of the same step.
-        doubt = new Doubt(Math.max(0, trusted - 1), reason, List.of(member, primary));
+        pendingRollback = new Doubt(Math.max(0, lastMatchingStep - 1), reason, List.of(member, primary));
         return reason;
     }
 
@@ -312,13 +312,13 @@ final class Membership {
      */
     void discardState() {
         for (Member member : List.copyOf(registered)) {
-            if (doubt.members().contains(member)) {
-                expel(member, doubt.reason());
+            if (pendingRollback.members().contains(member)) {
+                expel(member, pendingRollback.reason());
             } else {
                 remove(member);
-                port.release(member, doubt.reason().english());
+                port.release(member, pendingRollback.reason().english());
             }
         }
-        doubt = null;
+        pendingRollback = null;
     }
 }

@@ -16,17 +16,17 @@ final class MissingHolders {
      * The maximum wait. It is long enough for a machine to be removed from the cluster and to rejoin after a short
      * outage.
      */
-    static final long WAIT_NS = 120_000_000_000L;
+    static final long MAX_WAIT_NS = 120_000_000_000L;
     /** The maximum wait for a missing worker once another worker on its node has registered. */
-    static final long NODE_BACK_NS = 5_000_000_000L;
+    static final long REACHABLE_NODE_WAIT_NS = 5_000_000_000L;
 
     /** For each missing member, the time waited while its node was reachable. */
-    private final Map<Member, Long> nodeBackNs = new TreeMap<>();
+    private final Map<Member, Long> waitWhileReachableNs = new TreeMap<>();
 
     private long waitedNs;
 
     void add(Member member) {
-        nodeBackNs.put(member, 0L);
+        waitWhileReachableNs.put(member, 0L);
         waitedNs = 0;
     }
 
@@ -35,32 +35,32 @@ final class MissingHolders {
      * whether any was missing.
      */
     boolean resolve(Member member) {
-        return nodeBackNs
+        return waitWhileReachableNs
                 .keySet()
                 .removeIf(missing ->
                         missing.worker().equals(member.worker()) && missing.incarnation() <= member.incarnation());
     }
 
     /** Adds waiting time and drops the members whose timeout has expired. */
-    void waited(long ns, Collection<Member> present) {
+    void addWaitTime(long ns, Collection<Member> registered) {
         waitedNs += ns;
-        nodeBackNs.replaceAll((missing, backNs) -> present.stream()
+        waitWhileReachableNs.replaceAll((missing, reachableNs) -> registered.stream()
                         .anyMatch(member ->
                                 member.worker().node().equals(missing.worker().node()))
-                ? backNs + ns
-                : backNs);
-        nodeBackNs.values().removeIf(backNs -> backNs >= NODE_BACK_NS || waitedNs >= WAIT_NS);
+                ? reachableNs + ns
+                : reachableNs);
+        waitWhileReachableNs.values().removeIf(reachableNs -> reachableNs >= REACHABLE_NODE_WAIT_NS || waitedNs >= MAX_WAIT_NS);
     }
 
     void clear() {
-        nodeBackNs.clear();
+        waitWhileReachableNs.clear();
     }
 
     boolean isEmpty() {
-        return nodeBackNs.isEmpty();
+        return waitWhileReachableNs.isEmpty();
     }
 
     List<WorkerId> workers() {
-        return nodeBackNs.keySet().stream().map(Member::worker).toList();
+        return waitWhileReachableNs.keySet().stream().map(Member::worker).toList();
     }
 }

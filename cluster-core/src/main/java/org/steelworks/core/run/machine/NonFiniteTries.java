@@ -22,7 +22,7 @@ final class NonFiniteTries {
         OPEN
     }
 
-    private final Set<Digest128> seen = new HashSet<>();
+    private final Set<Digest128> seenDigests = new HashSet<>();
     private long step = -1;
     private int attempts;
 
@@ -30,10 +30,10 @@ final class NonFiniteTries {
         if (notice.step() != step) {
             step = notice.step();
             attempts = 0;
-            seen.clear();
+            seenDigests.clear();
         }
         attempts++;
-        if (!seen.add(notice.digest())) {
+        if (!seenDigests.add(notice.digest())) {
             return Finding.ALIKE;
         }
         return attempts >= MAX_ATTEMPTS ? Finding.NEVER_ALIKE : Finding.OPEN;
@@ -45,7 +45,7 @@ final class NonFiniteTries {
     }
 
     /** Resets the attempts, because steps use different samples from now on. */
-    void forget() {
+    void reset() {
         step = -1;
     }
 }

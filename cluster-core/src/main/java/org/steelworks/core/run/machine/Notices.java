@@ -8,19 +8,19 @@ import org.steelworks.core.run.machine.RunNotice.Type;
 /** Writes the run's events, each with the number of the newest generation. */
 record Notices(CoordinatorPort port, Generations generations, RunHistory history) {
 
-    void at(Type type, long step, Reason reason) {
-        port.event(RunNotice.of(type, generations.number(), "", step, reason));
+    void emit(Type type, long step, Reason reason) {
+        port.publishEvent(RunNotice.of(type, generations.number(), "", step, reason));
     }
 
-    void about(Type type, Member member, Reason reason) {
-        about(type, member, history.accepted(), reason);
+    void emitForMember(Type type, Member member, Reason reason) {
+        emitForMember(type, member, history.lastAcceptedStep(), reason);
     }
 
-    void about(Type type, Member member, long step, Reason reason) {
-        port.event(RunNotice.of(type, generations.number(), member.worker().toString(), step, reason));
+    void emitForMember(Type type, Member member, long step, Reason reason) {
+        port.publishEvent(RunNotice.of(type, generations.number(), member.worker().toString(), step, reason));
     }
 
-    void recovered(long step, double seconds) {
-        port.event(new RunNotice(Type.RECOVERED, generations.number(), "", step, ReasonCode.RECOVERED.of(), seconds));
+    void emitRecovered(long step, double seconds) {
+        port.publishEvent(new RunNotice(Type.RECOVERED, generations.number(), "", step, ReasonCode.RECOVERED.of(), seconds));
     }
 }

@@ -29,7 +29,7 @@ final class PendingData {
         hasPending = changePending;
     }
 
-    void changed() {
+    void markPending() {
         hasPending = true;
     }
 
@@ -38,7 +38,7 @@ final class PendingData {
     }
 
     /** Marks the pending changes as applied from {@code generation} on, after {@code step} at the earliest. */
-    void takeEffect(long step, long generation) {
+    void applyPending(long step, long generation) {
         hasPending = false;
         position = new DataPlace(Math.max(step, position.step()), generation);
     }

@@ -33,28 +33,28 @@ final class ProgressWatch {
     private final Membership workers;
     private final Liveness liveness;
     private final RunSaves saves;
-    private final LastStep last;
+    private final LastStep lastStepReports;
     private final Notices notices;
-    private final Standstill standstill = new Standstill();
+    private final Standstill stallDetector = new Standstill();
     private final Complaints complaints = new Complaints();
     private final RepeatedGenerations repeats = new RepeatedGenerations();
     /** The newest heartbeat of each member of the newest generation. */
     private final Map<Member, StepNotice.Heartbeat> heartbeats = new TreeMap<>();
 
     /** The nodes already reported as unreachable over TCP, so that each is reported only once. */
-    private final Set<String> withoutTcp = new HashSet<>();
+    private final Set<String> nodesWithoutTcp = new HashSet<>();
 
     private StragglerRule stragglers = new StragglerRule();
     /** Last step that the newest generation is known to have decided. */
-    private long decided;
+    private long lastDecidedStep;
     /** When the newest generation began or last decided a step. */
-    private long decidedNs;
+    private long lastDecidedAtNs;
 
-    private long reportWorkNs;
+    private long nextWorkReportNs;
     /** The start time of the unrecovered fault, or -1 if there is none. */
-    private long faultNs = -1;
+    private long faultSinceNs = -1;
     /** Whether the current generation change follows a step timeout whose faulty member is yet to be identified. */
-    private boolean blaming;
+    private boolean blamePending;
     /** Crashes of workers since the last decided step. */
     private int crashes;
 
@@ -64,46 +64,46 @@ final class ProgressWatch {
             Membership workers,
             Liveness liveness,
             RunSaves saves,
-            LastStep last,
+            LastStep lastStepReports,
             Notices notices) {
         this.port = port;
         this.generations = generations;
         this.workers = workers;
         this.liveness = liveness;
         this.saves = saves;
-        this.last = last;
+        this.lastStepReports = lastStepReports;
         this.notices = notices;
     }
 
-    long decided() {
-        return decided;
+    long lastDecidedStep() {
+        return lastDecidedStep;
     }
 
     void recover(long decidedStep) {
-        decided = decidedStep;
+        lastDecidedStep = decidedStep;
     }
 
     /** Resets the detector for a new generation. */
     void onGeneration(Reason reason, long nowNs) {
         stragglers = new StragglerRule();
-        decided = generations.plan().base().step();
+        lastDecidedStep = generations.plan().base().step();
         start(nowNs);
-        Reason repeating = repeats.formed(reason);
+        Reason repeating = repeats.onGenerationFormed(reason);
         if (!repeating.isEmpty()) {
-            notices.at(Type.REPEATING, decided, repeating);
+            notices.emit(Type.REPEATING, lastDecidedStep, repeating);
         }
     }
 
     /** Starts to watch the progress of the newest generation. */
     void start(long nowNs) {
         heartbeats.clear();
-        standstill.onGeneration(generations.members());
-        decidedNs = nowNs;
-        reportWorkNs = nowNs + REPORT_WORK_NS;
+        stallDetector.onGeneration(generations.members());
+        lastDecidedAtNs = nowNs;
+        nextWorkReportNs = nowNs + REPORT_WORK_NS;
     }
 
     void onAllReady() {
-        standstill.formed();
+        stallDetector.onFormed();
     }
 
     void onGenerationEnds() {
@@ -112,12 +112,12 @@ final class ProgressWatch {
 
     void elapsed(long ns) {
         liveness.elapsed(ns);
-        standstill.elapsed(ns);
+        stallDetector.advance(ns);
     }
 
     /** Excludes a pause of the coordinator's process from the complaint collection window. */
     void paused(long ns) {
-        complaints.paused(ns);
+        complaints.onPause(ns);
     }
 
     // ---- progress
@@ -133,14 +133,14 @@ final class ProgressWatch {
      */
     void onNotice(Member member, StepNotice notice, boolean current, long nowNs) {
         markAlive(member);
-        if (notice instanceof StepNotice.Heartbeat beat) {
-            onHeartbeat(member, beat, current, nowNs);
+        if (notice instanceof StepNotice.Heartbeat heartbeat) {
+            onHeartbeat(member, heartbeat, current, nowNs);
         } else if (current && notice instanceof StepNotice.Computed computed) {
             onComputed(member, computed);
         } else if (current && notice instanceof StepNotice.WithoutTcp blocked) {
             Member peer = generations.members().get(blocked.peer());
-            if (withoutTcp.add(peer.worker().node())) {
-                notices.about(Type.NETWORK, peer, blocked.reason());
+            if (nodesWithoutTcp.add(peer.worker().node())) {
+                notices.emitForMember(Type.NETWORK, peer, blocked.reason());
             }
         }
     }
@@ -149,21 +149,21 @@ final class ProgressWatch {
      * @param current whether the sender has entered the newest generation. Until then, its node may be copying files
      *     for it
      */
-    private void onHeartbeat(Member member, StepNotice.Heartbeat beat, boolean current, long nowNs) {
-        Progress before = liveness.onHeartbeat(member, beat.progress(), nowNs);
+    private void onHeartbeat(Member member, StepNotice.Heartbeat heartbeat, boolean current, long nowNs) {
+        Progress before = liveness.onHeartbeat(member, heartbeat.progress(), nowNs);
         if (generations.includes(member)) {
-            standstill.onHeartbeat(before, beat.progress());
+            stallDetector.onHeartbeat(before, heartbeat.progress());
         }
         if (current) {
-            heartbeats.put(member, beat);
-            saves.onSavedThrough(member, beat.savedThrough(), nowNs);
+            heartbeats.put(member, heartbeat);
+            saves.onSavedThrough(member, heartbeat.savedThrough(), nowNs);
         }
     }
 
     private void onComputed(Member member, StepNotice.Computed computed) {
         StragglerRule.Finding finding = stragglers.onReport(member, computed.leavesNs(), generations.size());
         if (finding != null) {
-            notices.about(finding.slow() ? Type.SLOW : Type.STEADY, member, computed.step(), finding.reason());
+            notices.emitForMember(finding.slow() ? Type.SLOW : Type.STEADY, member, computed.step(), finding.reason());
         }
     }
 
@@ -176,90 +176,90 @@ final class ProgressWatch {
         complaints.decided(step);
     }
 
-    void stepsDecided(long through, long nowNs) {
+    void stepsDecided(long newestStep, long nowNs) {
         liveness.stepDecided(generations.members());
         workers.missing().clear();
-        standstill.stepsDecided(through - decided);
-        saves.stepsDecided(through - decided);
-        repeats.decided(through);
-        decided = through;
-        decidedNs = nowNs;
-        reportWorkNs = nowNs + REPORT_WORK_NS;
+        stallDetector.onStepsDecided(newestStep - lastDecidedStep);
+        saves.onStepsDecided(newestStep - lastDecidedStep);
+        repeats.onStepDecided(newestStep);
+        lastDecidedStep = newestStep;
+        lastDecidedAtNs = nowNs;
+        nextWorkReportNs = nowNs + REPORT_WORK_NS;
     }
 
     void reportLongWork(long nowNs) {
-        if (nowNs < reportWorkNs) {
+        if (nowNs < nextWorkReportNs) {
             return;
         }
-        reportWorkNs = nowNs + 2 * REPORT_WORK_NS;
-        Activity busiest = saves.isPublishing() && last.isFinishedBy(generations.size())
+        nextWorkReportNs = nowNs + 2 * REPORT_WORK_NS;
+        Activity busiest = saves.isPublishing() && lastStepReports.isFinishedBy(generations.size())
                 ? Activity.SAVING
                 : generations.members().stream()
                         .map(liveness::activity)
                         .max(Comparator.naturalOrder())
                         .orElseThrow();
         Reason activityReason = busiest == Activity.IDLE ? ReasonCode.ACTIVITY_TRANSFERRING.of() : busiest.reason();
-        if (busiest.isWork() || standstill.idleNs() < Standstill.STEP_NS) {
-            Reason reason = ReasonCode.WORKING.of(Liveness.seconds(nowNs - decidedNs), activityReason);
-            notices.at(Type.WORKING, decided, reason);
+        if (busiest.isWork() || stallDetector.idleNs() < Standstill.MIN_STEP_TIMEOUT_NS) {
+            Reason reason = ReasonCode.WORKING.of(Liveness.seconds(nowNs - lastDecidedAtNs), activityReason);
+            notices.emit(Type.WORKING, lastDecidedStep, reason);
         }
     }
 
     // ---- faults
 
     /** Starts to measure the time to recovery, unless an earlier fault has done so. */
-    void faultAt(long sinceNs) {
-        if (faultNs < 0) {
-            faultNs = sinceNs;
+    void recordFault(long sinceNs) {
+        if (faultSinceNs < 0) {
+            faultSinceNs = sinceNs;
         }
     }
 
     void recovered(long step, long nowNs) {
-        if (faultNs >= 0) {
-            notices.recovered(step, (nowNs - faultNs) / 1e9);
-            faultNs = -1;
+        if (faultSinceNs >= 0) {
+            notices.emitRecovered(step, (nowNs - faultSinceNs) / 1e9);
+            faultSinceNs = -1;
         }
     }
 
     /** Counts a crash, and returns how many there were since the last decided step. */
-    int crashed() {
+    int recordCrash() {
         return ++crashes;
     }
 
-    void forgetCrashes() {
+    void resetCrashCount() {
         crashes = 0;
     }
 
     Optional<Reason> expelDeadOrHung(long nowNs) {
         List<Member> members = generations.members();
         List<Liveness.Verdict> verdicts =
-                liveness.verdicts(members, members.stream().allMatch(port::isLocal), nowNs);
+                liveness.failedWorkers(members, members.stream().allMatch(port::isLocal), nowNs);
         if (verdicts.isEmpty()) {
             return Optional.empty();
         }
         Liveness.Verdict first = verdicts.get(0);
-        faultAt(first.sinceNs());
+        recordFault(first.sinceNs());
         verdicts.forEach(verdict -> workers.expel(verdict.member(), verdict.reason()));
         return Optional.of(ReasonCode.WORKER_LOST.of(first.member().worker(), first.reason()));
     }
 
     /** Returns a reason to abandon the generation if all members send heartbeats but some do not become ready. */
     Optional<Reason> checkForming() {
-        if (!standstill.formingStalls() || !liveness.allResponsive(generations.members())) {
+        if (!stallDetector.isFormingStalled() || !liveness.allResponsive(generations.members())) {
             return Optional.empty();
         }
-        List<Member> late = generations.notReady();
-        if (standstill.formingFailed(late.size() == generations.size())) {
-            Reason reason = ReasonCode.NEVER_READY.of(Liveness.seconds(standstill.idleNs()));
+        List<Member> notReady = generations.notReady();
+        if (stallDetector.onFormingFailed(notReady.size() == generations.size())) {
+            Reason reason = ReasonCode.NEVER_READY.of(Liveness.seconds(stallDetector.idleNs()));
             // members whose node cannot fetch its files never enter the generation, and the others wait for their
             // weights
-            List<Member> notEntered = late.stream()
+            List<Member> notEntered = notReady.stream()
                     .filter(member -> !heartbeats.containsKey(member))
                     .toList();
-            (notEntered.isEmpty() ? late : notEntered).forEach(member -> workers.expel(member, reason));
+            (notEntered.isEmpty() ? notReady : notEntered).forEach(member -> workers.expel(member, reason));
         }
         return Optional.of(
-                ReasonCode.NOT_READY.of(late.stream().map(Member::worker).toList()));
+                ReasonCode.NOT_READY.of(notReady.stream().map(Member::worker).toList()));
     }
 
     /**
@@ -267,30 +267,30 @@ final class ProgressWatch {
      * are waiting for each other.
      */
     Optional<Reason> checkStep(boolean finished, long nowNs) {
-        if (complaints.due(nowNs)) {
-            return Optional.of(endLateStep());
+        if (complaints.isCollectionOver(nowNs)) {
+            return Optional.of(handleStepTimeout());
         }
         if (finished || !isStalled()) {
             return Optional.empty();
         }
-        faultAt(nowNs - standstill.idleNs());
+        recordFault(nowNs - stallDetector.idleNs());
         // Each heartbeat lists the peers that the member is waiting for.
         for (Member member : generations.members()) {
-            StepNotice.Heartbeat beat = heartbeats.get(member);
-            complain(
+            StepNotice.Heartbeat heartbeat = heartbeats.get(member);
+            recordComplaint(
                     member,
                     new StepNotice.Overdue(
-                            generations.number(), decided + 1, beat == null ? List.of() : beat.missing()),
+                            generations.number(), lastDecidedStep + 1, heartbeat == null ? List.of() : heartbeat.missing()),
                     nowNs);
         }
-        return Optional.of(endLateStep());
+        return Optional.of(handleStepTimeout());
     }
 
     /** Whether the step has stalled. False while a member is silent, because its liveness verdict takes precedence. */
     private boolean isStalled() {
         List<Member> members = generations.members();
         return liveness.allResponsive(members)
-                && standstill.stepStalls(
+                && stallDetector.checkStepStalled(
                         members.stream().map(liveness::activity).toList());
     }
 
@@ -299,31 +299,31 @@ final class ProgressWatch {
      * member missing.
      */
     Optional<Reason> onOverdue(Member member, StepNotice.Overdue overdue, long nowNs) {
-        complain(member, overdue, nowNs);
-        return silent().isPresent() ? Optional.of(endLateStep()) : Optional.empty();
+        recordComplaint(member, overdue, nowNs);
+        return missedByAll().isPresent() ? Optional.of(handleStepTimeout()) : Optional.empty();
     }
 
-    private void complain(Member member, StepNotice.Overdue overdue, long nowNs) {
+    private void recordComplaint(Member member, StepNotice.Overdue overdue, long nowNs) {
         complaints.received(generations.plan().generation().indexOf(member), overdue, nowNs);
-        notices.about(
+        notices.emitForMember(
                 Type.OVERDUE,
                 member,
-                ReasonCode.STEP_OVERDUE.of(overdue.step()).with(ReasonCode.DATA_MISSING.of(overdue.missing())));
+                ReasonCode.STEP_OVERDUE.of(overdue.step()).withDetail(ReasonCode.DATA_MISSING.of(overdue.missing())));
     }
 
     /**
      * Returns the member that all others report missing. It is expelled even if it answers Stop, so the run does not
      * wait for its answer.
      */
-    private Optional<Member> silent() {
+    private Optional<Member> missedByAll() {
         List<Member> members = generations.members();
-        return complaints.silent(members.size()).map(members::get);
+        return complaints.missedByAll(members.size()).map(members::get);
     }
 
-    private Reason endLateStep() {
-        blaming = true;
-        faultAt(complaints.sinceNs());
-        silent().ifPresent(member -> workers.expel(member, ReasonCode.FRAMES_MISSING.of(complaints.step())));
+    private Reason handleStepTimeout() {
+        blamePending = true;
+        recordFault(complaints.sinceNs());
+        missedByAll().ifPresent(member -> workers.expel(member, ReasonCode.FRAMES_MISSING.of(complaints.step())));
         complaints.endRound();
         return ReasonCode.STEP_LATE.of(complaints.step());
     }
@@ -333,7 +333,7 @@ final class ProgressWatch {
      * timeout.
      */
     void dropBlame() {
-        blaming = false;
+        blamePending = false;
     }
 
     /**
@@ -341,10 +341,10 @@ final class ProgressWatch {
      * explanation of the decision.
      */
     Reason blame(StopRound round) {
-        if (!blaming || generations.plan() == null) {
+        if (!blamePending || generations.plan() == null) {
             return Reason.NONE;
         }
-        blaming = false;
+        blamePending = false;
         Generation generation = generations.plan().generation();
         BlameRule rule = complaints.verdict(generation.members().size());
         Optional<Member> excluded = rule.excluded().map(generation.members()::get);

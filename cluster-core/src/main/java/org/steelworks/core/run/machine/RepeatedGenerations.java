@@ -24,18 +24,18 @@ final class RepeatedGenerations {
      * @param reason its cause, whose details are ignored in the comparison
      * @return a user-facing report for every fifth generation with this cause, otherwise an empty reason
      */
-    Reason formed(Reason reason) {
+    Reason onGenerationFormed(Reason reason) {
         Reason cause = reason.summary();
-        String kind = NUMBERS.matcher(cause.english()).replaceAll("0");
-        if (counts.size() >= MAX_CAUSES && !counts.containsKey(kind)) {
+        String normalizedCause = NUMBERS.matcher(cause.english()).replaceAll("0");
+        if (counts.size() >= MAX_CAUSES && !counts.containsKey(normalizedCause)) {
             return Reason.NONE;
         }
-        int count = counts.merge(kind, 1, Integer::sum);
+        int count = counts.merge(normalizedCause, 1, Integer::sum);
         return count % REPORT_INTERVAL == 0 ? ReasonCode.REPEATING.of(count, cause) : Reason.NONE;
     }
 
     /** Resets the counts when a new step is decided. Steps replayed after a rollback do not reset them. */
-    void decided(long step) {
+    void onStepDecided(long step) {
         if (step > furthestStep) {
             furthestStep = step;
             counts.clear();

@@ -12,24 +12,24 @@ import org.steelworks.core.reason.ReasonCode;
 
 /** Tracks the run's progress: the last stable step, the last step in the ledger and the newest checkpoint. */
 final class RunHistory {
-    private long accepted = -1;
+    private long lastAcceptedStep = -1;
     private long highestAccepted;
-    private long recorded;
-    private long published;
+    private long lastRecordedStep;
+    private long lastCheckpointStep;
 
     /**
-     * @param recorded last step in the ledger
-     * @param published step of the newest checkpoint, 0 for none
+     * @param lastRecordedStep last step in the ledger
+     * @param lastCheckpointStep step of the newest checkpoint, 0 for none
      */
-    RunHistory(long recorded, long published) {
-        this.recorded = recorded;
-        this.published = published;
-        this.highestAccepted = recorded;
+    RunHistory(long lastRecordedStep, long lastCheckpointStep) {
+        this.lastRecordedStep = lastRecordedStep;
+        this.lastCheckpointStep = lastCheckpointStep;
+        this.highestAccepted = lastRecordedStep;
     }
 
     /** Last step whose decision was handed to ledger and metrics; -1 before the first generation. */
-    long accepted() {
-        return accepted;
+    long lastAcceptedStep() {
+        return lastAcceptedStep;
     }
 
     /** Returns the highest step ever passed to the ledger and metrics, regardless of later rollbacks. */
@@ -38,64 +38,64 @@ final class RunHistory {
     }
 
     /** Step of the newest published checkpoint, 0 for none. */
-    long published() {
-        return Math.max(published, 0);
+    long lastCheckpointStep() {
+        return Math.max(lastCheckpointStep, 0);
     }
 
     /** Whether a step is in the ledger or is being written to it. */
     boolean contains(long step) {
-        return Math.max(accepted, recorded) >= step;
+        return Math.max(lastAcceptedStep, lastRecordedStep) >= step;
     }
 
     boolean isRecorded(long step) {
-        return accepted >= step && recorded >= step;
+        return lastAcceptedStep >= step && lastRecordedStep >= step;
     }
 
     void onRecorded(long step) {
-        recorded = Math.max(recorded, step);
+        lastRecordedStep = Math.max(lastRecordedStep, step);
     }
 
     void onPublished(long step) {
-        published = Math.max(published, step);
+        lastCheckpointStep = Math.max(lastCheckpointStep, step);
     }
 
     /** After a coordinator restart, treats every step in the ledger as accepted. */
     void recover() {
-        accepted = recorded;
+        lastAcceptedStep = lastRecordedStep;
     }
 
     /** Resumes after {@code step}, even if later steps were decided before. */
     void resumeFrom(long step) {
-        accepted = step;
+        lastAcceptedStep = step;
     }
 
     /** Discards the progress recorded or saved after {@code step}. */
     void truncateAfter(long step) {
-        accepted = step;
-        recorded = step;
-        published = step;
+        lastAcceptedStep = step;
+        lastRecordedStep = step;
+        lastCheckpointStep = step;
     }
 
     /** Accepts the steps that directly follow the last accepted one, and returns them for recording. */
     List<StableStep> accept(List<StableStep> steps) {
         List<StableStep> newSteps = new ArrayList<>();
         for (StableStep step : steps) {
-            if (step.step() == accepted + 1) {
+            if (step.step() == lastAcceptedStep + 1) {
                 newSteps.add(step);
-                accepted = step.step();
+                lastAcceptedStep = step.step();
             }
         }
-        return handOver(newSteps);
+        return updateHighestAccepted(newSteps);
     }
 
     /**
      * Accepts decisions from stop reports, which may be their only copy.
      *
-     * @param base the step from which the next generation starts. That generation records this step's decision itself
+     * @param baseStep the step from which the next generation starts. That generation records this step's decision itself
      * @return the steps to record
      */
-    List<StableStep> accept(List<StopReport> reports, long base) {
-        accepted = Math.max(accepted, Math.min(recorded, base - 1));
+    List<StableStep> accept(List<StopReport> reports, long baseStep) {
+        lastAcceptedStep = Math.max(lastAcceptedStep, Math.min(lastRecordedStep, baseStep - 1));
         Map<Long, Decision> decisions = new TreeMap<>();
         for (StopReport report : reports) {
             for (Decision decision : report.unrecorded()) {
@@ -107,17 +107,17 @@ final class RunHistory {
         }
         List<StableStep> newSteps = new ArrayList<>();
         for (Decision decision : decisions.values()) {
-            if (decision.step() == accepted + 1 && decision.step() < base) {
+            if (decision.step() == lastAcceptedStep + 1 && decision.step() < baseStep) {
                 newSteps.add(StableStep.unmeasured(decision));
-                accepted = decision.step();
+                lastAcceptedStep = decision.step();
             }
         }
-        return handOver(newSteps);
+        return updateHighestAccepted(newSteps);
     }
 
-    private List<StableStep> handOver(List<StableStep> newSteps) {
+    private List<StableStep> updateHighestAccepted(List<StableStep> newSteps) {
         if (!newSteps.isEmpty()) {
-            highestAccepted = Math.max(highestAccepted, accepted);
+            highestAccepted = Math.max(highestAccepted, lastAcceptedStep);
         }
         return newSteps;
     }
@@ -126,7 +126,7 @@ final class RunHistory {
      * Returns the reason for recomputing steps whose files were lost. Members discard recorded steps, so there is no
      * other copy.
      */
-    Reason lostRecordsReason(long through) {
-        return ReasonCode.RECORDS_GONE.of(accepted + 1, through);
+    Reason lostRecordsReason(long lastLostStep) {
+        return ReasonCode.RECORDS_GONE.of(lastAcceptedStep + 1, lastLostStep);
     }
 }

@@ -22,9 +22,9 @@ public final class RunSaves {
      * A new generation's checkpoint plan.
      *
      * @param snapshotBase whether the generation saves the state that it starts from
-     * @param since the oldest generation whose checkpoint parts are still valid
+     * @param oldestValidGeneration the oldest generation whose checkpoint parts are still valid
      */
-    record Start(boolean snapshotBase, long since) {}
+    record Start(boolean snapshotBase, long oldestValidGeneration) {}
 
     private final RunPlanSettings settings;
     private final CoordinatorPort port;
@@ -34,9 +34,9 @@ public final class RunSaves {
     private final SaveTimer timer;
     private GenerationPlan plan;
     /** The members that write checkpoint parts in the last generation that this coordinator formed. */
-    private List<Member> formedWriters = List.of();
+    private List<Member> previousWriters = List.of();
 
-    private long formedSince;
+    private long oldestValidGeneration;
     private int failures;
 
     RunSaves(RunPlanSettings settings, CoordinatorPort port, RunHistory history) {
@@ -53,58 +53,58 @@ public final class RunSaves {
      */
     Start plan(Generation generation, Base base, List<BitSet> heldBuckets, long lastStep) {
         boolean fromMembers = base.source() == Base.Source.MEMBERS;
-        List<Member> writers = generation.writers();
-        boolean continues =
-                fromMembers && writers.equals(formedWriters) && parts.canContinueAt(base.step()) && !retry.hasFailed();
-        for (int bucket = 0; bucket < generation.buckets(); bucket++) {
-            continues &= heldBuckets.get(generation.primary(bucket)).get(bucket);
+        List<Member> writers = generation.checkpointWriters();
+        boolean canContinueSaves =
+                fromMembers && writers.equals(previousWriters) && parts.canContinueAt(base.step()) && !retry.hasFailed();
+        for (int bucket = 0; bucket < generation.bucketCount(); bucket++) {
+            canContinueSaves &= heldBuckets.get(generation.primary(bucket)).get(bucket);
         }
-        boolean owed = continues ? retry.inFlight().contains(base.step()) : retry.needsSave();
-        boolean due = base.step() == lastStep || owed || settings.snapshotDue().test(base.step());
-        boolean snapshotBase = fromMembers && base.step() > 0 && base.step() > history.published() && due;
-        if (!continues) {
+        boolean isSavePending = canContinueSaves ? retry.inFlight().contains(base.step()) : retry.needsSave();
+        boolean due = base.step() == lastStep || isSavePending || settings.snapshotDue().test(base.step());
+        boolean snapshotBase = fromMembers && base.step() > 0 && base.step() > history.lastCheckpointStep() && due;
+        if (!canContinueSaves) {
             retry.onGeneration(snapshotBase ? base.step() : -1);
-            formedWriters = writers;
-            formedSince = generation.number();
+            previousWriters = writers;
+            oldestValidGeneration = generation.number();
         } else if (snapshotBase) {
-            retry.begun(base.step());
+            retry.onStarted(base.step());
         }
-        return new Start(snapshotBase, formedSince);
+        return new Start(snapshotBase, oldestValidGeneration);
     }
 
     /** Switches to a new current plan. */
-    void enter(GenerationPlan current) {
+    void onGeneration(GenerationPlan current) {
         plan = current;
-        parts.onGeneration(current, history.published());
+        parts.onGeneration(current, history.lastCheckpointStep());
         timer.onGeneration();
     }
 
     /** Called when a step is passed to the ledger. Marks its save as in flight if a checkpoint is due at that step. */
-    void recorded(long step) {
+    void onStepRecorded(long step) {
         if ((settings.snapshotDue().test(step) || step == timer.targetStep()) && !parts.isClosed(step)) {
-            retry.begun(step);
+            retry.onStarted(step);
         }
     }
 
-    void stepsDecided(long count) {
-        timer.stepsDecided(count);
+    void onStepsDecided(long count) {
+        timer.onStepsDecided(count);
     }
 
     /** Chooses the step of a timed checkpoint if one is due. Returns the step to request from the members, or -1. */
-    long timedStep(long decided, long nowNs) {
+    long nextTimedSaveStep(long decidedStep, long nowNs) {
         timer.tick(nowNs);
         if (timer.targetStep() < 0 && timer.isDue(nowNs) && !retry.needsSave()) {
-            timer.name(decided);
+            timer.chooseTargetStep(decidedStep);
         }
-        return timer.targetStep() > decided && timer.targetStep() < plan.lastStep() ? timer.targetStep() : -1;
+        return timer.targetStep() > decidedStep && timer.targetStep() < plan.lastStep() ? timer.targetStep() : -1;
     }
 
     /** Handles a member's report that it wrote, or failed to write, its part of a checkpoint. */
     public void onPart(WorkerProtocol.PartReport part, long nowNs) {
         parts.add(part);
-        long overflow = parts.overflow();
-        if (overflow >= 0) {
-            onFailed(overflow, ReasonCode.SAVES_TOO_SLOW.of(), nowNs);
+        long stepToDrop = parts.stepToDrop();
+        if (stepToDrop >= 0) {
+            onFailed(stepToDrop, ReasonCode.SAVES_TOO_SLOW.of(), nowNs);
         }
         forwardParts(nowNs);
     }
@@ -129,29 +129,29 @@ public final class RunSaves {
     void onSavedThrough(Member member, long savedThrough, long nowNs) {
         Set<Long> expected = new HashSet<>(retry.inFlight());
         expected.add(plan.lastStep());
-        for (long step : parts.lost(member, expected, savedThrough)) {
+        for (long step : parts.stepsWithLostPart(member, expected, savedThrough)) {
             if (expected.contains(step) && (step != timer.targetStep() || isScheduled(step))) {
                 onFailed(step, ReasonCode.PART_MISSING.of(member.worker()), nowNs);
             } else {
                 // The member received the timed save request too late, or reported its part to an earlier coordinator.
-                retry.abandoned(step);
-                close(step, nowNs);
+                retry.onAbandoned(step);
+                abandonSave(step, nowNs);
             }
         }
     }
 
     /** Handles a failed checkpoint. Training continues and the save is retried. */
     public void onFailed(long step, Reason reason, long nowNs) {
-        port.event(RunNotice.of(Type.CHECKPOINT_FAILED, generation(), "", step, reason));
+        port.publishEvent(RunNotice.of(Type.CHECKPOINT_FAILED, generation(), "", step, reason));
         failures++;
-        retry.failed(step, reason, plan != null && step >= plan.lastStep(), nowNs);
-        close(step, nowNs);
+        retry.onFailed(step, reason, plan != null && step >= plan.lastStep(), nowNs);
+        abandonSave(step, nowNs);
     }
 
-    private void close(long step, long nowNs) {
+    private void abandonSave(long step, long nowNs) {
         port.abandonSave(step);
         parts.abandon(step);
-        timer.missed(step);
+        timer.onAbandoned(step);
         forwardParts(nowNs);
     }
 
@@ -168,9 +168,9 @@ public final class RunSaves {
     void onPublished(long step, long nowNs) {
         onStored(step, nowNs);
         history.onPublished(step);
-        retry.published(step, nowNs);
-        timer.published(step, nowNs);
-        port.event(RunNotice.of(Type.CHECKPOINT, generation(), "", step, ReasonCode.CHECKPOINT_PUBLISHED.of()));
+        retry.onPublished(step, nowNs);
+        timer.onPublished(step, nowNs);
+        port.publishEvent(RunNotice.of(Type.CHECKPOINT, generation(), "", step, ReasonCode.CHECKPOINT_PUBLISHED.of()));
     }
 
     private long generation() {
@@ -179,7 +179,7 @@ public final class RunSaves {
 
     /** Returns whether the backoff after a failed save has elapsed. Retrying requires a new generation. */
     boolean isRetryDue(long nowNs) {
-        return retry.due(nowNs);
+        return retry.isDue(nowNs);
     }
 
     boolean isPublishing() {

@@ -20,50 +20,50 @@ final class SaveRetry {
     static final long MAX_BACKOFF_NS = 300_000_000_000L;
 
     private final TreeSet<Long> inFlight = new TreeSet<>();
-    private int failures;
+    private int consecutiveFailures;
     private long failedStep = -1;
     private Reason lastFailure = Reason.NONE;
-    private boolean atEnd;
-    private long dueNs = -1;
+    private boolean failedAtLastStep;
+    private long retryAtNs = -1;
 
     /**
      * Records that members are saving the state after {@code saveStep}. The failure of that save may already have been
      * reported.
      */
-    void begun(long saveStep) {
-        if (failures == 0 || saveStep > failedStep) {
+    void onStarted(long saveStep) {
+        if (consecutiveFailures == 0 || saveStep > failedStep) {
             inFlight.add(saveStep);
-            dueNs = -1;
+            retryAtNs = -1;
         }
     }
 
     /**
      * Abandons all saves in flight for a new generation.
      *
-     * @param base the step that the generation saves first, or -1 for none
+     * @param baseStep the step that the generation saves first, or -1 for none
      */
-    void onGeneration(long base) {
+    void onGeneration(long baseStep) {
         inFlight.clear();
-        dueNs = -1;
-        if (base >= 0) {
-            inFlight.add(base);
+        retryAtNs = -1;
+        if (baseStep >= 0) {
+            inFlight.add(baseStep);
         }
     }
 
     /**
      * Records a failed save. No retry is scheduled while an older save is still in flight.
      *
-     * @param last whether this is the run's last step
+     * @param isLastStep whether this is the run's last step
      */
-    void failed(long saveStep, Reason reason, boolean last, long nowNs) {
+    void onFailed(long saveStep, Reason reason, boolean isLastStep, long nowNs) {
         inFlight.remove(saveStep);
-        failures++;
+        consecutiveFailures++;
         failedStep = saveStep;
         lastFailure = reason;
-        atEnd = last;
-        long maxBackoffNs = last ? MAX_BACKOFF_AT_END_NS : MAX_BACKOFF_NS;
-        dueNs = inFlight.isEmpty()
-                ? nowNs + Math.min(maxBackoffNs, INITIAL_BACKOFF_NS << Math.min(failures - 1, 20))
+        failedAtLastStep = isLastStep;
+        long maxBackoffNs = isLastStep ? MAX_BACKOFF_AT_END_NS : MAX_BACKOFF_NS;
+        retryAtNs = inFlight.isEmpty()
+                ? nowNs + Math.min(maxBackoffNs, INITIAL_BACKOFF_NS << Math.min(consecutiveFailures - 1, 20))
                 : -1;
     }
 
@@ -71,14 +71,14 @@ final class SaveRetry {
      * Records a published checkpoint. If saving the last step failed and an older save succeeds, storage works again,
      * so the retry is due at once.
      */
-    void published(long saveStep, long nowNs) {
+    void onPublished(long saveStep, long nowNs) {
         inFlight.headSet(saveStep, true).clear();
-        failures = 0;
-        dueNs = atEnd && saveStep < failedStep ? nowNs : -1;
+        consecutiveFailures = 0;
+        retryAtNs = failedAtLastStep && saveStep < failedStep ? nowNs : -1;
     }
 
     /** Records that an optional save was abandoned. */
-    void abandoned(long saveStep) {
+    void onAbandoned(long saveStep) {
         inFlight.remove(saveStep);
     }
 
@@ -88,7 +88,7 @@ final class SaveRetry {
 
     /** Whether a failed save has yet to be replaced by a successful one. */
     boolean hasFailed() {
-        return failures > 0 || dueNs >= 0;
+        return consecutiveFailures > 0 || retryAtNs >= 0;
     }
 
     /** Returns whether the next generation must save the state that it starts from. */
@@ -96,15 +96,15 @@ final class SaveRetry {
         return hasFailed() || !inFlight.isEmpty();
     }
 
-    boolean due(long nowNs) {
-        return dueNs >= 0 && nowNs >= dueNs;
+    boolean isDue(long nowNs) {
+        return retryAtNs >= 0 && nowNs >= retryAtNs;
     }
 
     /** Returns a user-facing reason why the latest save failed, or an empty reason if it did not. */
     Reason failureReason() {
-        if (failures == 0) {
+        if (consecutiveFailures == 0) {
             return Reason.NONE;
         }
-        return (atEnd ? ReasonCode.LAST_SAVE_FAILED : ReasonCode.SAVE_FAILED).of(failedStep, lastFailure);
+        return (failedAtLastStep ? ReasonCode.LAST_SAVE_FAILED : ReasonCode.SAVE_FAILED).of(failedStep, lastFailure);
     }
 }

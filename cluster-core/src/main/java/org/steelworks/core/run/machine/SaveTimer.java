@@ -11,43 +11,43 @@ final class SaveTimer {
 
     private static final int MAX_DOUBLINGS = 6;
 
-    private final long everyNs;
-    private long savedNs = -1;
-    private long markNs;
-    private long stepsSinceMark;
-    private long stepsBeforeMark;
+    private final long intervalNs;
+    private long lastSaveNs = -1;
+    private long windowStartNs;
+    private long stepsInWindow;
+    private long stepsInPreviousWindow;
     private int misses;
     private long targetStep = -1;
 
-    /** @param everyNs time between checkpoints, 0 for no timed ones */
-    SaveTimer(long everyNs) {
-        this.everyNs = everyNs;
+    /** @param intervalNs time between checkpoints, 0 for no timed ones */
+    SaveTimer(long intervalNs) {
+        this.intervalNs = intervalNs;
     }
 
     /** Call while the run trains. The first call starts the timer. */
     void tick(long nowNs) {
-        if (savedNs < 0) {
-            savedNs = nowNs;
-            markNs = nowNs;
+        if (lastSaveNs < 0) {
+            lastSaveNs = nowNs;
+            windowStartNs = nowNs;
         }
-        if (nowNs - markNs >= LEAD_NS) {
-            markNs = nowNs;
-            stepsBeforeMark = stepsSinceMark;
-            stepsSinceMark = 0;
+        if (nowNs - windowStartNs >= LEAD_NS) {
+            windowStartNs = nowNs;
+            stepsInPreviousWindow = stepsInWindow;
+            stepsInWindow = 0;
         }
     }
 
-    void stepsDecided(long count) {
-        stepsSinceMark += count;
+    void onStepsDecided(long count) {
+        stepsInWindow += count;
     }
 
     boolean isDue(long nowNs) {
-        return everyNs > 0 && savedNs >= 0 && nowNs - savedNs >= everyNs;
+        return intervalNs > 0 && lastSaveNs >= 0 && nowNs - lastSaveNs >= intervalNs;
     }
 
     /** Chooses the step to save. */
-    void name(long decided) {
-        targetStep = decided + ((1 + stepsBeforeMark + stepsSinceMark) << misses);
+    void chooseTargetStep(long decidedStep) {
+        targetStep = decidedStep + ((1 + stepsInPreviousWindow + stepsInWindow) << misses);
     }
 
     /** Returns the step that members are asked to save, or -1. */
@@ -61,7 +61,7 @@ final class SaveTimer {
     }
 
     /** Handles an abandoned checkpoint. If it was the timed one, a new step will be chosen. */
-    void missed(long step) {
+    void onAbandoned(long step) {
         if (step == targetStep) {
             targetStep = -1;
             misses = Math.min(MAX_DOUBLINGS, misses + 1);
@@ -69,8 +69,8 @@ final class SaveTimer {
     }
 
     /** A checkpoint of any kind restarts the timer. */
-    void published(long step, long nowNs) {
-        savedNs = nowNs;
+    void onPublished(long step, long nowNs) {
+        lastSaveNs = nowNs;
         if (step >= targetStep) {
             targetStep = -1;
             misses = 0;

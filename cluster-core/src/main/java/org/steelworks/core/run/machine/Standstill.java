@@ -17,32 +17,32 @@ import org.steelworks.core.progress.StallLimit;
  */
 final class Standstill {
     /** The minimum idle timeout during a step. */
-    static final long STEP_NS = 3_500_000_000L;
+    static final long MIN_STEP_TIMEOUT_NS = 3_500_000_000L;
     /**
-     * Replaces {@link #STEP_NS} until {@link #WARMUP_STEPS} steps are decided, because links are slow to open on a busy
+     * Replaces {@link #MIN_STEP_TIMEOUT_NS} until {@link #WARMUP_STEPS} steps are decided, because links are slow to open on a busy
      * machine.
      */
-    static final long FIRST_STEPS_NS = 20_000_000_000L;
+    static final long WARMUP_TIMEOUT_NS = 20_000_000_000L;
     /** The minimum idle timeout while a generation forms. */
-    static final long FORMING_NS = 10_000_000_000L;
+    static final long MIN_FORMING_TIMEOUT_NS = 10_000_000_000L;
 
     static final int WARMUP_STEPS = 5;
     /** The timeout multiplier while a member waits for data. The feed reads from disk and reports no progress. */
-    private static final int DATA_FACTOR = 4;
+    private static final int DATA_WAIT_MULTIPLIER = 4;
     /** A member that is not ready in this many consecutive generations is expelled. */
     private static final int MAX_FORMING_ATTEMPTS = 3;
 
-    private final StallLimit steps = new StallLimit();
-    private final StallLimit forming = new StallLimit();
+    private final StallLimit stepTimeout = new StallLimit();
+    private final StallLimit formingTimeout = new StallLimit();
     private Set<String> machines = Set.of();
     private long decidedSteps;
     private long stepsOnTheseMachines;
     private boolean firstStep;
     private boolean isForming;
-    private int formingTries;
+    private int formingAttempts;
     private long idleNs;
     /** The time since any member's device was last busy. Unlike {@link #idleNs}, it is not reset by received bytes. */
-    private long withoutDeviceNs;
+    private long deviceIdleNs;
 
     /** Called when a generation starts to form. */
     void onGeneration(List<Member> members) {
@@ -54,50 +54,50 @@ final class Standstill {
         machines = next;
         isForming = true;
         firstStep = true;
-        restart();
+        resetIdleTimers();
     }
 
     /** Called when all members are ready. */
-    void formed() {
+    void onFormed() {
         isForming = false;
-        formingTries = 0;
-        forming.completed();
-        restart();
+        formingAttempts = 0;
+        formingTimeout.recordCompletion();
+        resetIdleTimers();
     }
 
     /** Checks two consecutive heartbeats of a member for progress. */
     void onHeartbeat(Progress before, Progress now) {
         if (now.activity().isWork() || now.done() != before.done()) {
-            worked();
+            onProgress();
         } else if (now.received() != before.received() && (isForming || stepsOnTheseMachines < WARMUP_STEPS)) {
             idleNs = 0;
         }
     }
 
-    void stepsDecided(long count) {
-        worked();
-        steps.completed();
+    void onStepsDecided(long count) {
+        onProgress();
+        stepTimeout.recordCompletion();
         decidedSteps += count;
         stepsOnTheseMachines += count;
         firstStep = false;
     }
 
-    private void worked() {
+    private void onProgress() {
         if (!isForming) {
-            steps.measured(withoutDeviceNs);
+            stepTimeout.recordInterval(deviceIdleNs);
         }
-        restart();
+        resetIdleTimers();
     }
 
-    private void restart() {
+    private void resetIdleTimers() {
         idleNs = 0;
-        withoutDeviceNs = 0;
+        deviceIdleNs = 0;
     }
 
     /** Advances the idle timers by time during which the coordinator was able to receive messages. */
-    void elapsed(long ns) {
+    void advance(long ns) {
         idleNs += ns;
-        withoutDeviceNs += ns;
+        deviceIdleNs += ns;
     }
 
     /** Returns the time since any member last worked. */
@@ -106,31 +106,31 @@ final class Standstill {
     }
 
     /** Whether the step has stalled. If so, the timeout doubles for the next attempt. */
-    boolean stepStalls(List<Activity> activities) {
-        long floorNs = (decidedSteps < WARMUP_STEPS ? FIRST_STEPS_NS : STEP_NS) * (firstStep ? 2 : 1);
-        int factor = activities.contains(Activity.WAITING_FOR_DATA) ? DATA_FACTOR : 1;
-        boolean stalls = idleNs >= steps.limitNs(floorNs) * factor;
-        if (stalls) {
-            steps.exceeded();
+    boolean checkStepStalled(List<Activity> activities) {
+        long floorNs = (decidedSteps < WARMUP_STEPS ? WARMUP_TIMEOUT_NS : MIN_STEP_TIMEOUT_NS) * (firstStep ? 2 : 1);
+        int factor = activities.contains(Activity.WAITING_FOR_DATA) ? DATA_WAIT_MULTIPLIER : 1;
+        boolean stalled = idleNs >= stepTimeout.limitNs(floorNs) * factor;
+        if (stalled) {
+            stepTimeout.recordTimeout();
         }
-        return stalls;
+        return stalled;
     }
 
-    boolean formingStalls() {
-        return idleNs >= forming.limitNs(FORMING_NS);
+    boolean isFormingStalled() {
+        return idleNs >= formingTimeout.limitNs(MIN_FORMING_TIMEOUT_NS);
     }
 
     /**
      * Records that the generation failed to form.
      *
-     * @param allLate whether no member became ready. The machines are then assumed to be slow, and the timeout doubles
+     * @param noneReady whether no member became ready. The machines are then assumed to be slow, and the timeout doubles
      * @return whether to expel the members that were not ready
      */
-    boolean formingFailed(boolean allLate) {
-        if (allLate) {
-            forming.exceeded();
+    boolean onFormingFailed(boolean noneReady) {
+        if (noneReady) {
+            formingTimeout.recordTimeout();
         }
-        formingTries = (formingTries + 1) % MAX_FORMING_ATTEMPTS;
-        return formingTries == 0;
+        formingAttempts = (formingAttempts + 1) % MAX_FORMING_ATTEMPTS;
+        return formingAttempts == 0;
     }
 }

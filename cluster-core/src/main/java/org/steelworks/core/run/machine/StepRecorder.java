@@ -11,21 +11,21 @@ final class StepRecorder {
     private final CoordinatorPort port;
     private final RunHistory history;
     private final RunSaves saves;
-    private final LastStep last;
+    private final LastStep finalStepReports;
     /** The last recorded step if it lacks its validation, otherwise -1. */
     private long unvalidatedStep = -1;
 
-    StepRecorder(RunPlanSettings settings, CoordinatorPort port, RunHistory history, RunSaves saves, LastStep last) {
+    StepRecorder(RunPlanSettings settings, CoordinatorPort port, RunHistory history, RunSaves saves, LastStep finalStepReports) {
         this.settings = settings;
         this.port = port;
         this.history = history;
         this.saves = saves;
-        this.last = last;
+        this.finalStepReports = finalStepReports;
     }
 
     void record(List<StableStep> newSteps) {
         if (!newSteps.isEmpty()) {
-            newSteps.forEach(step -> saves.recorded(step.step()));
+            newSteps.forEach(step -> saves.onStepRecorded(step.step()));
             port.record(newSteps);
         }
     }
@@ -33,14 +33,14 @@ final class StepRecorder {
     /** Records the plan's last step, which all members have finished. Returns false if its decision is lost. */
     boolean recordLast(GenerationPlan plan) {
         long step = plan.lastStep();
-        StableStep decision = last.decision(settings.bucketElements().length, settings.digestFold());
-        Double validation = last.validation();
+        StableStep decision = finalStepReports.decision(settings.bucketElements().length, settings.digestFold());
+        Double validationLoss = finalStepReports.meanValidationLoss();
         if (decision != null) {
             List<StableStep> newSteps = history.accept(List.of(decision));
             if (!newSteps.isEmpty()
                     && plan.validation() == BaseValidation.SKIP
-                    && validation != null
-                    && validation.isNaN()) {
+                    && validationLoss != null
+                    && validationLoss.isNaN()) {
                 unvalidatedStep = step;
             }
             record(newSteps);
@@ -49,8 +49,8 @@ final class StepRecorder {
         }
         if (unvalidatedStep == step && plan.validation() != BaseValidation.SKIP) {
             unvalidatedStep = -1;
-            if (validation != null) {
-                port.recordValidation(step, validation);
+            if (validationLoss != null) {
+                port.recordValidation(step, validationLoss);
             }
         }
         return true;
@@ -58,13 +58,13 @@ final class StepRecorder {
 
     /** Whether all members have finished the plan's last step, and it is in the ledger and in a published checkpoint. */
     boolean isDurable(GenerationPlan plan) {
-        return last.isFinishedBy(plan.generation().members().size())
+        return finalStepReports.isFinishedBy(plan.generation().members().size())
                 && history.isRecorded(plan.lastStep())
-                && history.published() >= plan.lastStep();
+                && history.lastCheckpointStep() >= plan.lastStep();
     }
 
     /** Marks {@code step} as recorded without its validation loss, or clears the mark if it is -1. */
-    void validationMissing(long step) {
+    void markValidationMissing(long step) {
         unvalidatedStep = step;
     }
 
@@ -79,7 +79,7 @@ final class StepRecorder {
     void onRecorded(long step, GenerationPlan plan) {
         history.onRecorded(step);
         if (plan != null) {
-            plan.generation().members().forEach(member -> port.acknowledge(member, Math.min(step, history.accepted())));
+            plan.generation().members().forEach(member -> port.acknowledge(member, Math.min(step, history.lastAcceptedStep())));
         }
     }
 }

@@ -41,7 +41,7 @@ final class StopIntent {
         return failure;
     }
 
-    void end(Reason reason) {
+    void requestEnd(Reason reason) {
         if (!isEnding()) {
             failuresBeforeEnd = saves.failures();
         }
@@ -61,7 +61,7 @@ final class StopIntent {
      * Whether a failed run should stop waiting for its final checkpoint. Busy workers or a publication in progress
      * extend the deadline.
      */
-    boolean givesUpSaving(boolean workersBusy, long nowNs) {
+    boolean shouldAbandonFinalSave(boolean workersBusy, long nowNs) {
         if (workersBusy || saves.isPublishing()) {
             saveDeadlineNs = nowNs + FINAL_SAVE_TIMEOUT_NS;
         }
@@ -69,7 +69,7 @@ final class StopIntent {
     }
 
     /** Returns why saves are failing. A run that is ending reports only failures since the end was requested. */
-    Reason saveTrouble() {
+    Reason saveFailureReason() {
         return isEnding() && saves.failures() == failuresBeforeEnd ? Reason.NONE : saves.failureReason();
     }
 }

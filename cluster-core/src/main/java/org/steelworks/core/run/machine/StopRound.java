@@ -13,11 +13,11 @@ import org.steelworks.core.generation.StopReport;
 /** Tracks which members were asked to stop, collects their reports and selects the members of the next generation. */
 final class StopRound {
     private final Set<Member> asked = new TreeSet<>();
-    private final Map<Member, StopReport> answers = new TreeMap<>();
+    private final Map<Member, StopReport> reports = new TreeMap<>();
 
     void begin() {
         asked.clear();
-        answers.clear();
+        reports.clear();
     }
 
     void asked(Member member) {
@@ -28,35 +28,35 @@ final class StopRound {
         return asked.contains(member);
     }
 
-    void answered(Member member, StopReport report) {
-        answers.put(member, report);
+    void onReport(Member member, StopReport report) {
+        reports.put(member, report);
     }
 
     /** Removes a member that is gone. The round no longer waits for it and discards its report. */
-    void forget(Member member) {
+    void remove(Member member) {
         asked.remove(member);
-        answers.remove(member);
+        reports.remove(member);
     }
 
-    List<Member> silent() {
-        return asked.stream().filter(member -> !answers.containsKey(member)).toList();
+    List<Member> pendingMembers() {
+        return asked.stream().filter(member -> !reports.containsKey(member)).toList();
     }
 
     boolean isComplete() {
-        return !asked.isEmpty() && answers.keySet().containsAll(asked);
+        return !asked.isEmpty() && reports.keySet().containsAll(asked);
     }
 
     boolean isEmpty() {
-        return answers.isEmpty();
+        return reports.isEmpty();
     }
 
     /** Whether this member and at least one other have answered. */
     boolean canSpare(Member member) {
-        return answers.containsKey(member) && answers.size() > 1;
+        return reports.containsKey(member) && reports.size() > 1;
     }
 
-    List<StopReport> answers(List<Member> members) {
-        return members.stream().map(answers::get).toList();
+    List<StopReport> reports(List<Member> members) {
+        return members.stream().map(reports::get).toList();
     }
 
     /**
@@ -66,17 +66,17 @@ final class StopRound {
      * @param previous the previous generation, or null
      */
     List<Member> selectMembers(int maxMembers, Generation previous) {
-        List<Member> order = new ArrayList<>(answers.keySet());
-        order.sort((a, b) -> Integer.compare(rank(a, previous), rank(b, previous)));
+        List<Member> order = new ArrayList<>(reports.keySet());
+        order.sort((a, b) -> Integer.compare(selectionPriority(a, previous), selectionPriority(b, previous)));
         List<Member> selected = new ArrayList<>(order.subList(0, Math.min(maxMembers, order.size())));
         selected.sort(null);
         return selected;
     }
 
-    private int rank(Member member, Generation previous) {
+    private int selectionPriority(Member member, Generation previous) {
         if (previous != null && previous.indexOf(member) >= 0) {
             return 0;
         }
-        return answers.get(member).decided() >= 0 ? 1 : 2;
+        return reports.get(member).decided() >= 0 ? 1 : 2;
     }
 }

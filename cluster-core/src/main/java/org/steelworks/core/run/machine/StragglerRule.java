@@ -22,7 +22,7 @@ final class StragglerRule {
     /** Smaller differences are noise, as seen with small models. */
     private static final long MIN_DIFFERENCE_NS = 20_000_000;
 
-    private final Map<Member, Long> leavesNs = new HashMap<>();
+    private final Map<Member, Long> computeNsByMember = new HashMap<>();
     private final Map<Member, Integer> consecutiveReports = new HashMap<>();
     private final Set<Member> slow = new HashSet<>();
 
@@ -37,19 +37,19 @@ final class StragglerRule {
     /**
      * Records how long a member takes for its leaves of one step. Leaf counts differ by at most one between members.
      *
-     * @param members the number of members in the generation
+     * @param memberCount the number of members in the generation
      * @return the change in status, or null if there is none
      */
-    Finding onReport(Member member, long ns, int members) {
-        leavesNs.put(member, ns);
-        if (leavesNs.size() < members || members < 2) {
+    Finding onReport(Member member, long computeNs, int memberCount) {
+        computeNsByMember.put(member, computeNs);
+        if (computeNsByMember.size() < memberCount || memberCount < 2) {
             return null;
         }
         long medianNs = medianOfOthers(member);
         boolean isSlow = slow.contains(member);
         boolean crossedThreshold = isSlow
-                ? ns < STEADY_FACTOR * medianNs
-                : ns >= SLOW_FACTOR * medianNs && ns - medianNs >= MIN_DIFFERENCE_NS;
+                ? computeNs < STEADY_FACTOR * medianNs
+                : computeNs >= SLOW_FACTOR * medianNs && computeNs - medianNs >= MIN_DIFFERENCE_NS;
         if (!crossedThreshold) {
             consecutiveReports.remove(member);
             return null;
@@ -66,13 +66,13 @@ final class StragglerRule {
         return new Finding(
                 true,
                 ReasonCode.SLOW.of(
-                        String.format(Locale.ROOT, "%.3g", ns / 1e9),
+                        String.format(Locale.ROOT, "%.3g", computeNs / 1e9),
                         String.format(Locale.ROOT, "%.3g", medianNs / 1e9),
-                        Math.round((double) ns / Math.max(1, medianNs))));
+                        Math.round((double) computeNs / Math.max(1, medianNs))));
     }
 
     private long medianOfOthers(Member member) {
-        long[] others = leavesNs.entrySet().stream()
+        long[] others = computeNsByMember.entrySet().stream()
                 .filter(entry -> !entry.getKey().equals(member))
                 .mapToLong(Map.Entry::getValue)
                 .sorted()

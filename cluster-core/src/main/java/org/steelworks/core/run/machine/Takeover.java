@@ -12,7 +12,7 @@ import org.steelworks.core.reason.ReasonCode;
  */
 public final class Takeover {
     /** How long a restarted coordinator waits for the members of the running generation to register again. */
-    private static final long RESIDENT_GRACE_NS = 2_000_000_000L;
+    private static final long REREGISTRATION_GRACE_NS = 2_000_000_000L;
 
     private final RunPlanSettings settings;
     private final Generations generations;
@@ -61,10 +61,10 @@ public final class Takeover {
         // A plan is journalled only after its starting step is in the ledger, so ledger files with fewer steps are
         // stale copies.
         history.recover();
-        saves.enter(journalled);
-        watch.recover(Math.max(journalled.base().step(), history.accepted()));
+        saves.onGeneration(journalled);
+        watch.recover(Math.max(journalled.base().step(), history.lastAcceptedStep()));
         if (stopWasRequested) {
-            intent.end(ReasonCode.STOP_REQUESTED.of());
+            intent.requestEnd(ReasonCode.STOP_REQUESTED.of());
         }
         planner.skip(journalled.skipStep());
         recovering = true;
@@ -85,8 +85,8 @@ public final class Takeover {
      * Notes that the last recorded step lacks its validation loss because the run was stopped during validation. Must
      * be called before any worker registers.
      */
-    public void validationMissing(long step) {
-        recorder.validationMissing(step);
+    public void markValidationMissing(long step) {
+        recorder.markValidationMissing(step);
     }
 
     /** Forgets everything after {@code step}, where a new chapter begins. */
@@ -94,29 +94,29 @@ public final class Takeover {
         history.truncateAfter(step);
         workers.missing().clear();
         generations.closeChapter();
-        recorder.validationMissing(-1);
+        recorder.markValidationMissing(-1);
         planner.beginChapter();
-        watch.forgetCrashes();
+        watch.resetCrashCount();
         planner.setReason(ReasonCode.CHAPTER_BEGINS.of());
     }
 
     /**
      * Handles a worker that registers while the run is waiting.
      *
-     * @param inGeneration the worker's current generation
+     * @param workerGeneration the worker's current generation
      */
-    void onRegistered(Member member, long inGeneration) {
+    void onRegistered(Member member, long workerGeneration) {
         if (recovering
-                && inGeneration == generations.number()
-                && !generations.isForeign(inGeneration)
+                && workerGeneration == generations.number()
+                && !generations.isForeign(workerGeneration)
                 && generations.includes(member)) {
-            workers.addResident(member);
+            workers.addReattached(member);
         }
     }
 
     /** Whether a new generation may be formed without waiting longer for the members of the recovered one. */
-    boolean hasWaitedEnough(long waitedNs) {
-        return !recovering || workers.allSeen() || waitedNs >= RESIDENT_GRACE_NS;
+    boolean isGracePeriodOver(long waitedNs) {
+        return !recovering || workers.allMembersRegistered() || waitedNs >= REREGISTRATION_GRACE_NS;
     }
 
     /** Ends recovery. Called when the run leaves the phase WAITING. */

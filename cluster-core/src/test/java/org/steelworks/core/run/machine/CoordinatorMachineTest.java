@@ -46,7 +46,7 @@ class CoordinatorMachineTest {
         }
 
         @Override
-        public void plan(Member member, GenerationPlan plan) {}
+        public void sendPlan(Member member, GenerationPlan plan) {}
 
         @Override
         public void acknowledge(Member member, long step) {}
@@ -72,7 +72,7 @@ class CoordinatorMachineTest {
         }
 
         @Override
-        public void placeData(DataPlace place) {
+        public void persistDataChangePoint(DataPlace place) {
             placed = place;
         }
 
@@ -85,7 +85,7 @@ class CoordinatorMachineTest {
         public void record(List<StableStep> steps) {}
 
         @Override
-        public void event(RunNotice notice) {
+        public void publishEvent(RunNotice notice) {
             events.add(notice);
         }
 
@@ -156,7 +156,7 @@ class CoordinatorMachineTest {
     }
 
     private void plan() {
-        members.forEach(member -> machine.onStopReport(member, machine.number(), StopReport.empty(), nowNs));
+        members.forEach(member -> machine.onStopReport(member, machine.generationNumber(), StopReport.empty(), nowNs));
         machine.onBaseFound(Base.initial(), Reason.plain("the beginning"), nowNs);
         machine.onJournaled(effects.journalled.generation().number(), nowNs);
     }
@@ -185,7 +185,7 @@ class CoordinatorMachineTest {
                 Progress progress = heartbeats.apply(member);
                 if (progress != null) {
                     machine.onNotice(
-                            member, new StepNotice.Heartbeat(machine.number(), progress, -1, List.of()), nowNs);
+                            member, new StepNotice.Heartbeat(machine.generationNumber(), progress, -1, List.of()), nowNs);
                 }
             }
             machine.onTick(nowNs);
@@ -194,7 +194,7 @@ class CoordinatorMachineTest {
     }
 
     private void decide(long step) {
-        machine.onNotice(members.get(0), new StepNotice.Stable(machine.number(), step, List.of()), nowNs);
+        machine.onNotice(members.get(0), new StepNotice.Stable(machine.generationNumber(), step, List.of()), nowNs);
     }
 
     private List<String> reasons(RunNotice.Type type) {
@@ -206,7 +206,7 @@ class CoordinatorMachineTest {
 
     private void form() {
         plan();
-        members.forEach(member -> machine.onNotice(member, new StepNotice.Ready(machine.number()), nowNs));
+        members.forEach(member -> machine.onNotice(member, new StepNotice.Ready(machine.generationNumber()), nowNs));
         assertThat(machine.phase()).isEqualTo(Phase.RUNNING);
     }
 
@@ -222,7 +222,7 @@ class CoordinatorMachineTest {
         }
 
         machine.onCrashed(members.get(0), Reason.plain("illegal address in layer 3"), nowNs);
-        machine.onStopReport(members.get(1), machine.number(), StopReport.empty(), nowNs);
+        machine.onStopReport(members.get(1), machine.generationNumber(), StopReport.empty(), nowNs);
 
         assertThat(effects.calls.get(effects.calls.size() - 1))
                 .startsWith("failed: 3 workers crashed in a row at step 1")
@@ -233,7 +233,7 @@ class CoordinatorMachineTest {
     void shouldNotCountCrashesWithAStepBetweenOrKills() {
         run(member(0, 1), member(1, 1));
         for (int incarnation = 2; incarnation <= 8; incarnation++) {
-            machine.onNotice(members.get(0), new StepNotice.Stable(machine.number(), 1, List.of()), nowNs);
+            machine.onNotice(members.get(0), new StepNotice.Stable(machine.generationNumber(), 1, List.of()), nowNs);
             machine.onCrashed(members.get(1), Reason.plain("out of memory"), nowNs);
             members.set(1, member(1, incarnation));
             machine.onRegistered(members.get(1), 0, nowNs);
@@ -315,9 +315,9 @@ class CoordinatorMachineTest {
 
     @Test
     @Faults({18, 28})
-    void shouldLeaveOutWhoDoesNotAnswerStopButNotWhenItWasItselfHeldUp() {
+    void shouldExpelAMemberThatIgnoresStopUnlessTheCoordinatorWasPaused() {
         run(member(0, 1), member(1, 1));
-        machine.onNotice(members.get(0), new StepNotice.Overdue(machine.number(), 1, List.of(1)), nowNs);
+        machine.onNotice(members.get(0), new StepNotice.Overdue(machine.generationNumber(), 1, List.of(1)), nowNs);
         advanceTime(1, this::idle);
         assertThat(machine.phase()).isEqualTo(Phase.STOPPING);
 
@@ -325,7 +325,7 @@ class CoordinatorMachineTest {
         machine.onTick(nowNs);
         assertThat(effects.calls).noneMatch(calls -> calls.startsWith("expel"));
 
-        machine.onStopReport(members.get(0), machine.number(), StopReport.empty(), nowNs);
+        machine.onStopReport(members.get(0), machine.generationNumber(), StopReport.empty(), nowNs);
         assertThat(advanceTime(60, this::idle)).isBetween(3.5, 3.75);
         assertThat(effects.calls).contains("expel 1").doesNotContain("expel 0");
     }
@@ -425,7 +425,7 @@ class CoordinatorMachineTest {
                         nowNs);
         assertThat(effects.calls).contains("part of " + requestedStep + ", timed");
         assertThat(reasons(RunNotice.Type.CHECKPOINT_FAILED)).isEmpty();
-        assertThat(machine.number()).isOne();
+        assertThat(machine.generationNumber()).isOne();
     }
 
     @Test
@@ -433,14 +433,14 @@ class CoordinatorMachineTest {
         machine = new CoordinatorMachine(settings(3), effects, 0, 0);
         run(member(0, 1), member(1, 1), member(2, 1));
         machine.onTick(nowNs);
-        machine.onNotice(members.get(0), new StepNotice.Overdue(machine.number(), 1, List.of(1, 2)), nowNs);
+        machine.onNotice(members.get(0), new StepNotice.Overdue(machine.generationNumber(), 1, List.of(1, 2)), nowNs);
         assertThat(machine.phase()).as("who is at fault is not known yet").isEqualTo(Phase.RUNNING);
 
-        machine.onNotice(members.get(2), new StepNotice.Overdue(machine.number(), 1, List.of(1)), nowNs);
+        machine.onNotice(members.get(2), new StepNotice.Overdue(machine.generationNumber(), 1, List.of(1)), nowNs);
 
         assertThat(effects.calls).contains("expel 1");
-        machine.onStopReport(members.get(0), machine.number(), StopReport.empty(), nowNs);
-        machine.onStopReport(members.get(2), machine.number(), StopReport.empty(), nowNs);
+        machine.onStopReport(members.get(0), machine.generationNumber(), StopReport.empty(), nowNs);
+        machine.onStopReport(members.get(2), machine.generationNumber(), StopReport.empty(), nowNs);
         assertThat(machine.phase()).as("nobody waits for its answer").isNotEqualTo(Phase.STOPPING);
     }
 
@@ -483,7 +483,7 @@ class CoordinatorMachineTest {
 
     private void stopAt(long step, long enteredIn) {
         assertThat(machine.phase()).isEqualTo(Phase.STOPPING);
-        members.forEach(member -> machine.onStopReport(member, machine.number(), reportAt(step, enteredIn), nowNs));
+        members.forEach(member -> machine.onStopReport(member, machine.generationNumber(), reportAt(step, enteredIn), nowNs));
     }
 
     @Test
@@ -521,7 +521,7 @@ class CoordinatorMachineTest {
     void shouldNotResumeFromAStepComputedWithoutTheNewData() {
         run(member(0, 1), member(1, 1));
         machine.onDataChanged(nowNs);
-        machine.onStopReport(members.get(0), machine.number(), reportAt(7, 1), nowNs);
+        machine.onStopReport(members.get(0), machine.generationNumber(), reportAt(7, 1), nowNs);
         machine.onExited(members.get(1), Reason.plain("cut off"), nowNs);
         machine.onJournaled(2, nowNs);
         assertThat(effects.placed).isEqualTo(new DataPlace(7, 2));
@@ -530,8 +530,8 @@ class CoordinatorMachineTest {
         machine.onNotice(members.get(0), new StepNotice.Ready(2), nowNs);
         machine.onRegistered(members.get(1), 1, nowNs);
         machine.onNotice(members.get(0), new StepNotice.Stable(2, 8, List.of()), nowNs);
-        machine.onStopReport(members.get(0), machine.number(), reportAt(8, 2), nowNs);
-        machine.onStopReport(members.get(1), machine.number(), reportAt(9, 1), nowNs);
+        machine.onStopReport(members.get(0), machine.generationNumber(), reportAt(8, 2), nowNs);
+        machine.onStopReport(members.get(1), machine.generationNumber(), reportAt(9, 1), nowNs);
 
         assertThat(effects.journalled.base().step()).isEqualTo(8);
     }
@@ -540,7 +540,7 @@ class CoordinatorMachineTest {
     void shouldAdmitAWorkerBetweenStepsAndRebalanceOnceItHasItsState() {
         run(member(0, 1), member(1, 1));
         machine.onExited(members.get(1), Reason.plain("killed"), nowNs);
-        machine.onStopReport(members.get(0), machine.number(), reportAt(7, 1), nowNs);
+        machine.onStopReport(members.get(0), machine.generationNumber(), reportAt(7, 1), nowNs);
         machine.onJournaled(2, nowNs);
         machine.onNotice(members.get(0), new StepNotice.Ready(2), nowNs);
         members.set(1, member(1, 2));
@@ -650,7 +650,7 @@ class CoordinatorMachineTest {
         machine.onRegistered(stale, 0, nowNs);
         stopAt(4, 1);
         assertThat(machine.phase()).isEqualTo(Phase.WAITING);
-        assertThat(machine.trouble().english()).contains("120 s for a/w0").contains("step 9");
+        assertThat(machine.blockedReason().english()).contains("120 s for a/w0").contains("step 9");
     }
 
     @Test
@@ -759,8 +759,8 @@ class CoordinatorMachineTest {
         run(member(0, 1), member(1, 1));
 
         machine.onSuspended(nowNs);
-        machine.onStopReport(members.get(0), machine.number(), reportAt(7, 1), nowNs);
-        machine.onStopReport(members.get(1), machine.number(), StopReport.empty(), nowNs);
+        machine.onStopReport(members.get(0), machine.generationNumber(), reportAt(7, 1), nowNs);
+        machine.onStopReport(members.get(1), machine.generationNumber(), StopReport.empty(), nowNs);
 
         assertThat(effects.journalled.generation().members()).containsExactly(members.get(0));
     }
@@ -773,7 +773,7 @@ class CoordinatorMachineTest {
 
         members.addAll(List.of(member(0, 1), member(1, 1)));
         members.forEach(member -> machine.onRegistered(member, 0, nowNs));
-        members.forEach(member -> machine.onStopReport(member, machine.number(), StopReport.empty(), nowNs));
+        members.forEach(member -> machine.onStopReport(member, machine.generationNumber(), StopReport.empty(), nowNs));
         assertThat(machine.phase()).isEqualTo(Phase.FINDING_BASE);
         machine.onSuspended(nowNs);
         assertThat(machine.phase()).isEqualTo(Phase.ENDED);
@@ -806,8 +806,8 @@ class CoordinatorMachineTest {
             nowNs += SECOND / 10;
             machine.onTick(nowNs);
             if (machine.phase() == Phase.STOPPING) {
-                stopAt(7, machine.number());
-                enterLast(7, machine.number());
+                stopAt(7, machine.generationNumber());
+                enterLast(7, machine.generationNumber());
                 machine.saves().onFailed(7, Reason.plain("No space left on device"), nowNs);
             }
         }

@@ -11,9 +11,9 @@ class SaveRetryTest {
     private final SaveRetry saves = new SaveRetry();
 
     private long pauseAfterFailure(boolean last) {
-        saves.failed(40, Reason.plain("No space left on device"), last, 0);
+        saves.onFailed(40, Reason.plain("No space left on device"), last, 0);
         long seconds = 1;
-        while (!saves.due(seconds * SECOND)) {
+        while (!saves.isDue(seconds * SECOND)) {
             seconds++;
         }
         return seconds;
@@ -30,43 +30,43 @@ class SaveRetryTest {
         assertThat(pauseAfterFailure(true)).isEqualTo(30);
         assertThat(pauseAfterFailure(false)).as("while steps go on").isEqualTo(300);
 
-        saves.published(60, SECOND);
-        assertThat(saves.due(Long.MAX_VALUE)).isFalse();
+        saves.onPublished(60, SECOND);
+        assertThat(saves.isDue(Long.MAX_VALUE)).isFalse();
         assertThat(pauseAfterFailure(true)).as("it starts over").isEqualTo(2);
     }
 
     @Test
     void shouldReportTheFailureUntilACheckpointIsPublished() {
         assertThat(saves.failureReason().english()).isEmpty();
-        saves.failed(40, Reason.plain("No space left on device"), false, 0);
+        saves.onFailed(40, Reason.plain("No space left on device"), false, 0);
         assertThat(saves.failureReason())
                 .hasToString("the checkpoint of step 40 could not be written: No space left on device;"
                         + " training continues and it is tried again");
-        saves.published(60, 0);
+        saves.onPublished(60, 0);
         assertThat(saves.failureReason().english()).isEmpty();
     }
 
     @Test
     void shouldNotRetryWhileASaveIsInFlight() {
-        saves.begun(20);
-        saves.begun(40);
-        saves.failed(40, Reason.plain("the save of step 20 is still in flight"), true, 0);
-        assertThat(saves.due(1000 * SECOND)).isFalse();
+        saves.onStarted(20);
+        saves.onStarted(40);
+        saves.onFailed(40, Reason.plain("the save of step 20 is still in flight"), true, 0);
+        assertThat(saves.isDue(1000 * SECOND)).isFalse();
 
-        saves.published(20, 5 * SECOND);
+        saves.onPublished(20, 5 * SECOND);
 
-        assertThat(saves.due(5 * SECOND))
+        assertThat(saves.isDue(5 * SECOND))
                 .as("the last step is still to be saved")
                 .isTrue();
     }
 
     @Test
     void shouldRepeatASaveInterruptedByANewGeneration() {
-        saves.begun(20);
+        saves.onStarted(20);
         assertThat(saves.needsSave()).isTrue();
         saves.onGeneration(23);
-        assertThat(saves.due(Long.MAX_VALUE)).as("it is being written").isFalse();
-        saves.published(23, 0);
+        assertThat(saves.isDue(Long.MAX_VALUE)).as("it is being written").isFalse();
+        saves.onPublished(23, 0);
         assertThat(saves.needsSave()).isFalse();
     }
 }

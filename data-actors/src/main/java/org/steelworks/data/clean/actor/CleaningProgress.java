@@ -17,8 +17,8 @@ final class CleaningProgress {
     private int unitsDone;
     private long bytesDone;
     private long documents;
-    private long kept;
-    private Reason finishing = Reason.NONE;
+    private long keptDocuments;
+    private Reason finalPhaseStatus = Reason.NONE;
 
     CleaningProgress(PreparePlan plan) {
         this.unitsTotal = plan.units().size();
@@ -26,17 +26,17 @@ final class CleaningProgress {
     }
 
     /** Records a unit completed in this run or an earlier one. */
-    void done(Unit unit, UnitLedger.Counts counts) {
+    void recordUnitDone(Unit unit, UnitLedger.Counts counts) {
         unitsDone++;
         bytesDone += unit.bytes();
         documents += counts.documents();
-        kept += counts.kept();
+        keptDocuments += counts.kept();
     }
 
     /**
      * Records the bytes that an attempt has read. The count is capped, because some formats read past the unit's end.
      */
-    void read(String attempt, Unit unit, long bytes) {
+    void recordBytesRead(String attempt, Unit unit, long bytes) {
         bytesInProgress.put(attempt, Math.min(unit.bytes(), bytes));
     }
 
@@ -45,12 +45,12 @@ final class CleaningProgress {
         bytesInProgress.remove(attempt);
     }
 
-    void searching(int stage, int stages, int tasksDone, int tasks) {
-        finishing = ReasonCode.PREPARE_SEARCHING.of(stage, stages, tasksDone, tasks);
+    void recordSearchProgress(int stage, int stages, int tasksDone, int tasks) {
+        finalPhaseStatus = ReasonCode.PREPARE_SEARCHING.of(stage, stages, tasksDone, tasks);
     }
 
-    void publishing(int unitsWritten) {
-        finishing = ReasonCode.PREPARE_PUBLISHING.of(unitsWritten, unitsTotal);
+    void recordPublishProgress(int unitsWritten) {
+        finalPhaseStatus = ReasonCode.PREPARE_PUBLISHING.of(unitsWritten, unitsTotal);
     }
 
     PrepareProgress snapshot(int nodes, Reason blockedReason) {
@@ -62,9 +62,9 @@ final class CleaningProgress {
                 bytesDone + partialBytes,
                 bytesTotal,
                 documents,
-                kept,
+                keptDocuments,
                 nodes,
                 blockedReason,
-                finishing);
+                finalPhaseStatus);
     }
 }

@@ -31,11 +31,11 @@ final class HostRecipes {
     /** Checks that the order's files and models on this node match those recorded in the plan. */
     Check check(UnitOrder order) {
         try {
-            Optional<String> obstacle = SharedFiles.obstacle(order);
-            if (obstacle.isPresent()) {
-                return new Check(null, obstacle.get());
+            Optional<String> rejectionReason = SharedFiles.rejectionReason(order);
+            if (rejectionReason.isPresent()) {
+                return new Check(null, rejectionReason.get());
             }
-            RecipeFile recipe = of(order.rules().recipe());
+            RecipeFile recipe = getOrLoad(order.rules().recipe());
             return recipe.digest().equals(order.rules().recipeDigest())
                     ? new Check(recipe.recipe(), null)
                     : new Check(
@@ -52,7 +52,7 @@ final class HostRecipes {
      * Returns the recipe, reloading it if a model file has changed. Throws the same exceptions as
      * {@link RecipeText#read}.
      */
-    synchronized RecipeFile of(RecipeText text) {
+    synchronized RecipeFile getOrLoad(RecipeText text) {
         RecipeFile cached = recipes.get(text);
         if (cached == null || cached.recipe().changedModel().isPresent()) {
             if (cached == null && recipes.size() == capacity) {

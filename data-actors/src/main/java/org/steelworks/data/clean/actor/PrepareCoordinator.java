@@ -64,9 +64,9 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
      * The delay before retrying a node that refused a unit. It lets a shared file system catch up, yet picks up a
      * manual fix soon.
      */
-    private static final Duration UNFIT_RETRY_DELAY = Duration.ofSeconds(20);
+    private static final Duration REFUSAL_RETRY_DELAY = Duration.ofSeconds(20);
 
-    private static final String OWN_PROCESS = "own process";
+    private static final String LOCAL_PROCESS = "own process";
 
     sealed interface Command
             permits Reported,
@@ -114,7 +114,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
             UnitStore store,
             UnitLedger ledger,
             String owner,
-            UnitPlacement places,
+            UnitPlacement placement,
             PrepareSteps steps,
             ProgressListener listener,
             BiConsumer<PrepareReport, Throwable> end) {}
@@ -129,7 +129,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
     private final Map<String, ActorRef<?>> children = new HashMap<>();
     private final CleaningProgress progress;
     /** The abort callbacks of the search tasks running in this process, keyed by attempt. */
-    private final Map<String, Runnable> searches = new HashMap<>();
+    private final Map<String, Runnable> searchAborters = new HashMap<>();
     /** Null until the search is planned. */
     private List<SearchStage> stages;
     /** The current stage of the duplicate search, or null while units are still being cleaned. */
@@ -137,7 +137,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
 
     private int tasksDone;
     /** Whether a background thread is preparing the next stage or publishing the result. */
-    private boolean inStep;
+    private boolean backgroundTaskRunning;
 
     private Optional<PrepareFailure> pendingFailure = Optional.empty();
 
@@ -150,18 +150,18 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
         this.work = work;
         this.reports = context.messageAdapter(UnitReport.class, Reported::new);
         this.progress = new CleaningProgress(work.plan());
-        Map<Integer, UnitLedger.Counts> earlier = work.ledger().done();
+        Map<Integer, UnitLedger.Counts> completedUnits = work.ledger().completedUnits();
         this.tracker = new UnitTracker(
                 work.owner(),
                 work.plan().units().stream()
                         .map(Unit::number)
-                        .filter(unit -> !earlier.containsKey(unit))
+                        .filter(unit -> !completedUnits.containsKey(unit))
                         .toList(),
                 MAX_CONCURRENT_UNITS);
-        earlier.forEach((unit, counts) -> progress.done(work.plan().units().get(unit), counts));
-        if (work.places() instanceof UnitPlacement.InProcess local) {
+        completedUnits.forEach((unit, counts) -> progress.recordUnitDone(work.plan().units().get(unit), counts));
+        if (work.placement() instanceof UnitPlacement.InProcess local) {
             this.flow = new PrepareFlow(work.plan(), work.folder(), work.store(), local.executor(), local.nanoClock());
-            tracker.open(OWN_PROCESS);
+            tracker.open(LOCAL_PROCESS);
         } else {
             this.flow = null;
             context.getSystem()
@@ -181,8 +181,8 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
                 .onMessage(Reported.class, this::onReported)
                 .onMessage(ChildStopped.class, this::onChildStopped)
                 .onMessage(Hosts.class, this::onHosts)
-                .onMessage(OpenAgain.class, this::onOpenAgain)
-                .onMessage(TryAgain.class, this::onTryAgain)
+                .onMessage(OpenAgain.class, this::onRetryHost)
+                .onMessage(TryAgain.class, this::onRetryUnit)
                 .onMessage(NextStage.class, this::onNextStage)
                 .onMessage(Written.class, this::onWritten)
                 .onMessage(Published.class, this::onPublished)
@@ -196,17 +196,17 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
         if (pendingFailure.isPresent()) {
             return endWhenIdle();
         }
-        tracker.assign().forEach(stage == null ? this::begin : this::beginSearch);
+        tracker.assign().forEach(stage == null ? this::startUnit : this::beginSearch);
         reportProgress();
-        if (tracker.isAllDone() && !inStep) {
+        if (tracker.isAllDone() && !backgroundTaskRunning) {
             advance();
         }
         return this;
     }
 
-    private void begin(UnitTracker.Assignment assignment) {
+    private void startUnit(UnitTracker.Assignment assignment) {
         Unit unit = work.plan().units().get(assignment.unit());
-        if (work.places() instanceof UnitPlacement.DataNodes remote) {
+        if (work.placement() instanceof UnitPlacement.DataNodes remote) {
             send(
                     assignment,
                     UnitOrder.of(
@@ -218,7 +218,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
 
     private void beginSearch(UnitTracker.Assignment assignment) {
         SearchTask task = new SearchTask(stage, assignment.unit());
-        if (work.places() instanceof UnitPlacement.DataNodes remote) {
+        if (work.placement() instanceof UnitPlacement.DataNodes remote) {
             send(
                     assignment,
                     UnitOrder.of(
@@ -228,7 +228,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
                     SearchGroup.deduplicators(work.plan()).get(stage.group());
             SearchWork search =
                     new SearchWork(work.folder(), deduplicators, task, assignment.attempt(), tasksPerHost());
-            searches.put(assignment.attempt(), search.start(reports));
+            searchAborters.put(assignment.attempt(), search.start(reports));
         }
     }
 
@@ -258,7 +258,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
             return this;
         }
         if (report instanceof UnitReport.Read read) {
-            progress.read(read.attempt(), work.plan().units().get(unit.getAsInt()), read.bytes());
+            progress.recordBytesRead(read.attempt(), work.plan().units().get(unit.getAsInt()), read.bytes());
             reportProgress();
             return this;
         }
@@ -272,29 +272,29 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
         return onReturned((UnitReport.Returned) report, unit.getAsInt(), host);
     }
 
-    private Behavior<Command> onDone(UnitReport.Done end, int number) {
+    private Behavior<Command> onDone(UnitReport.Done result, int number) {
         if (flow == null && !outputExists(number)) {
             return onFailed(
-                    end.attempt(),
+                    result.attempt(),
                     number,
-                    tracker.node(end.attempt()),
+                    tracker.node(result.attempt()),
                     "its output is not in " + work.folder().folder()
                             + " here; the output path must lead to the same files on all data nodes");
         }
-        tracker.done(end.attempt());
-        forget(end.attempt());
+        tracker.markDone(result.attempt());
+        removeAttempt(result.attempt());
         if (stage != null) {
             return onSearchProgress(tasksDone + 1);
         }
         try {
-            work.ledger().append(number, end.tally());
+            work.ledger().append(number, result.tally());
         } catch (IOException e) {
             return fail(
                     "the unit ledger in " + work.folder().folder() + " cannot be written (" + e
                             + "); free disk space or repair the disk, then start again: finished work is kept",
                     e);
         }
-        progress.done(work.plan().units().get(number), work.ledger().done().get(number));
+        progress.recordUnitDone(work.plan().units().get(number), work.ledger().completedUnits().get(number));
         return dispatch();
     }
 
@@ -320,8 +320,8 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
         return "unit " + number + ", bytes " + unit.start() + " to " + unit.end() + " of " + origin(number) + ",";
     }
 
-    private void forget(String attempt) {
-        searches.remove(attempt);
+    private void removeAttempt(String attempt) {
+        searchAborters.remove(attempt);
         progress.attemptEnded(attempt);
         ActorRef<?> child = children.remove(attempt);
         if (child != null) {
@@ -330,13 +330,13 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
     }
 
     private void reportProgress() {
-        Reason blockedReason = tracker.isHeldUp() && tracker.working().isEmpty() ? nodes.obstacle() : Reason.NONE;
+        Reason blockedReason = tracker.isHeldUp() && tracker.runningAttempts().isEmpty() ? nodes.waitReason() : Reason.NONE;
         work.listener().progress(progress.snapshot((int) tracker.busyNodes(), blockedReason));
     }
 
     private Behavior<Command> onFailed(String attempt, int number, String host, String reason) {
-        int failures = tracker.failed(attempt).orElseThrow();
-        forget(attempt);
+        int failures = tracker.markFailed(attempt).orElseThrow();
+        removeAttempt(attempt);
         if (pendingFailure.isPresent()) {
             return endWhenIdle();
         }
@@ -369,8 +369,8 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
                 return onFailed(returned.attempt(), number, host, changed.get());
             }
         }
-        tracker.returned(returned.attempt());
-        forget(returned.attempt());
+        tracker.requeue(returned.attempt());
+        removeAttempt(returned.attempt());
         if (stage != null && returned.why() == UnitReport.Why.BUSY && tracker.markFull(host)) {
             return dispatch();
         }
@@ -383,7 +383,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
                     reportNodeEvent(EventType.REFUSED, host, Reason.plain(returned.reason()));
                     reportMoved(number, host, ReasonCode.UNIT_REFUSED.of());
                 }
-                schedule(UNFIT_RETRY_DELAY, new OpenAgain(host));
+                schedule(REFUSAL_RETRY_DELAY, new OpenAgain(host));
             }
             case LOST -> reportMoved(number, host, Reason.plain(returned.reason()));
         }
@@ -401,22 +401,22 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
     /** Checks the input file locally. If it has changed here too, the data node is not at fault. */
     private static Optional<String> detectInputChange(Unit unit) {
         try {
-            return SharedFiles.difference(unit.file());
+            return SharedFiles.describeChange(unit.file());
         } catch (IOException e) {
             return Optional.of("the input file " + unit.file().path() + " cannot be accessed: " + e);
         }
     }
 
-    private void schedule(Duration pause, Command command) {
-        getContext().scheduleOnce(pause, getContext().getSelf(), command);
+    private void schedule(Duration delay, Command command) {
+        getContext().scheduleOnce(delay, getContext().getSelf(), command);
     }
 
     private void reportMoved(int number, String host, Reason reason) {
         reportNodeEvent(EventType.MOVED, host, ReasonCode.UNIT_MOVED.of(number, origin(number), reason));
     }
 
-    private void reportNodeEvent(EventType what, String host, Reason reason) {
-        work.listener().node(new NodeEvent(what, UnitNodes.name(host), reason));
+    private void reportNodeEvent(EventType type, String host, Reason reason) {
+        work.listener().node(new NodeEvent(type, UnitNodes.displayAddress(host), reason));
     }
 
     private Behavior<Command> onChildStopped(ChildStopped stopped) {
@@ -443,30 +443,30 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
         return dispatch();
     }
 
-    private Behavior<Command> onOpenAgain(OpenAgain again) {
-        nodes.clearRefusal(again.host());
-        if (nodes.host(again.host()) != null) {
-            tracker.open(again.host());
+    private Behavior<Command> onRetryHost(OpenAgain message) {
+        nodes.clearRefusal(message.host());
+        if (nodes.host(message.host()) != null) {
+            tracker.open(message.host());
         }
         return dispatch();
     }
 
-    private Behavior<Command> onTryAgain(TryAgain message) {
+    private Behavior<Command> onRetryUnit(TryAgain message) {
         tracker.retry(message.unit());
         return dispatch();
     }
 
     private void advance() {
-        List<SearchStage> known = stages;
+        List<SearchStage> plannedStages = stages;
         step("the duplicate search cannot continue", () -> {
-            List<SearchStage> all =
-                    known == null ? work.steps().planSearch(work.plan(), work.folder(), work.store()) : known;
-            return new NextStage(all, SearchFolder.of(work.folder()).advance(all));
+            List<SearchStage> allStages =
+                    plannedStages == null ? work.steps().planSearch(work.plan(), work.folder(), work.store()) : plannedStages;
+            return new NextStage(allStages, SearchFolder.of(work.folder()).advance(allStages));
         });
     }
 
     private Behavior<Command> onNextStage(NextStage next) {
-        inStep = false;
+        backgroundTaskRunning = false;
         stages = next.stages();
         if (pendingFailure.isPresent()) {
             return endWhenIdle();
@@ -482,7 +482,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
 
     private Behavior<Command> onSearchProgress(int tasks) {
         tasksDone = tasks;
-        progress.searching(stages.indexOf(stage) + 1, stages.size(), tasksDone, stage.size());
+        progress.recordSearchProgress(stages.indexOf(stage) + 1, stages.size(), tasksDone, stage.size());
         return dispatch();
     }
 
@@ -497,12 +497,12 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
     }
 
     /** Runs a blocking task on a new thread. The run waits for the task before it ends. */
-    private void step(String failed, Futures.Blocking<Command> step) {
-        inStep = true;
+    private void step(String failureMessage, Futures.Blocking<Command> step) {
+        backgroundTaskRunning = true;
         getContext().pipeToSelf(Futures.supply(task -> Daemons.start("prepare-step", task), step), (next, failure) -> {
             if (Futures.cause(failure) instanceof IOException e) {
                 return new StepFailed(new PrepareFailure(
-                        failed + " in " + work.plan().spec().out() + " (" + e
+                        failureMessage + " in " + work.plan().spec().out() + " (" + e
                                 + "); free disk space or repair the disk, then start again: finished work is kept",
                         e));
             }
@@ -511,7 +511,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
     }
 
     private Behavior<Command> onWritten(Written written) {
-        progress.publishing(written.units());
+        progress.recordPublishProgress(written.units());
         reportProgress();
         return this;
     }
@@ -535,9 +535,9 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
             pendingFailure = Optional.of(new PrepareFailure(message, cause));
             if (flow != null) {
                 flow.abort();
-                searches.values().forEach(Runnable::run);
+                searchAborters.values().forEach(Runnable::run);
             } else {
-                tracker.working().forEach(this::abandon);
+                tracker.runningAttempts().forEach(this::abandon);
             }
         }
         return endWhenIdle();
@@ -545,13 +545,13 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
 
     private void abandon(String attempt) {
         ActorRef<?> child = children.get(attempt);
-        tracker.returned(attempt);
-        forget(attempt);
+        tracker.requeue(attempt);
+        removeAttempt(attempt);
         getContext().stop(child);
     }
 
     private Behavior<Command> endWhenIdle() {
-        if (!tracker.working().isEmpty() || inStep) {
+        if (!tracker.runningAttempts().isEmpty() || backgroundTaskRunning) {
             return this;
         }
         pendingFailure.ifPresent(failure -> work.end().accept(null, failure));
@@ -559,7 +559,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
     }
 
     private Behavior<Command> onPostStop(PostStop signal) {
-        searches.values().forEach(Runnable::run);
+        searchAborters.values().forEach(Runnable::run);
         work.end()
                 .accept(
                         null,

@@ -45,20 +45,20 @@ import org.steelworks.data.read.unit.UnitStore;
  * folder.
  */
 public final class PrepareRun {
-    private static final String LOCK = ".prepare.lock";
+    private static final String LOCK_FILE = ".prepare.lock";
     private static final AtomicLong RUN_COUNTER = new AtomicLong();
 
     private final CompletableFuture<PrepareReport> report = new CompletableFuture<>();
     private final AtomicBoolean stopRequested = new AtomicBoolean();
     private final AtomicReference<ActorRef<PrepareCoordinator.Command>> coordinator = new AtomicReference<>();
 
-    private final Runnable close;
+    private final Runnable releaseResources;
 
     private final PrepareSteps steps;
 
-    private PrepareRun(PrepareSteps steps, Runnable close) {
+    private PrepareRun(PrepareSteps steps, Runnable releaseResources) {
         this.steps = steps;
-        this.close = close;
+        this.releaseResources = releaseResources;
     }
 
     /**
@@ -98,9 +98,9 @@ public final class PrepareRun {
     }
 
     private void start(
-            PrepareSpec spec, ActorSystem<?> system, ProgressListener listener, UnitStore store, UnitPlacement places) {
+            PrepareSpec spec, ActorSystem<?> system, ProgressListener listener, UnitStore store, UnitPlacement placement) {
         // Use a dedicated thread, because planning may block on a child process and must not occupy a dispatcher.
-        Daemons.start("prepare-begin", () -> begin(spec, system, listener, store, places));
+        Daemons.start("prepare-begin", () -> planAndLaunch(spec, system, listener, store, placement));
     }
 
     /** Completes with the report once the output is published, or fails with a {@link PrepareFailure}. */
@@ -114,41 +114,41 @@ public final class PrepareRun {
      */
     public void stop() {
         stopRequested.set(true);
-        ActorRef<PrepareCoordinator.Command> started = coordinator.get();
-        if (started != null) {
-            started.tell(new PrepareCoordinator.Stop());
+        ActorRef<PrepareCoordinator.Command> coordinatorRef = coordinator.get();
+        if (coordinatorRef != null) {
+            coordinatorRef.tell(new PrepareCoordinator.Stop());
         }
     }
 
-    private void begin(
-            PrepareSpec spec, ActorSystem<?> system, ProgressListener listener, UnitStore store, UnitPlacement places) {
+    private void planAndLaunch(
+            PrepareSpec spec, ActorSystem<?> system, ProgressListener listener, UnitStore store, UnitPlacement placement) {
         FileChannel lock = null;
         try {
             PreparePlan plan = steps.plan(spec);
             lock = lock(spec.out());
             UnitFolder folder = UnitFolder.of(spec.out(), plan.digest());
-            List<UnitFolder> others = folder.others();
-            boolean otherRules = others.stream().anyMatch(other -> !other.hasRules(PreparePlan.OUTPUT_VERSION));
+            List<UnitFolder> otherPlanFolders = folder.otherPlanFolders();
+            boolean outputVersionChanged = otherPlanFolders.stream().anyMatch(other -> !other.hasRulesVersion(PreparePlan.OUTPUT_VERSION));
             folder.removeOthers();
-            Optional<PrepareReport> findCompletedReport = findCompletedReport(plan, listener);
-            if (findCompletedReport.isPresent()) {
+            Optional<PrepareReport> completedReport = findCompletedReport(plan, listener);
+            if (completedReport.isPresent()) {
                 folder.remove();
-                end(lock, findCompletedReport.get(), null);
+                finish(lock, completedReport.get(), null);
                 return;
             }
-            if (!others.isEmpty()) {
-                listener.notice((otherRules ? ReasonCode.PREPARE_RULES_CHANGED : ReasonCode.PREPARE_PLAN_CHANGED)
+            if (!otherPlanFolders.isEmpty()) {
+                listener.notice((outputVersionChanged ? ReasonCode.PREPARE_RULES_CHANGED : ReasonCode.PREPARE_PLAN_CHANGED)
                         .of(spec.out()));
             }
             UnitLedger ledger = UnitLedger.open(folder, plan.digest(), store);
-            folder.markRules(PreparePlan.OUTPUT_VERSION);
+            folder.writeRulesVersion(PreparePlan.OUTPUT_VERSION);
             String owner = UUID.randomUUID().toString();
             folder.claim(owner);
             List<Unit> remaining = plan.units().stream()
-                    .filter(unit -> !ledger.done().containsKey(unit.number()))
+                    .filter(unit -> !ledger.completedUnits().containsKey(unit.number()))
                     .toList();
             SizeWarnings.of(plan, remaining, Disk.freeBytes(spec.out())).forEach(listener::notice);
-            FileChannel held = lock;
+            FileChannel heldLock = lock;
             spawn(
                     new PrepareCoordinator.Work(
                             plan,
@@ -156,15 +156,15 @@ public final class PrepareRun {
                             store,
                             ledger,
                             owner,
-                            places,
+                            placement,
                             steps,
                             listener,
-                            (done, failure) -> end(held, done, failure)),
+                            (finalReport, failure) -> finish(heldLock, finalReport, failure)),
                     system);
         } catch (PrepareFailure e) {
-            end(lock, null, e);
+            finish(lock, null, e);
         } catch (IOException e) {
-            end(
+            finish(
                     lock,
                     null,
                     new PrepareFailure(
@@ -173,7 +173,7 @@ public final class PrepareRun {
                             e));
         } catch (RuntimeException | Error e) {
             // Any failure must complete the report, or callers would wait forever.
-            end(lock, null, new PrepareFailure("cleaning into " + spec.out() + " cannot start: " + e, e));
+            finish(lock, null, new PrepareFailure("cleaning into " + spec.out() + " cannot start: " + e, e));
         }
     }
 
@@ -185,13 +185,13 @@ public final class PrepareRun {
             throws IOException {
         Path out = plan.spec().out();
         for (String digest : plan.earlierDigests()) {
-            Optional<PrepareReport> earlier = steps.complete(out, digest);
+            Optional<PrepareReport> earlier = steps.readCompletedReport(out, digest);
             if (earlier.isPresent()) {
                 listener.notice(ReasonCode.PREPARE_RESULT_KEPT.of(out));
                 return earlier;
             }
         }
-        return steps.complete(out, plan.digest());
+        return steps.readCompletedReport(out, plan.digest());
     }
 
     private void spawn(PrepareCoordinator.Work work, ActorSystem<?> system) {
@@ -202,8 +202,8 @@ public final class PrepareRun {
         }
     }
 
-    private void end(FileChannel lock, PrepareReport done, Throwable failure) {
-        close.run();
+    private void finish(FileChannel lock, PrepareReport finalReport, Throwable failure) {
+        releaseResources.run();
         try {
             if (lock != null) {
                 lock.close();
@@ -213,7 +213,7 @@ public final class PrepareRun {
                     new PrepareFailure("the lock of the output folder cannot be released: " + e, e));
         }
         if (failure == null) {
-            report.complete(done);
+            report.complete(finalReport);
         } else {
             report.completeExceptionally(failure);
         }
@@ -221,7 +221,7 @@ public final class PrepareRun {
 
     private static FileChannel lock(Path out) throws IOException {
         Files.createDirectories(out);
-        FileChannel channel = FileChannel.open(out.resolve(LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        FileChannel channel = FileChannel.open(out.resolve(LOCK_FILE), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
         try {
             if (channel.tryLock() != null) {
                 return channel;

@@ -28,7 +28,7 @@ public interface PrepareSteps {
     }
 
     /** See {@link ReportFile#readIfComplete}. */
-    default Optional<PrepareReport> complete(Path out, String planDigest) throws IOException {
+    default Optional<PrepareReport> readCompletedReport(Path out, String planDigest) throws IOException {
         return ReportFile.readIfComplete(out, planDigest);
     }
 

@@ -27,26 +27,26 @@ final class RemoteUnit extends AbstractBehavior<RemoteUnit.Command> {
     private record Repeat() implements Command {}
 
     private final ActorRef<UnitHost.Command> host;
-    private final UnitHost.Do order;
+    private final UnitHost.Do request;
     private final ActorRef<UnitReport> reportTo;
 
-    static Behavior<Command> create(ActorRef<UnitHost.Command> host, UnitOrder order, ActorRef<UnitReport> reportTo) {
+    static Behavior<Command> create(ActorRef<UnitHost.Command> host, UnitOrder request, ActorRef<UnitReport> reportTo) {
         return Behaviors.setup(
-                context -> Behaviors.withTimers(timers -> new RemoteUnit(context, timers, host, order, reportTo)));
+                context -> Behaviors.withTimers(timers -> new RemoteUnit(context, timers, host, request, reportTo)));
     }
 
     private RemoteUnit(
             ActorContext<Command> context,
             TimerScheduler<Command> timers,
             ActorRef<UnitHost.Command> host,
-            UnitOrder order,
+            UnitOrder request,
             ActorRef<UnitReport> reportTo) {
         super(context);
         this.host = host;
-        this.order = new UnitHost.Do(order, context.messageAdapter(UnitReport.class, Reported::new));
+        this.request = new UnitHost.Do(request, context.messageAdapter(UnitReport.class, Reported::new));
         this.reportTo = reportTo;
         context.watch(host);
-        host.tell(this.order);
+        host.tell(this.request);
         timers.startTimerWithFixedDelay(new Repeat(), RESEND_INTERVAL);
     }
 
@@ -54,26 +54,26 @@ final class RemoteUnit extends AbstractBehavior<RemoteUnit.Command> {
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
                 .onMessage(Reported.class, this::onReported)
-                .onMessage(Repeat.class, this::onRepeat)
-                .onSignal(Terminated.class, this::onHostGone)
+                .onMessage(Repeat.class, this::onResend)
+                .onSignal(Terminated.class, this::onHostTerminated)
                 .build();
     }
 
     private Behavior<Command> onReported(Reported reported) {
-        if (!reported.report().attempt().equals(order.order().attempt())) {
+        if (!reported.report().attempt().equals(request.order().attempt())) {
             return this;
         }
         reportTo.tell(reported.report());
         return reported.report() instanceof UnitReport.Read ? this : Behaviors.stopped();
     }
 
-    private Behavior<Command> onRepeat(Repeat repeat) {
-        host.tell(order);
+    private Behavior<Command> onResend(Repeat resend) {
+        host.tell(request);
         return this;
     }
 
-    private Behavior<Command> onHostGone(Terminated gone) {
-        reportTo.tell(new UnitReport.Returned(order.order().attempt(), UnitReport.Why.LOST, "it left the cluster"));
+    private Behavior<Command> onHostTerminated(Terminated terminated) {
+        reportTo.tell(new UnitReport.Returned(request.order().attempt(), UnitReport.Why.LOST, "it left the cluster"));
         return Behaviors.stopped();
     }
 }

@@ -14,16 +14,16 @@ import org.steelworks.data.read.unit.UnitTally;
 /**
  * One attempt at a task of the duplicate search.
  *
- * @param concurrent how many tasks may share this process's heap
+ * @param concurrentTasks how many tasks may share this process's heap
  */
 record SearchWork(
-        UnitFolder folder, List<Deduplicator> deduplicators, SearchTask task, String attempt, int concurrent) {
+        UnitFolder folder, List<Deduplicator> deduplicators, SearchTask task, String attempt, int concurrentTasks) {
     /** The maximum number of concurrent search tasks per job and node. */
     static final int MAX_CONCURRENT = 32;
 
     void run() throws IOException {
         DuplicateSearch search = SearchGroup.open(folder, task.stage().group(), deduplicators);
-        search.run(task, attempt, search.memoryLongs(concurrent));
+        search.run(task, attempt, search.sortBufferLongs(concurrentTasks));
     }
 
     /** Runs the task on a new thread and reports success or failure. Returns an action that interrupts it. */

@@ -12,17 +12,17 @@ final class SharedFiles {
     private SharedFiles() {}
 
     /** Returns the reason why this node cannot run the request, or empty if it can. */
-    static Optional<String> obstacle(UnitOrder order) throws IOException {
+    static Optional<String> rejectionReason(UnitOrder order) throws IOException {
         if (!order.unitFolder().isOwnedBy(order.owner())) {
             return Optional.of("the folder " + order.folder()
                     + " is not this job's folder on that node; input and output paths must lead to the same files "
                     + "on all data nodes");
         }
-        return order.search() == null ? difference(order.file()) : Optional.empty();
+        return order.search() == null ? describeChange(order.file()) : Optional.empty();
     }
 
     /** Returns a sentence describing how the file has changed since planning, or empty if it has not. */
-    static Optional<String> difference(InputFile file) throws IOException {
+    static Optional<String> describeChange(InputFile file) throws IOException {
         if (!Files.isRegularFile(file.path())) {
             return Optional.of("the input file " + file.path() + " is missing there");
         }

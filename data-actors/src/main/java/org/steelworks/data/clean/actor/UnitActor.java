@@ -39,10 +39,10 @@ final class UnitActor extends AbstractBehavior<UnitActor.Command> {
 
     /** Returns a callback that reports the total bytes read. The stream never calls it concurrently. */
     private LongConsumer progressCallback() {
-        long[] read = {0};
+        long[] totalBytesRead = {0};
         return bytes -> {
-            read[0] += bytes;
-            reportTo.tell(new UnitReport.Read(attempt, read[0]));
+            totalBytesRead[0] += bytes;
+            reportTo.tell(new UnitReport.Read(attempt, totalBytesRead[0]));
         };
     }
 

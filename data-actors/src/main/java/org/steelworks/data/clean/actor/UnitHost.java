@@ -88,7 +88,7 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
 
     private final LongSupplier nanoClock;
     private final ExecutorService executor;
-    private final Executor blocking;
+    private final Executor blockingExecutor;
     private final ActorRef<UnitReport> reports;
     private final HostRecipes recipes = new HostRecipes(CACHED_RECIPES);
     private final Map<String, Attempt> attempts = new HashMap<>();
@@ -143,7 +143,7 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
         this.processes = processes;
         this.nanoClock = nanoClock;
         this.executor = CleaningThreads.start(threads);
-        this.blocking = context.getSystem().dispatchers().lookup(DispatcherSelector.blocking());
+        this.blockingExecutor = context.getSystem().dispatchers().lookup(DispatcherSelector.blocking());
         this.reports = context.messageAdapter(UnitReport.class, Reported::new);
         timers.startTimerWithFixedDelay(new IdleCheck(), IDLE_CHECK_INTERVAL);
         context.getSystem().receptionist().tell(Receptionist.register(KEY, context.getSelf()));
@@ -152,7 +152,7 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
     @Override
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
-                .onMessage(Do.class, this::onDo)
+                .onMessage(Do.class, this::onRunUnit)
                 .onMessage(Checked.class, this::onChecked)
                 .onMessage(Reported.class, this::onReported)
                 .onMessage(UnitStopped.class, this::onUnitStopped)
@@ -162,33 +162,33 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
                 .build();
     }
 
-    private Behavior<Command> onDo(Do order) {
-        String attempt = order.order().attempt();
-        Attempt known = attempts.get(attempt);
-        if (known != null) {
-            if (known.end != null) {
-                order.replyTo().tell(known.end);
+    private Behavior<Command> onRunUnit(Do request) {
+        String attempt = request.order().attempt();
+        Attempt existing = attempts.get(attempt);
+        if (existing != null) {
+            if (existing.end != null) {
+                request.replyTo().tell(existing.end);
             }
             return this;
         }
         if (running.size()
                 >= Math.max(
-                        MIN_CONCURRENT_UNITS, processes == null ? threads : Math.min(threads, processes.parallel()))) {
-            order.replyTo()
+                        MIN_CONCURRENT_UNITS, processes == null ? threads : Math.min(threads, processes.parallelism()))) {
+            request.replyTo()
                     .tell(new UnitReport.Returned(
                             attempt, UnitReport.Why.BUSY, "it has " + running.size() + " units in progress"));
             return this;
         }
-        attempts.put(attempt, new Attempt(order));
+        attempts.put(attempt, new Attempt(request));
         running.add(attempt);
-        getContext().watchWith(order.replyTo(), new RequesterTerminated(attempt));
+        getContext().watchWith(request.replyTo(), new RequesterTerminated(attempt));
         if (processes != null) {
             startInChild(attempts.get(attempt));
             return this;
         }
         getContext()
                 .pipeToSelf(
-                        CompletableFuture.supplyAsync(() -> recipes.check(order.order()), blocking),
+                        CompletableFuture.supplyAsync(() -> recipes.check(request.order()), blockingExecutor),
                         (checked, failure) -> failure == null
                                 ? new Checked(attempt, checked.recipe(), checked.obstacle())
                                 : new Checked(attempt, null, FailureText.of(failure)));
@@ -197,19 +197,19 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
 
     private void startInChild(Attempt attempt) {
         UnitOrder order = attempt.order.order();
-        String name = order.attempt();
+        String attemptId = order.attempt();
         // Processes cannot share a thread pool, so each unit is given a fixed thread count when it starts.
-        int share = (threads + running.size() - 1) / running.size();
+        int unitThreads = (threads + running.size() - 1) / running.size();
         getContext()
                 .pipeToSelf(
                         processes.start(
-                                new UnitWork(order, share),
-                                bytes -> reports.tell(new UnitReport.Read(name, bytes)),
+                                new UnitWork(order, unitThreads),
+                                bytes -> reports.tell(new UnitReport.Read(attemptId, bytes)),
                                 () -> attempt.abandoned),
                         (result, failure) -> new Reported(
                                 failure == null
-                                        ? result.report(name)
-                                        : new UnitReport.Failed(name, FailureText.of(failure))));
+                                        ? result.report(attemptId)
+                                        : new UnitReport.Failed(attemptId, FailureText.of(failure))));
     }
 
     private Behavior<Command> onChecked(Checked checked) {
@@ -268,10 +268,10 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
         return this;
     }
 
-    private Behavior<Command> onRequesterTerminated(RequesterTerminated gone) {
-        Attempt attempt = attempts.remove(gone.attempt());
+    private Behavior<Command> onRequesterTerminated(RequesterTerminated terminated) {
+        Attempt attempt = attempts.remove(terminated.attempt());
         if (attempt != null && attempt.end == null) {
-            getContext().getLog().info("attempt {} is abandoned: its coordinator is gone", gone.attempt());
+            getContext().getLog().info("attempt {} is abandoned: its coordinator is gone", terminated.attempt());
             attempt.abandon();
         }
         return this;

@@ -27,14 +27,14 @@ final class UnitNodes {
     Change update(Set<ActorRef<UnitHost.Command>> reachable) {
         Map<String, ActorRef<UnitHost.Command>> current = new HashMap<>();
         reachable.forEach(host -> current.put(hostId(host), host));
-        Set<String> appeared = new HashSet<>(current.keySet());
-        appeared.removeAll(hosts.keySet());
-        Set<String> vanished = new HashSet<>(hosts.keySet());
-        vanished.removeAll(current.keySet());
+        Set<String> added = new HashSet<>(current.keySet());
+        added.removeAll(hosts.keySet());
+        Set<String> removed = new HashSet<>(hosts.keySet());
+        removed.removeAll(current.keySet());
         hosts.putAll(current);
-        hosts.keySet().removeAll(vanished);
+        hosts.keySet().removeAll(removed);
         refusals.keySet().retainAll(hosts.keySet());
-        return new Change(appeared, vanished);
+        return new Change(added, removed);
     }
 
     /** Returns the host with this ID, or null if it is unreachable. */
@@ -52,14 +52,14 @@ final class UnitNodes {
     }
 
     /** Explains why no unit is running. */
-    Reason obstacle() {
+    Reason waitReason() {
         if (hosts.isEmpty()) {
             return ReasonCode.NO_DATA_NODE.of();
         }
         List<Reason> reasons = new ArrayList<>(List.of(ReasonCode.DATA_NODES_UNAVAILABLE.of()));
-        refusals.forEach((hostId, reason) -> reasons.add(ReasonCode.NAMED.of(name(hostId), reason)));
+        refusals.forEach((hostId, reason) -> reasons.add(ReasonCode.NAMED.of(displayAddress(hostId), reason)));
         int busy = hosts.size() - refusals.size();
-        return Reason.all(reasons).and(busy > 0 ? ReasonCode.DATA_NODES_BUSY.of(busy) : Reason.NONE);
+        return Reason.combine(reasons).and(busy > 0 ? ReasonCode.DATA_NODES_BUSY.of(busy) : Reason.NONE);
     }
 
     private static String hostId(ActorRef<UnitHost.Command> host) {
@@ -69,7 +69,7 @@ final class UnitNodes {
     }
 
     /** Returns the node address in a host ID, for display. */
-    static String name(String hostId) {
+    static String displayAddress(String hostId) {
         return hostId.substring(0, hostId.lastIndexOf(' '));
     }
 }

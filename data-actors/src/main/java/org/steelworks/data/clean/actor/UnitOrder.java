@@ -104,8 +104,8 @@ record UnitOrder(String attempt, String owner, String folder, Rules rules, Piece
                 plan.spec().longestLine());
     }
 
-    SearchWork searchWork(OperatorRecipe operators, int concurrent) {
-        return new SearchWork(unitFolder(), operators.deduplicators(), search, attempt, concurrent);
+    SearchWork searchWork(OperatorRecipe operators, int concurrentTasks) {
+        return new SearchWork(unitFolder(), operators.deduplicators(), search, attempt, concurrentTasks);
     }
 
     UnitFolder unitFolder() {
@@ -141,7 +141,7 @@ record UnitOrder(String attempt, String owner, String folder, Rules rules, Piece
         Path out = Path.of(folder).toAbsolutePath().getParent();
         PrepareSpec spec = PrepareSpec.of(List.of(set), out, parallelism)
                 .withRules(rules.reading())
-                .withTraceOf(rules.traceDocuments())
+                .withTraceSample(rules.traceDocuments())
                 .withMaxLineBytes(rules.longestLine());
         return new PreparePlan(spec, List.of(unit()), "", List.of(), List.of(), 0);
     }

@@ -7,7 +7,7 @@ import java.util.function.LongConsumer;
 /** The child processes that run a {@link UnitHost}'s units. Thread-safe. */
 public interface UnitProcesses {
     /** Returns the maximum number of concurrent units. */
-    int parallel();
+    int parallelism();
 
     /**
      * Calls {@link UnitWork#run} on a copy of the work in a child process, without blocking. The result completes only

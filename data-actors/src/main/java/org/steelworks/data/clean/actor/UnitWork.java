@@ -21,11 +21,11 @@ public final class UnitWork {
      * Either the statistics of the finished unit, or the reason why this node cannot process it. The other field is
      * null.
      */
-    public record Result(UnitTally tally, String obstacle) {
+    public record Result(UnitTally tally, String rejectionReason) {
         UnitReport report(String attempt) {
-            return obstacle == null
+            return rejectionReason == null
                     ? new UnitReport.Done(attempt, tally)
-                    : new UnitReport.Returned(attempt, UnitReport.Why.UNFIT, obstacle);
+                    : new UnitReport.Returned(attempt, UnitReport.Why.UNFIT, rejectionReason);
         }
     }
 
@@ -63,9 +63,9 @@ public final class UnitWork {
                     new DurableStore(),
                     executor,
                     System::nanoTime);
-            AtomicLong read = new AtomicLong();
+            AtomicLong totalBytesRead = new AtomicLong();
             UnitTally tally = flow.run(
-                            order.unit(), order.attempt(), system, bytes -> bytesRead.accept(read.addAndGet(bytes)))
+                            order.unit(), order.attempt(), system, bytes -> bytesRead.accept(totalBytesRead.addAndGet(bytes)))
                     .toCompletableFuture()
                     .join();
             return new Result(tally, null);

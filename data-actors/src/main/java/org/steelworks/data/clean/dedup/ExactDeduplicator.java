@@ -26,7 +26,7 @@ public record ExactDeduplicator(boolean lowercase, boolean ignoreNonCharacter) i
     }
 
     @Override
-    public int signatureLongs(long first) {
+    public int signatureLongs(long firstLong) {
         return 2;
     }
 

@@ -29,32 +29,32 @@ final class Md5 {
         b = 0xEFCDAB89;
         c = 0x98BADCFE;
         d = 0x10325476;
-        int at = from;
-        for (; to - at >= BLOCK; at += BLOCK) {
-            block(bytes, at);
+        int offset = from;
+        for (; to - offset >= BLOCK; offset += BLOCK) {
+            processBlock(bytes, offset);
         }
-        int rest = to - at;
-        int padded = rest < LENGTH_OFFSET ? BLOCK : 2 * BLOCK;
-        System.arraycopy(bytes, at, tail, 0, rest);
-        tail[rest] = (byte) 0x80;
-        Arrays.fill(tail, rest + 1, padded, (byte) 0);
+        int remainingBytes = to - offset;
+        int padded = remainingBytes < LENGTH_OFFSET ? BLOCK : 2 * BLOCK;
+        System.arraycopy(bytes, offset, tail, 0, remainingBytes);
+        tail[remainingBytes] = (byte) 0x80;
+        Arrays.fill(tail, remainingBytes + 1, padded, (byte) 0);
         long bits = 8L * (to - from);
         for (int i = 0; i < Long.BYTES; i++) {
             tail[padded - Long.BYTES + i] = (byte) (bits >>> (8 * i));
         }
         for (int i = 0; i < padded; i += BLOCK) {
-            block(tail, i);
+            processBlock(tail, i);
         }
         return (long) Integer.reverseBytes(a) << 32 | (Integer.reverseBytes(b) & 0xFFFFFFFFL);
     }
 
-    private void block(byte[] bytes, int from) {
+    private void processBlock(byte[] bytes, int from) {
         int[] w = words;
-        for (int i = 0, at = from; i < 16; i++, at += 4) {
-            w[i] = (bytes[at] & 0xFF)
-                    | (bytes[at + 1] & 0xFF) << 8
-                    | (bytes[at + 2] & 0xFF) << 16
-                    | bytes[at + 3] << 24;
+        for (int i = 0, offset = from; i < 16; i++, offset += 4) {
+            w[i] = (bytes[offset] & 0xFF)
+                    | (bytes[offset + 1] & 0xFF) << 8
+                    | (bytes[offset + 2] & 0xFF) << 16
+                    | bytes[offset + 3] << 24;
         }
         int[] k = SINES;
         int p = a;

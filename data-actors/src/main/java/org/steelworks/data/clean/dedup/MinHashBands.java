@@ -14,25 +14,25 @@ public final class MinHashBands {
     /** Intervals of Simpson's rule. */
     private static final int INTERVALS = 512;
 
-    private final int count;
-    private final int rows;
+    private final int bandCount;
+    private final int rowsPerBand;
     private final long[] a;
     private final long[] b;
 
     /**
-     * @param permutations the number of permutations available, of which {@code count * rows} are used
-     * @param count the number of bands
-     * @param rows the number of permutations per band
+     * @param permutations the number of permutations available, of which {@code bandCount * rowsPerBand} are used
+     * @param bandCount the number of bands
+     * @param rowsPerBand the number of permutations per band
      */
-    public MinHashBands(int permutations, int count, int rows) {
-        if (count < 1 || rows < 1 || (long) count * rows > permutations) {
-            throw new IllegalArgumentException("num_bands " + count + " times num_rows_per_band " + rows
+    public MinHashBands(int permutations, int bandCount, int rowsPerBand) {
+        if (bandCount < 1 || rowsPerBand < 1 || (long) bandCount * rowsPerBand > permutations) {
+            throw new IllegalArgumentException("num_bands " + bandCount + " times num_rows_per_band " + rowsPerBand
                     + " must be from 1 to num_permutations " + permutations);
         }
-        this.count = count;
-        this.rows = rows;
-        a = new long[count * rows];
-        b = new long[count * rows];
+        this.bandCount = bandCount;
+        this.rowsPerBand = rowsPerBand;
+        a = new long[bandCount * rowsPerBand];
+        b = new long[bandCount * rowsPerBand];
         MersenneTwister random = MersenneTwister.ofSeed(SEED);
         for (int i = 0; i < a.length; i++) {
             a[i] = 1 + nextBounded(random, PRIME - 2);
@@ -52,30 +52,30 @@ public final class MinHashBands {
                     + " num_permutations " + permutations + " is below 1");
         }
         double minError = Double.POSITIVE_INFINITY;
-        int bestCount = 1;
+        int bestBandCount = 1;
         int bestRows = 1;
-        for (int count = 1; count <= permutations; count++) {
-            for (int rows = 1; rows <= permutations / count; rows++) {
-                double collisionArea = collisionArea(0, threshold, count, rows);
-                double missedArea = (1 - threshold) - collisionArea(threshold, 1, count, rows);
-                double error = 0.5 * collisionArea + 0.5 * missedArea;
+        for (int bandCount = 1; bandCount <= permutations; bandCount++) {
+            for (int rowsPerBand = 1; rowsPerBand <= permutations / bandCount; rowsPerBand++) {
+                double falsePositiveArea = collisionArea(0, threshold, bandCount, rowsPerBand);
+                double falseNegativeArea = (1 - threshold) - collisionArea(threshold, 1, bandCount, rowsPerBand);
+                double error = 0.5 * falsePositiveArea + 0.5 * falseNegativeArea;
                 if (error < minError) {
                     minError = error;
-                    bestCount = count;
-                    bestRows = rows;
+                    bestBandCount = bandCount;
+                    bestRows = rowsPerBand;
                 }
             }
         }
-        return new MinHashBands(permutations, bestCount, bestRows);
+        return new MinHashBands(permutations, bestBandCount, bestRows);
     }
 
     /** Integrates the probability that two documents share a band over a range of similarities. */
-    private static double collisionArea(double from, double to, int count, int rows) {
+    private static double collisionArea(double from, double to, int bandCount, int rowsPerBand) {
         double step = (to - from) / INTERVALS;
         double sum = 0;
         for (int i = 0; i <= INTERVALS; i++) {
             double weight = i == 0 || i == INTERVALS ? 1 : 2 + 2 * (i & 1);
-            sum += weight * (1 - StrictMath.pow(1 - StrictMath.pow(from + i * step, rows), count));
+            sum += weight * (1 - StrictMath.pow(1 - StrictMath.pow(from + i * step, rowsPerBand), bandCount));
         }
         return sum * step / 3;
     }
@@ -94,13 +94,13 @@ public final class MinHashBands {
     }
 
     /** The number of bands. */
-    public int count() {
-        return count;
+    public int bandCount() {
+        return bandCount;
     }
 
     /** The number of permutations per band. */
-    public int rows() {
-        return rows;
+    public int rowsPerBand() {
+        return rowsPerBand;
     }
 
     int permutations() {
@@ -117,13 +117,13 @@ public final class MinHashBands {
     @Override
     public boolean equals(Object other) {
         return other instanceof MinHashBands bands
-                && bands.count == count
-                && bands.rows == rows
+                && bands.bandCount == bandCount
+                && bands.rowsPerBand == rowsPerBand
                 && Arrays.equals(bands.a, a);
     }
 
     @Override
     public int hashCode() {
-        return 31 * count + rows;
+        return 31 * bandCount + rowsPerBand;
     }
 }

@@ -11,8 +11,8 @@ import org.steelworks.data.clean.WordSplitter;
  * Drops documents that share a band of MinHash values (Broder 1997) with an earlier one. A text shorter than a shingle
  * is treated as one shingle, whereas Data-Juicer fails on it.
  *
- * @param tokens {@code space}, {@code punctuation}, {@code character}, or {@link #PIECES}
- * @param pieces the tokenizer for {@link #PIECES}, otherwise null
+ * @param tokens {@code space}, {@code punctuation}, {@code character}, or {@link #SENTENCEPIECE}
+ * @param pieces the tokenizer for {@link #SENTENCEPIECE}, otherwise null
  * @param window the number of tokens per shingle, at least 1
  */
 public record MinHashDeduplicator(
@@ -21,12 +21,12 @@ public record MinHashDeduplicator(
     public static final String NAME = "document_minhash_deduplicator";
 
     /** Tokens are the pieces of a SentencePiece model. */
-    public static final String PIECES = "sentencepiece";
+    public static final String SENTENCEPIECE = "sentencepiece";
 
     public MinHashDeduplicator {
-        if (tokens.equals(PIECES) != (pieces != null)) {
+        if (tokens.equals(SENTENCEPIECE) != (pieces != null)) {
             throw new IllegalArgumentException(
-                    "tokenization " + PIECES + " and a model belong together; name both or" + " neither");
+                    "tokenization " + SENTENCEPIECE + " and a model belong together; name both or" + " neither");
         }
         if (pieces == null) {
             Shingles.Tokens.of(tokens);
@@ -48,21 +48,21 @@ public record MinHashDeduplicator(
     }
 
     @Override
-    public int signatureLongs(long first) {
-        return 2 * bands.count();
+    public int signatureLongs(long firstLong) {
+        return 2 * bands.bandCount();
     }
 
     @Override
     public long[] signature(String text) {
         String normalized = comparison.normalize(text);
-        Minima minima = new Minima(bands);
+        Minima accumulator = new Minima(bands);
         Shingles shingles =
                 pieces == null ? Shingles.of(normalized, Shingles.Tokens.of(tokens)) : Shingles.of(normalized, pieces);
-        shingles.forEach(window, minima);
-        if (minima.shingles == 0) {
-            shingles.emitWholeText(minima);
+        shingles.forEach(window, accumulator);
+        if (accumulator.shingles == 0) {
+            shingles.emitWholeText(accumulator);
         }
-        return minima.signature();
+        return accumulator.signature();
     }
 
     @Override
@@ -95,13 +95,13 @@ public record MinHashDeduplicator(
         }
 
         long[] signature() {
-            long[] signature = new long[2 * bands.count()];
+            long[] signature = new long[2 * bands.bandCount()];
             MessageDigest md5 = Digests.md5();
-            ByteBuffer band = ByteBuffer.allocate(Integer.BYTES * bands.rows());
-            for (int b = 0; b < bands.count(); b++) {
+            ByteBuffer band = ByteBuffer.allocate(Integer.BYTES * bands.rowsPerBand());
+            for (int b = 0; b < bands.bandCount(); b++) {
                 band.clear();
-                for (int row = 0; row < bands.rows(); row++) {
-                    band.putInt((int) minHashes[b * bands.rows() + row]);
+                for (int row = 0; row < bands.rowsPerBand(); row++) {
+                    band.putInt((int) minHashes[b * bands.rowsPerBand() + row]);
                 }
                 System.arraycopy(Digests.longs(md5.digest(band.array())), 0, signature, 2 * b, 2);
             }

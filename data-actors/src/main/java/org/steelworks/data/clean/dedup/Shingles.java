@@ -48,7 +48,7 @@ final class Shingles {
     private final byte[] utf8;
     private int[] starts = new int[64];
     private int[] ends = new int[64];
-    private int tokens;
+    private int tokenCount;
 
     private Shingles(byte[] utf8) {
         this.utf8 = utf8;
@@ -56,13 +56,13 @@ final class Shingles {
 
     static Shingles of(String text, Tokens kind) {
         return switch (kind) {
-            case SPACE -> spaced(text);
-            case PUNCTUATION -> punctuated(text);
-            case CHARACTER -> characters(text);
+            case SPACE -> splitOnSpaces(text);
+            case PUNCTUATION -> splitOnPunctuation(text);
+            case CHARACTER -> splitIntoCodePoints(text);
         };
     }
 
-    private static Shingles spaced(String text) {
+    private static Shingles splitOnSpaces(String text) {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
         Shingles shingles = new Shingles(bytes);
         int length = 0;
@@ -73,20 +73,20 @@ final class Shingles {
             }
             if (i > start) {
                 // Collapse runs of spaces in place. This is safe because bytes only move left.
-                int at = length == 0 ? 0 : length + 1;
+                int offset = length == 0 ? 0 : length + 1;
                 if (length > 0) {
                     bytes[length] = ' ';
                 }
-                System.arraycopy(bytes, start, bytes, at, i - start);
-                length = at + i - start;
-                shingles.addToken(at, length);
+                System.arraycopy(bytes, start, bytes, offset, i - start);
+                length = offset + i - start;
+                shingles.addToken(offset, length);
             }
             start = i + 1;
         }
         return shingles;
     }
 
-    private static Shingles punctuated(String text) {
+    private static Shingles splitOnPunctuation(String text) {
         List<String> parts = new ArrayList<>();
         int start = 0;
         for (int i = 0; i < text.length(); ) {
@@ -100,33 +100,33 @@ final class Shingles {
         }
         parts.add(text.substring(start));
         Shingles shingles = new Shingles(String.join(" ", parts).getBytes(StandardCharsets.UTF_8));
-        int at = 0;
+        int offset = 0;
         for (String part : parts) {
-            int end = at + part.getBytes(StandardCharsets.UTF_8).length;
-            shingles.addToken(at, end);
-            at = end + 1;
+            int end = offset + part.getBytes(StandardCharsets.UTF_8).length;
+            shingles.addToken(offset, end);
+            offset = end + 1;
         }
         return shingles;
     }
 
-    private static Shingles characters(String text) {
+    private static Shingles splitIntoCodePoints(String text) {
         Shingles shingles = new Shingles(text.getBytes(StandardCharsets.UTF_8));
-        for (int at = 0; at < shingles.utf8.length; ) {
-            int end = at + 1;
+        for (int offset = 0; offset < shingles.utf8.length; ) {
+            int end = offset + 1;
             while (end < shingles.utf8.length && (shingles.utf8[end] & 0xC0) == 0x80) {
                 end++;
             }
-            shingles.addToken(at, end);
-            at = end;
+            shingles.addToken(offset, end);
+            offset = end;
         }
         return shingles;
     }
 
-    /** Tokenizes with {@code split} and joins the tokens without a separator. */
-    static Shingles of(String text, WordSplitter split) {
+    /** Tokenizes with {@code splitter} and joins the tokens without a separator. */
+    static Shingles of(String text, WordSplitter splitter) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream(text.length());
         IntStream.Builder ends = IntStream.builder();
-        split.forEachWord(text, word -> {
+        splitter.forEachWord(text, word -> {
             bytes.writeBytes(word.getBytes(StandardCharsets.UTF_8));
             ends.add(bytes.size());
         });
@@ -140,30 +140,30 @@ final class Shingles {
     }
 
     private void addToken(int from, int to) {
-        if (tokens == starts.length) {
-            starts = Arrays.copyOf(starts, 2 * tokens);
-            ends = Arrays.copyOf(ends, 2 * tokens);
+        if (tokenCount == starts.length) {
+            starts = Arrays.copyOf(starts, 2 * tokenCount);
+            ends = Arrays.copyOf(ends, 2 * tokenCount);
         }
-        starts[tokens] = from;
-        ends[tokens] = to;
-        tokens++;
+        starts[tokenCount] = from;
+        ends[tokenCount] = to;
+        tokenCount++;
     }
 
     /** Emits every run of {@code window} tokens in order, or nothing if there are fewer tokens. */
     void forEach(int window, Sink sink) {
-        for (int i = 0; i + window <= tokens; i++) {
+        for (int i = 0; i + window <= tokenCount; i++) {
             sink.accept(utf8, starts[i], ends[i + window - 1]);
         }
     }
 
     /** Emits all tokens as one shingle. */
     void emitWholeText(Sink sink) {
-        sink.accept(utf8, 0, tokens == 0 ? 0 : ends[tokens - 1]);
+        sink.accept(utf8, 0, tokenCount == 0 ? 0 : ends[tokenCount - 1]);
     }
 
     /** Like {@link #forEach}, but omits the last shingle. */
     void forEachButLast(int window, Sink sink) {
-        for (int i = 0; i + window < tokens; i++) {
+        for (int i = 0; i + window < tokenCount; i++) {
             sink.accept(utf8, starts[i], ends[i + window - 1]);
         }
     }

@@ -31,7 +31,7 @@ public record SimHashDeduplicator(
     }
 
     @Override
-    public int signatureLongs(long first) {
+    public int signatureLongs(long firstLong) {
         return 1;
     }
 
@@ -74,11 +74,11 @@ public record SimHashDeduplicator(
         long hash() {
             long hash = 0;
             for (int bit = 0; bit < Long.SIZE; bit++) {
-                long set = 0;
+                long onesCount = 0;
                 for (int k = 0; k < digits.length; k++) {
-                    set |= (digits[k] >>> bit & 1) << k;
+                    onesCount |= (digits[k] >>> bit & 1) << k;
                 }
-                hash |= (2 * set > shingles ? 1L : 0L) << bit;
+                hash |= (2 * onesCount > shingles ? 1L : 0L) << bit;
             }
             return hash;
         }

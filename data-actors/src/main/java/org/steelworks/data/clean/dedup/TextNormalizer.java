@@ -32,9 +32,9 @@ public final class TextNormalizer {
 
     @Override
     public boolean equals(Object other) {
-        return other instanceof TextNormalizer comparison
-                && comparison.lowercase == lowercase
-                && comparison.ignored.pattern().equals(ignored.pattern());
+        return other instanceof TextNormalizer normalizer
+                && normalizer.lowercase == lowercase
+                && normalizer.ignored.pattern().equals(ignored.pattern());
     }
 
     @Override

@@ -16,36 +16,36 @@ final class WordShingles {
      * The default target weight of a shingle: three long words, four Chinese characters, six Thai letters or twelve
      * single digits.
      */
-    static final int WEIGHT = 12;
+    static final int SHINGLE_WEIGHT = 12;
 
     /** A word's weight is its length, capped at this value. */
     private static final int MAX_WORD_WEIGHT = 4;
 
     /** With a vocabulary this small, three-word shingles cannot distinguish long texts. */
-    private static final int FEW_TOKENS = 24;
+    private static final int LOW_DIVERSITY_VOCAB_SIZE = 24;
 
     private static final int IDEOGRAPH = 3;
     private static final int UNSPACED_LETTER = 2;
     private static final int OPERATOR = 1;
     private static final int IGNORED = 0;
     private static final int IN_WORD = -1;
-    private static final byte[] KINDS = kinds();
+    private static final byte[] CHAR_CLASSES = kinds();
 
     /** Odd, about 2^64 divided by the golden ratio. */
     static final long MULTIPLIER = 0x9E3779B97F4A7C15L;
 
-    private long[] tokens = new long[128];
+    private long[] tokenHashes = new long[128];
     private byte[] weights = new byte[128];
-    private int count;
+    private int tokenCount;
 
     WordShingles(String text) {
         char[] chars = PythonText.lower(text).toCharArray();
         for (int i = 0; i < chars.length; ) {
             int start = i;
-            int kind = KINDS[chars[i]];
+            int kind = CHAR_CLASSES[chars[i]];
             long hash = chars[i++];
             if (kind == IN_WORD) {
-                while (i < chars.length && KINDS[chars[i]] == IN_WORD) {
+                while (i < chars.length && CHAR_CLASSES[chars[i]] == IN_WORD) {
                     hash = hash * MULTIPLIER + chars[i++];
                 }
                 add(hash, Math.min(MAX_WORD_WEIGHT, i - start));
@@ -53,7 +53,7 @@ final class WordShingles {
                 add(hash, kind);
             }
         }
-        if (count == 0) {
+        if (tokenCount == 0) {
             long hash = 0;
             for (char c : chars) {
                 hash = hash * MULTIPLIER + c;
@@ -84,28 +84,28 @@ final class WordShingles {
     }
 
     private void add(long hash, int weight) {
-        if (count == tokens.length) {
-            tokens = Arrays.copyOf(tokens, 2 * count);
-            weights = Arrays.copyOf(weights, 2 * count);
+        if (tokenCount == tokenHashes.length) {
+            tokenHashes = Arrays.copyOf(tokenHashes, 2 * tokenCount);
+            weights = Arrays.copyOf(weights, 2 * tokenCount);
         }
-        tokens[count] = mix(hash);
-        weights[count++] = (byte) weight;
+        tokenHashes[tokenCount] = mix(hash);
+        weights[tokenCount++] = (byte) weight;
     }
 
     /**
      * Whether the text has low token diversity: two random tokens are equal with an estimated probability of at least 1
-     * / {@link #FEW_TOKENS}.
+     * / {@link #LOW_DIVERSITY_VOCAB_SIZE}.
      */
-    boolean isMonotonous() {
+    boolean hasLowTokenDiversity() {
         long[] counts = new long[1 << Byte.SIZE];
-        for (int i = 0; i < count; i++) {
-            counts[(int) tokens[i] & 0xFF]++;
+        for (int i = 0; i < tokenCount; i++) {
+            counts[(int) tokenHashes[i] & 0xFF]++;
         }
-        double equal = 0;
-        for (long times : counts) {
-            equal += (double) times * times;
+        double equalPairs = 0;
+        for (long frequency : counts) {
+            equalPairs += (double) frequency * frequency;
         }
-        return equal * FEW_TOKENS >= (double) count * count;
+        return equalPairs * LOW_DIVERSITY_VOCAB_SIZE >= (double) tokenCount * tokenCount;
     }
 
     /**
@@ -113,13 +113,13 @@ final class WordShingles {
      * one shingle.
      */
     long[] hashes(int weight) {
-        long[] hashes = new long[count];
+        long[] hashes = new long[tokenCount];
         int shingles = 0;
-        for (int first = 0; first < count; first++) {
+        for (int first = 0; first < tokenCount; first++) {
             long hash = 0;
             int sum = 0;
-            for (int i = first; i < count && sum < weight; i++) {
-                hash = hash * MULTIPLIER + tokens[i];
+            for (int i = first; i < tokenCount && sum < weight; i++) {
+                hash = hash * MULTIPLIER + tokenHashes[i];
                 sum += weights[i];
             }
             if (sum < weight && first > 0) {

@@ -50,8 +50,8 @@ public record DuplicateSearch(SignatureSource source, SearchFolder folder, int g
         Likeness similarity = operator.similarity();
         int limit =
                 switch (step) {
-                    case KEYS -> Math.min(MAX_SLICES, source.contents().size());
-                    case SORT -> Math.min(MAX_TASKS, KeyTable.keys(operator));
+                    case KEYS -> Math.min(MAX_SLICES, source.fileRanges().size());
+                    case SORT -> Math.min(MAX_TASKS, KeyTable.keyCount(operator));
                     case NEAR ->
                         similarity instanceof Likeness.Near near
                                 ? Math.min(MAX_TASKS, HashBlocks.masks(near).size())
@@ -61,28 +61,28 @@ public record DuplicateSearch(SignatureSource source, SearchFolder folder, int g
                     case MARK -> 1;
                 };
         return new SearchStage(
-                group, deduplicator, step, (int) Math.min(limit, 1 + source.documents() / documentsPerTask));
+                group, deduplicator, step, (int) Math.min(limit, 1 + source.documentCount() / documentsPerTask));
     }
 
     /**
-     * Returns the sort buffer size of each of {@code concurrent} tasks. Together they use at most a quarter of the
+     * Returns the sort buffer size of each of {@code concurrentTasks} tasks. Together they use at most a quarter of the
      * heap. Below that limit, the size grows with the square root of the corpus, so that a merge can read its runs in
      * chunks of 256 KiB.
      */
-    public int memoryLongs(int concurrent) {
-        long share = Runtime.getRuntime().maxMemory() / 4 / concurrent / (2 * Long.BYTES);
-        long wanted = Math.max(DEFAULT_SORT_LONGS, (long) (256 * Math.sqrt((double) source.documents())));
-        return (int) Math.max(MIN_SORT_LONGS, Math.min(share, wanted));
+    public int sortBufferLongs(int concurrentTasks) {
+        long heapLimitLongs = Runtime.getRuntime().maxMemory() / 4 / concurrentTasks / (2 * Long.BYTES);
+        long preferredLongs = Math.max(DEFAULT_SORT_LONGS, (long) (256 * Math.sqrt((double) source.documentCount())));
+        return (int) Math.max(MIN_SORT_LONGS, Math.min(heapLimitLongs, preferredLongs));
     }
 
     /**
      * Runs a task. An interrupt stops it at its next read or write.
      *
      * @param attempt a unique name for this attempt
-     * @param memoryLongs the sort buffer size. Sorting needs a second buffer of this size.
+     * @param sortBufferLongs the sort buffer size. Sorting needs a second buffer of this size.
      */
-    public void run(SearchTask task, String attempt, int memoryLongs) throws IOException {
-        folder.attempt(task, attempt, tempFolder -> new SearchAttempt(this, task, tempFolder, memoryLongs).run());
+    public void run(SearchTask task, String attempt, int sortBufferLongs) throws IOException {
+        folder.runAttempt(task, attempt, tempFolder -> new SearchAttempt(this, task, tempFolder, sortBufferLongs).run());
     }
 
     /** Opens the result, once all stages are complete. It does not need the signature files. */
@@ -93,13 +93,13 @@ public record DuplicateSearch(SignatureSource source, SearchFolder folder, int g
     Duplicates resultBefore(int deduplicator) throws IOException {
         return new Duplicates(
                 IntStream.range(0, deduplicator)
-                        .mapToObj(earlier -> results(earlier, Step.MARK).get(0))
+                        .mapToObj(earlier -> resultFolders(earlier, Step.MARK).get(0))
                         .toList(),
                 source);
     }
 
     /** The folders of a stage's tasks. */
-    List<Path> results(int deduplicator, Step step) {
+    List<Path> resultFolders(int deduplicator, Step step) {
         return stage(deduplicator, step).tasks().stream().map(folder::result).toList();
     }
 }

@@ -14,7 +14,7 @@ final class HashBlocks {
 
     static List<Long> masks(Likeness.Near near) {
         List<Long> masks = new ArrayList<>();
-        choose(near, 0, near.blocks() - near.distance(), 0, masks);
+        enumerateMasks(near, 0, near.blocks() - near.distance(), 0, masks);
         return masks;
     }
 
@@ -22,27 +22,27 @@ final class HashBlocks {
      * Returns the blocks below the mask's highest block that are not in the mask. If two hashes also match in one of
      * them, an earlier mask already finds the pair.
      */
-    static long[] skipped(Likeness.Near near, long mask) {
+    static long[] skippedBlocks(Likeness.Near near, long mask) {
         return IntStream.range(0, near.blocks())
-                .mapToLong(block -> bits(block, near.blocks()))
-                .filter(bits -> (bits & mask) == 0 && Long.compareUnsigned(bits, mask) < 0)
+                .mapToLong(block -> blockMask(block, near.blocks()))
+                .filter(blockMask -> (blockMask & mask) == 0 && Long.compareUnsigned(blockMask, mask) < 0)
                 .toArray();
     }
 
-    private static void choose(Likeness.Near near, int block, int missing, long mask, List<Long> masks) {
-        if (missing == 0) {
+    private static void enumerateMasks(Likeness.Near near, int block, int blocksToChoose, long mask, List<Long> masks) {
+        if (blocksToChoose == 0) {
             masks.add(mask);
-        } else if (near.blocks() - block >= missing) {
-            choose(near, block + 1, missing - 1, mask | bits(block, near.blocks()), masks);
-            choose(near, block + 1, missing, mask, masks);
+        } else if (near.blocks() - block >= blocksToChoose) {
+            enumerateMasks(near, block + 1, blocksToChoose - 1, mask | blockMask(block, near.blocks()), masks);
+            enumerateMasks(near, block + 1, blocksToChoose, mask, masks);
         }
     }
 
-    private static long bits(int block, int blocks) {
-        long bits = 0;
+    private static long blockMask(int block, int blocks) {
+        long blockMask = 0;
         for (int bit = block * Long.SIZE / blocks; bit < (block + 1) * Long.SIZE / blocks; bit++) {
-            bits |= 1L << bit;
+            blockMask |= 1L << bit;
         }
-        return bits;
+        return blockMask;
     }
 }

@@ -25,11 +25,11 @@ final class KeyTable {
     private final int deduplicator;
     private final List<Path> folders;
     private final Ranges slices;
-    private final boolean verified;
-    private final int keys;
-    private final int width;
+    private final boolean needsVerification;
+    private final int keyCount;
+    private final int longsPerKey;
     private final int columns;
-    private final int blockDocuments;
+    private final int documentsPerBlock;
 
     /** Receives a key followed by its document. The array is overwritten later. */
     interface Sink {
@@ -47,18 +47,18 @@ final class KeyTable {
         this.deduplicator = deduplicator;
         this.folders = folders;
         slices = new Ranges(IntStream.rangeClosed(1, folders.size())
-                .mapToLong(slice -> source.contents().start(firstFile(slice)))
+                .mapToLong(slice -> source.fileRanges().start(firstFile(slice)))
                 .toArray());
         Deduplicator operator = source.deduplicators().get(deduplicator);
-        verified = operator.similarity() instanceof Likeness.Verified;
-        keys = keys(operator);
-        width = verified ? 1 : operator.signatureLongs(0) / keys;
-        columns = verified ? keys + 1 : keys;
-        blockDocuments = Math.max(1, BLOCK_LONGS / (columns * width));
+        needsVerification = operator.similarity() instanceof Likeness.Verified;
+        keyCount = keyCount(operator);
+        longsPerKey = needsVerification ? 1 : operator.signatureLongs(0) / keyCount;
+        columns = needsVerification ? keyCount + 1 : keyCount;
+        documentsPerBlock = Math.max(1, BLOCK_LONGS / (columns * longsPerKey));
     }
 
     /** The number of keys of a document. */
-    static int keys(Deduplicator deduplicator) {
+    static int keyCount(Deduplicator deduplicator) {
         if (deduplicator.similarity() instanceof Likeness.Verified similarity) {
             return similarity.keys();
         }
@@ -66,32 +66,32 @@ final class KeyTable {
     }
 
     /** The number of longs per key. */
-    int width() {
-        return width;
+    int longsPerKey() {
+        return longsPerKey;
     }
 
     private int firstFile(int slice) {
-        return (int) ((long) slice * source.contents().size() / folders.size());
+        return (int) ((long) slice * source.fileRanges().size() / folders.size());
     }
 
     /** Writes the file of a slice into a folder. */
     void write(int slice, Path folder) throws IOException {
-        long[][] block = new long[columns][blockDocuments * width];
+        long[][] block = new long[columns][documentsPerBlock * longsPerKey];
         int rows = 0;
         try (LongWriter out = new LongWriter(folder.resolve(FILE))) {
             for (int file = firstFile(slice); file < firstFile(slice + 1); file++) {
-                long found = 0;
+                long documentsRead = 0;
                 try (Signatures.Reader in = new Signatures.Reader(source.files().apply(file), source.deduplicators())) {
-                    for (; in.hasNext(); found++) {
+                    for (; in.hasNext(); documentsRead++) {
                         in.nextIndex();
                         fill(block, rows++, in);
-                        if (rows == blockDocuments) {
+                        if (rows == documentsPerBlock) {
                             flush(block, rows, out);
                             rows = 0;
                         }
                     }
                 }
-                requireDocuments(file, found);
+                checkDocumentCount(file, documentsRead);
             }
             flush(block, rows, out);
         }
@@ -99,47 +99,47 @@ final class KeyTable {
 
     private void fill(long[][] block, int row, Signatures.Reader in) {
         long[] signature = in.signature(deduplicator);
-        int at = verified ? 1 : 0;
-        for (int key = 0; key < keys; key++) {
-            for (int i = 0; i < width; i++) {
-                block[key][row * width + i] = signature[at++];
+        int signatureOffset = needsVerification ? 1 : 0;
+        for (int key = 0; key < keyCount; key++) {
+            for (int i = 0; i < longsPerKey; i++) {
+                block[key][row * longsPerKey + i] = signature[signatureOffset++];
             }
         }
-        if (verified) {
+        if (needsVerification) {
             int length = source.deduplicators().get(deduplicator).signatureLongs(signature[0]);
-            block[keys][row] = (in.start(deduplicator) << LENGTH_BITS) | Objects.checkIndex(length, 1 << LENGTH_BITS);
+            block[keyCount][row] = (in.signatureOffset(deduplicator) << LENGTH_BITS) | Objects.checkIndex(length, 1 << LENGTH_BITS);
         }
     }
 
     private void flush(long[][] block, int rows, LongWriter out) throws IOException {
         for (long[] column : block) {
-            out.write(column, rows * width);
+            out.write(column, rows * longsPerKey);
         }
     }
 
-    private void requireDocuments(int file, long found) throws EOFException {
-        long expected = source.contents().start(file + 1) - source.contents().start(file);
-        if (found != expected) {
+    private void checkDocumentCount(int file, long documentsRead) throws EOFException {
+        long expected = source.fileRanges().start(file + 1) - source.fileRanges().start(file);
+        if (documentsRead != expected) {
             throw new EOFException("the signatures of " + expected + " documents were expected in "
-                    + source.files().apply(file) + ", there are " + found + "; remove the folder to clean again");
+                    + source.files().apply(file) + ", there are " + documentsRead + "; remove the folder to clean again");
         }
     }
 
     /** Reads one key column in document order. */
     void read(int key, Sink sink) throws IOException {
-        long[] column = new long[(int) Math.min(blockDocuments, source.documents()) * width];
-        long[] record = new long[width + 1];
+        long[] column = new long[(int) Math.min(documentsPerBlock, source.documentCount()) * longsPerKey];
+        long[] record = new long[longsPerKey + 1];
         for (int slice = 0; slice < folders.size(); slice++) {
             long end = slices.start(slice + 1);
             try (LongFile in = new LongFile(folders.get(slice).resolve(FILE))) {
-                for (long first = slices.start(slice); first < end; first += blockDocuments) {
-                    int rows = (int) Math.min(blockDocuments, end - first);
-                    in.read(position(slice, first, key), column, rows * width);
+                for (long first = slices.start(slice); first < end; first += documentsPerBlock) {
+                    int rows = (int) Math.min(documentsPerBlock, end - first);
+                    in.read(position(slice, first, key), column, rows * longsPerKey);
                     for (int row = 0; row < rows; row++) {
-                        for (int i = 0; i < width; i++) {
-                            record[i] = column[row * width + i];
+                        for (int i = 0; i < longsPerKey; i++) {
+                            record[i] = column[row * longsPerKey + i];
                         }
-                        record[width] = first + row;
+                        record[longsPerKey] = first + row;
                         sink.accept(record);
                     }
                 }
@@ -150,18 +150,18 @@ final class KeyTable {
     /** Reads a full signature from its unit's file. Only for {@link Likeness.Verified}. */
     long[] signature(long document, OpenFiles files) throws IOException {
         int slice = slices.indexOf(document);
-        long[] extent = new long[1];
-        files.get(folders.get(slice).resolve(FILE)).read(position(slice, document, keys), extent, 1);
-        long[] signature = new long[(int) extent[0] & ((1 << LENGTH_BITS) - 1)];
-        files.get(source.files().apply(source.contents().indexOf(document)))
-                .read(extent[0] >>> LENGTH_BITS, signature, signature.length);
+        long[] packedLocation = new long[1];
+        files.get(folders.get(slice).resolve(FILE)).read(position(slice, document, keyCount), packedLocation, 1);
+        long[] signature = new long[(int) packedLocation[0] & ((1 << LENGTH_BITS) - 1)];
+        files.get(source.files().apply(source.fileRanges().indexOf(document)))
+                .read(packedLocation[0] >>> LENGTH_BITS, signature, signature.length);
         return signature;
     }
 
     private long position(int slice, long document, int column) {
-        long row = (document - slices.start(slice)) % blockDocuments;
+        long row = (document - slices.start(slice)) % documentsPerBlock;
         long first = document - row;
-        long rows = Math.min(blockDocuments, slices.start(slice + 1) - first);
-        return ((first - slices.start(slice)) * columns + column * rows + row) * width;
+        long rows = Math.min(documentsPerBlock, slices.start(slice + 1) - first);
+        return ((first - slices.start(slice)) * columns + column * rows + row) * longsPerKey;
     }
 }

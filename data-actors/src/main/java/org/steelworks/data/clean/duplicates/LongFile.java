@@ -20,8 +20,8 @@ final class LongFile implements Closeable {
         this.channel = FileChannel.open(file);
     }
 
-    /** Reads {@code count} longs at {@code position} into the start of {@code into}. */
-    void read(long position, long[] into, int count) throws IOException {
+    /** Reads {@code count} longs at {@code position} into the start of {@code destination}. */
+    void read(long position, long[] destination, int count) throws IOException {
         if (bytes.capacity() < count * Long.BYTES) {
             bytes = ByteBuffer.allocate(count * Long.BYTES);
         }
@@ -31,7 +31,7 @@ final class LongFile implements Closeable {
                 throw truncated();
             }
         }
-        bytes.flip().asLongBuffer().get(into, 0, count);
+        bytes.flip().asLongBuffer().get(destination, 0, count);
     }
 
     private EOFException truncated() {
@@ -51,7 +51,7 @@ final class LongFile implements Closeable {
         private final long[] buffer;
         private final long end;
         private long position;
-        private int at;
+        private int bufferIndex;
         private int limit;
 
         private Cursor(long start, long length, int bufferLongs) {
@@ -61,20 +61,20 @@ final class LongFile implements Closeable {
         }
 
         boolean hasNext() {
-            return at < limit || position < end;
+            return bufferIndex < limit || position < end;
         }
 
         long next() throws IOException {
-            if (at == limit) {
+            if (bufferIndex == limit) {
                 if (position == end) {
                     throw truncated();
                 }
                 limit = (int) Math.min(buffer.length, end - position);
                 read(position, buffer, limit);
                 position += limit;
-                at = 0;
+                bufferIndex = 0;
             }
-            return buffer[at++];
+            return buffer[bufferIndex++];
         }
     }
 

@@ -28,14 +28,14 @@ final class LongWriter implements Closeable {
 
     /** Writes the first {@code count} values. */
     void write(long[] values, int count) throws IOException {
-        for (int done = 0; done < count; ) {
+        for (int written = 0; written < count; ) {
             if (!buffer.hasRemaining()) {
                 flush();
             }
-            int part = Math.min(count - done, buffer.remaining() / Long.BYTES);
-            buffer.asLongBuffer().put(values, done, part);
-            buffer.position(buffer.position() + part * Long.BYTES);
-            done += part;
+            int chunkLength = Math.min(count - written, buffer.remaining() / Long.BYTES);
+            buffer.asLongBuffer().put(values, written, chunkLength);
+            buffer.position(buffer.position() + chunkLength * Long.BYTES);
+            written += chunkLength;
         }
     }
 

@@ -24,7 +24,7 @@ final class MappedLongs implements Closeable {
     MappedLongs(Path file, long size) throws IOException {
         try (FileChannel channel = FileChannel.open(
                 file, StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
-            fill(channel, size * Long.BYTES);
+            preallocate(channel, size * Long.BYTES);
             segments = map(channel, FileChannel.MapMode.READ_WRITE);
         }
     }
@@ -48,7 +48,7 @@ final class MappedLongs implements Closeable {
     }
 
     /** Allocates the file up front. With a sparse file, a full disk would crash the process on a mapped write. */
-    private static void fill(FileChannel channel, long bytes) throws IOException {
+    private static void preallocate(FileChannel channel, long bytes) throws IOException {
         ByteBuffer zeros = ByteBuffer.allocate(FILL_BYTES);
         for (long written = 0; written < bytes; ) {
             zeros.clear().limit((int) Math.min(FILL_BYTES, bytes - written));

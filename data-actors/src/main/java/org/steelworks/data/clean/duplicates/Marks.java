@@ -11,8 +11,8 @@ import java.util.Map;
  * input part.
  */
 final class Marks implements Closeable {
-    private static final String BITS = "dropped";
-    private static final String PAIRS = "pairs";
+    private static final String BITMAP_FILE = "dropped";
+    private static final String PAIRS_FILE = "pairs";
 
     private final Path folder;
     private final DroppedPairs pairs;
@@ -27,15 +27,15 @@ final class Marks implements Closeable {
     static Marks create(Path folder, SignatureSource source) throws IOException {
         return new Marks(
                 folder,
-                new DroppedPairs(source.parts(), Duplicates.MAX_PAIRS),
-                new MappedLongs(folder.resolve(BITS), source.documents() / Long.SIZE + 1));
+                new DroppedPairs(source.partRanges(), Duplicates.MAX_PAIRS),
+                new MappedLongs(folder.resolve(BITMAP_FILE), source.documentCount() / Long.SIZE + 1));
     }
 
     /** Opens a {@link #save saved} result read-only. The returned instance is thread-safe. */
     static Marks open(Path folder, SignatureSource source) throws IOException {
-        DroppedPairs pairs = new DroppedPairs(source.parts(), Duplicates.MAX_PAIRS);
-        pairs.read(folder.resolve(PAIRS));
-        return new Marks(folder, pairs, new MappedLongs(folder.resolve(BITS)));
+        DroppedPairs pairs = new DroppedPairs(source.partRanges(), Duplicates.MAX_PAIRS);
+        pairs.read(folder.resolve(PAIRS_FILE));
+        return new Marks(folder, pairs, new MappedLongs(folder.resolve(BITMAP_FILE)));
     }
 
     void drop(long document, long kept) {
@@ -53,7 +53,7 @@ final class Marks implements Closeable {
 
     void save() throws IOException {
         bits.force();
-        pairs.write(folder.resolve(PAIRS));
+        pairs.write(folder.resolve(PAIRS_FILE));
     }
 
     @Override

@@ -10,8 +10,8 @@ import org.steelworks.data.clean.Likeness;
  * do not already connect its documents. Not thread-safe.
  */
 final class NearGroup {
-    private final int distance;
-    private final long[] skipped;
+    private final int maxHammingDistance;
+    private final long[] skippedBlocks;
     private final LongWriter pairs;
     private long[] documents = new long[64];
     private long[] hashes = new long[64];
@@ -19,8 +19,8 @@ final class NearGroup {
     private int size;
 
     NearGroup(Likeness.Near near, long mask, LongWriter pairs) {
-        this.distance = near.distance();
-        this.skipped = HashBlocks.skipped(near, mask);
+        this.maxHammingDistance = near.distance();
+        this.skippedBlocks = HashBlocks.skippedBlocks(near, mask);
         this.pairs = pairs;
     }
 
@@ -39,7 +39,7 @@ final class NearGroup {
         parents[size] = size;
         for (int i = 0; i < size; i++) {
             long difference = hashes[i] ^ hash;
-            if (Long.bitCount(difference) <= distance && isFirstMask(difference) && root(i) != size) {
+            if (Long.bitCount(difference) <= maxHammingDistance && isFirstMask(difference) && root(i) != size) {
                 parents[root(i)] = size;
                 Buckets.writePair(pairs, documents[i], document);
             }
@@ -48,7 +48,7 @@ final class NearGroup {
     }
 
     private boolean isFirstMask(long difference) {
-        for (long block : skipped) {
+        for (long block : skippedBlocks) {
             if ((difference & block) == 0) {
                 return false;
             }
@@ -57,11 +57,11 @@ final class NearGroup {
     }
 
     private int root(int member) {
-        int at = member;
-        while (parents[at] != at) {
-            parents[at] = parents[parents[at]];
-            at = parents[at];
+        int current = member;
+        while (parents[current] != current) {
+            parents[current] = parents[parents[current]];
+            current = parents[current];
         }
-        return at;
+        return current;
     }
 }

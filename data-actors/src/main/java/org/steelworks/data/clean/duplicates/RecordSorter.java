@@ -22,7 +22,7 @@ final class RecordSorter implements Closeable {
     private static final int DIGIT_BITS = 11;
 
     private final Path folder;
-    private final int longs;
+    private final int longsPerRecord;
     private final int keyLongs;
     private final int capacity;
     private long[] buffer;
@@ -30,71 +30,71 @@ final class RecordSorter implements Closeable {
     private LongWriter writer;
     private LongFile reader;
     /** The number of runs in the spill file. Each has {@link #capacity} longs. */
-    private int runs;
+    private int spilledRuns;
 
-    private int used;
+    private int usedLongs;
     /** Whether the buffered records are already sorted by their last long, which is usual for document numbers. */
     private boolean lastColumnSorted = true;
 
     /**
      * @param folder receives the spill file, which {@link #close} deletes
-     * @param longs the number of longs per record
+     * @param longsPerRecord the number of longs per record
      * @param memoryLongs the buffer size. Sorting needs a second buffer of this size.
      */
-    RecordSorter(Path folder, int longs, int memoryLongs) {
-        this(folder, longs, longs, memoryLongs);
+    RecordSorter(Path folder, int longsPerRecord, int memoryLongs) {
+        this(folder, longsPerRecord, longsPerRecord, memoryLongs);
     }
 
     /** Sorts by the first {@code keyLongs} of each record only. Records with equal keys come in any order. */
-    RecordSorter(Path folder, int longs, int keyLongs, int memoryLongs) {
+    RecordSorter(Path folder, int longsPerRecord, int keyLongs, int memoryLongs) {
         this.keyLongs = keyLongs;
         this.folder = folder;
-        this.longs = longs;
-        capacity = Math.max(1, memoryLongs / longs) * longs;
-        buffer = new long[Math.min(capacity, INITIAL_RECORDS * longs)];
+        this.longsPerRecord = longsPerRecord;
+        capacity = Math.max(1, memoryLongs / longsPerRecord) * longsPerRecord;
+        buffer = new long[Math.min(capacity, INITIAL_RECORDS * longsPerRecord)];
     }
 
     /** Iterates over the sorted records. */
     interface Sorted {
-        /** Copies the next record to {@code into}. At the end, returns false and leaves the array unchanged. */
-        boolean next(long[] into) throws IOException;
+        /** Copies the next record to {@code destination}. At the end, returns false and leaves the array unchanged. */
+        boolean next(long[] destination) throws IOException;
     }
 
     void add(long... record) throws IOException {
-        if (used == capacity) {
+        if (usedLongs == capacity) {
             spill();
-        } else if (used == buffer.length) {
-            buffer = Arrays.copyOf(buffer, Math.min(capacity, 2 * used));
+        } else if (usedLongs == buffer.length) {
+            buffer = Arrays.copyOf(buffer, Math.min(capacity, 2 * usedLongs));
         }
-        lastColumnSorted &= used == 0 || Long.compareUnsigned(buffer[used - 1], record[longs - 1]) <= 0;
-        System.arraycopy(record, 0, buffer, used, longs);
-        used += longs;
+        lastColumnSorted &= usedLongs == 0 || Long.compareUnsigned(buffer[usedLongs - 1], record[longsPerRecord - 1]) <= 0;
+        System.arraycopy(record, 0, buffer, usedLongs, longsPerRecord);
+        usedLongs += longsPerRecord;
     }
 
     /** Returns all records in order. No records may be added afterwards. */
     Sorted sorted() throws IOException {
-        List<Run> open = new ArrayList<>(List.of(new MemoryRun()));
+        List<Run> openRuns = new ArrayList<>(List.of(new MemoryRun()));
         buffer = null;
-        if (runs > 0) {
+        if (spilledRuns > 0) {
             writer.close();
             reader = new LongFile(file);
-            int bufferLongs = Math.max(MIN_BUFFER_LONGS, Math.min(MAX_BUFFER_LONGS, capacity / runs));
-            for (long run = 0; run < runs; run++) {
-                open.add(new FileRun(reader.range(run * capacity, capacity, bufferLongs)));
+            int bufferLongs = Math.max(MIN_BUFFER_LONGS, Math.min(MAX_BUFFER_LONGS, capacity / spilledRuns));
+            for (long run = 0; run < spilledRuns; run++) {
+                openRuns.add(new FileRun(reader.range(run * capacity, capacity, bufferLongs)));
             }
         }
         PriorityQueue<Run> queue = new PriorityQueue<>(Comparator.comparing(r -> r.head, this::compare));
-        for (Run run : open) {
+        for (Run run : openRuns) {
             if (run.advance()) {
                 queue.add(run);
             }
         }
-        return into -> {
+        return destination -> {
             Run smallest = queue.peek();
             if (smallest == null) {
                 return false;
             }
-            System.arraycopy(smallest.head, 0, into, 0, longs);
+            System.arraycopy(smallest.head, 0, destination, 0, longsPerRecord);
             boolean more = smallest.advance();
             if (!more || queue.size() > 1) {
                 queue.poll();
@@ -111,19 +111,19 @@ final class RecordSorter implements Closeable {
             file = Files.createTempFile(folder, "runs-", ".sorted");
             writer = new LongWriter(file);
         }
-        writer.write(sortedMemory(), used);
-        runs++;
-        used = 0;
+        writer.write(sortBuffer(), usedLongs);
+        spilledRuns++;
+        usedLongs = 0;
         lastColumnSorted = true;
     }
 
     /** An LSD radix sort that skips bits that are equal in all records, so masked hashes need only a few passes. */
-    private long[] sortedMemory() {
+    private long[] sortBuffer() {
         long[] from = buffer;
-        long[] to = new long[used];
+        long[] to = new long[usedLongs];
         int[] offsets = new int[1 << DIGIT_BITS];
         for (int column = keyLongs - 1; column >= 0; column--) {
-            long remainingBits = column == longs - 1 && lastColumnSorted ? 0 : differing(from, column);
+            long remainingBits = column == longsPerRecord - 1 && lastColumnSorted ? 0 : varyingBits(from, column);
             while (remainingBits != 0) {
                 int shift = Long.numberOfTrailingZeros(remainingBits);
                 distribute(from, to, column, shift, offsets);
@@ -137,19 +137,19 @@ final class RecordSorter implements Closeable {
     }
 
     /** Returns a mask of the bits of column {@code column} that vary between records. */
-    private long differing(long[] records, int column) {
-        long differing = 0;
-        for (int i = column; i < used; i += longs) {
-            differing |= records[i] ^ records[column];
+    private long varyingBits(long[] records, int column) {
+        long varyingBits = 0;
+        for (int i = column; i < usedLongs; i += longsPerRecord) {
+            varyingBits |= records[i] ^ records[column];
         }
-        return differing;
+        return varyingBits;
     }
 
     /** A stable counting sort by one digit. */
     private void distribute(long[] from, long[] to, int column, int shift, int[] offsets) {
         Arrays.fill(offsets, 0);
-        for (int i = column; i < used; i += longs) {
-            offsets[digit(from[i], shift)] += longs;
+        for (int i = column; i < usedLongs; i += longsPerRecord) {
+            offsets[digit(from[i], shift)] += longsPerRecord;
         }
         int next = 0;
         for (int digit = 0; digit < offsets.length; digit++) {
@@ -157,11 +157,11 @@ final class RecordSorter implements Closeable {
             offsets[digit] = next;
             next += size;
         }
-        for (int i = 0; i < used; i += longs) {
+        for (int i = 0; i < usedLongs; i += longsPerRecord) {
             int digit = digit(from[i + column], shift);
             int target = offsets[digit];
-            offsets[digit] = target + longs;
-            for (int j = 0; j < longs; j++) {
+            offsets[digit] = target + longsPerRecord;
+            for (int j = 0; j < longsPerRecord; j++) {
                 to[target + j] = from[i + j];
             }
         }
@@ -196,7 +196,7 @@ final class RecordSorter implements Closeable {
 
     /** A sorted run whose current record is in {@code head}. */
     private abstract class Run {
-        final long[] head = new long[longs];
+        final long[] head = new long[longsPerRecord];
         private long remaining;
 
         Run(long records) {
@@ -219,13 +219,13 @@ final class RecordSorter implements Closeable {
         private final LongFile.Cursor in;
 
         FileRun(LongFile.Cursor in) {
-            super(capacity / longs);
+            super(capacity / longsPerRecord);
             this.in = in;
         }
 
         @Override
         void read() throws IOException {
-            for (int i = 0; i < longs; i++) {
+            for (int i = 0; i < longsPerRecord; i++) {
                 head[i] = in.next();
             }
         }
@@ -233,17 +233,17 @@ final class RecordSorter implements Closeable {
 
     private final class MemoryRun extends Run {
         private final long[] sorted;
-        private int at;
+        private int offset;
 
         MemoryRun() {
-            super(used / longs);
-            sorted = sortedMemory();
+            super(usedLongs / longsPerRecord);
+            sorted = sortBuffer();
         }
 
         @Override
         void read() {
-            System.arraycopy(sorted, at, head, 0, longs);
-            at += longs;
+            System.arraycopy(sorted, offset, head, 0, longsPerRecord);
+            offset += longsPerRecord;
         }
     }
 }

@@ -14,12 +14,12 @@ import org.steelworks.data.clean.duplicates.SearchStage.Step;
 /** Runs one attempt at a task of the duplicate search. {@link SearchStage.Step} describes each kind of task. */
 final class SearchAttempt {
     /** The file that lists each distinct hash with its first document. */
-    private static final String DISTINCT = "distinct";
+    private static final String DISTINCT_FILE = "distinct";
 
     private final DuplicateSearch search;
     private final SignatureSource source;
     private final SearchTask task;
-    private final int deduplicator;
+    private final int deduplicatorIndex;
     private final Likeness similarity;
     private final Path folder;
     private final int memoryLongs;
@@ -29,8 +29,8 @@ final class SearchAttempt {
         this.search = search;
         this.source = search.source();
         this.task = task;
-        this.deduplicator = task.stage().deduplicator();
-        this.similarity = source.deduplicators().get(deduplicator).similarity();
+        this.deduplicatorIndex = task.stage().deduplicator();
+        this.similarity = source.deduplicators().get(deduplicatorIndex).similarity();
         this.folder = folder;
         this.memoryLongs = memoryLongs;
     }
@@ -39,23 +39,23 @@ final class SearchAttempt {
         switch (task.stage().step()) {
             case KEYS -> table().write(task.number(), folder);
             case SORT -> sort();
-            case NEAR -> near((Likeness.Near) similarity);
+            case NEAR -> findNearPairs((Likeness.Near) similarity);
             case PARTITION -> partition();
             case VERIFY -> verify((Likeness.Verified) similarity);
-            case MARK -> mark();
+            case MARK -> markDuplicates();
         }
     }
 
     private KeyTable table() {
-        return new KeyTable(source, deduplicator, results(Step.KEYS));
+        return new KeyTable(source, deduplicatorIndex, results(Step.KEYS));
     }
 
     private List<Path> results(Step step) {
-        return search.results(deduplicator, step);
+        return search.resultFolders(deduplicatorIndex, step);
     }
 
     /** Returns this task's contiguous slice of the indices 0 to {@code total - 1}. */
-    private int[] share(int total) {
+    private int[] assignedIndices(int total) {
         int tasks = task.stage().size();
         return IntStream.range(task.number() * total / tasks, (task.number() + 1) * total / tasks)
                 .toArray();
@@ -63,15 +63,15 @@ final class SearchAttempt {
 
     private void sort() throws IOException {
         KeyTable table = table();
-        int width = table.width();
-        try (Duplicates earlier = search.resultBefore(deduplicator);
+        int width = table.longsPerKey();
+        try (Duplicates earlierDuplicates = search.resultBefore(deduplicatorIndex);
                 LongWriter buckets = new LongWriter(folder.resolve(Buckets.FILE));
                 LongWriter distinct =
-                        similarity instanceof Likeness.Near ? new LongWriter(folder.resolve(DISTINCT)) : null) {
-            for (int key : share(KeyTable.keys(source.deduplicators().get(deduplicator)))) {
+                        similarity instanceof Likeness.Near ? new LongWriter(folder.resolve(DISTINCT_FILE)) : null) {
+            for (int key : assignedIndices(KeyTable.keyCount(source.deduplicators().get(deduplicatorIndex)))) {
                 try (RecordSorter sorter = new RecordSorter(folder, width + 1, memoryLongs)) {
                     table.read(key, record -> {
-                        if (earlier.droppedBy(record[width]) == 0) {
+                        if (earlierDuplicates.droppedBy(record[width]) == 0) {
                             sorter.add(record);
                         }
                     });
@@ -101,19 +101,19 @@ final class SearchAttempt {
         }
     }
 
-    private void near(Likeness.Near near) throws IOException {
-        List<Long> masks = HashBlocks.masks(near);
-        try (LongFile distinct = new LongFile(results(Step.SORT).get(0).resolve(DISTINCT));
+    private void findNearPairs(Likeness.Near nearSimilarity) throws IOException {
+        List<Long> masks = HashBlocks.masks(nearSimilarity);
+        try (LongFile distinct = new LongFile(results(Step.SORT).get(0).resolve(DISTINCT_FILE));
                 LongWriter pairs = new LongWriter(folder.resolve(Buckets.FILE))) {
-            for (int number : share(masks.size())) {
+            for (int number : assignedIndices(masks.size())) {
                 long mask = masks.get(number);
-                compareUnder(mask, distinct.all(), new NearGroup(near, mask, pairs));
+                compareWithinMaskGroups(mask, distinct.all(), new NearGroup(nearSimilarity, mask, pairs));
             }
         }
     }
 
     /** Sorts the hashes by their masked bits, and compares the hashes within each group that agrees in those bits. */
-    private void compareUnder(long mask, LongFile.Cursor distinct, NearGroup group) throws IOException {
+    private void compareWithinMaskGroups(long mask, LongFile.Cursor distinct, NearGroup group) throws IOException {
         try (RecordSorter sorter = new RecordSorter(folder, 3, 1, memoryLongs)) {
             while (distinct.hasNext()) {
                 long hash = distinct.next();
@@ -166,7 +166,7 @@ final class SearchAttempt {
         }
     }
 
-    private void mark() throws IOException {
+    private void markDuplicates() throws IOException {
         try (Marks marks = Marks.create(folder, source)) {
             if (similarity instanceof Likeness.Equal) {
                 markBuckets(Step.SORT, first -> first, marks);
@@ -197,7 +197,7 @@ final class SearchAttempt {
             } else {
                 readBuckets(Step.SORT, clusters::union);
             }
-            for (long document = 0; document < source.documents(); document++) {
+            for (long document = 0; document < source.documentCount(); document++) {
                 long kept = clusters.find(document);
                 if (mayDrop(document, kept)) {
                     marks.drop(document, kept);
@@ -211,7 +211,7 @@ final class SearchAttempt {
     }
 
     private Clusters clusters() throws IOException {
-        return new Clusters(folder.resolve("clusters"), source.documents());
+        return new Clusters(folder.resolve("clusters"), source.documentCount());
     }
 
     private void readBuckets(Step step, Buckets.Sink sink) throws IOException {

@@ -45,34 +45,34 @@ public record SearchFolder(Path root) {
      * @return the incomplete tasks of the next stage; empty if the search is complete
      */
     public List<SearchTask> advance(List<SearchStage> stages) throws IOException {
-        Set<String> present;
+        Set<String> existingNames;
         try (Stream<Path> entries = Files.list(Files.createDirectories(root))) {
-            present = entries.map(entry -> entry.getFileName().toString()).collect(Collectors.toSet());
+            existingNames = entries.map(entry -> entry.getFileName().toString()).collect(Collectors.toSet());
         }
-        int next = stages.size();
-        while (next > 0 && !missing(stages.get(next - 1), present).isEmpty()) {
-            next--;
+        int nextStage = stages.size();
+        while (nextStage > 0 && !incompleteTasks(stages.get(nextStage - 1), existingNames).isEmpty()) {
+            nextStage--;
         }
-        Set<String> obsolete = new HashSet<>(present);
+        Set<String> obsolete = new HashSet<>(existingNames);
         for (int i = 0; i < stages.size(); i++) {
-            if (i >= next || stages.get(i).isNeededAfter(stages.get(next - 1))) {
+            if (i >= nextStage || stages.get(i).isNeededAfter(stages.get(nextStage - 1))) {
                 stages.get(i).tasks().forEach(task -> obsolete.remove(task.name()));
             }
         }
         for (String name : obsolete) {
             new UnitFolder(root.resolve(name)).remove();
         }
-        return next == stages.size() ? List.of() : missing(stages.get(next), present);
+        return nextStage == stages.size() ? List.of() : incompleteTasks(stages.get(nextStage), existingNames);
     }
 
-    private static List<SearchTask> missing(SearchStage stage, Set<String> present) {
+    private static List<SearchTask> incompleteTasks(SearchStage stage, Set<String> existingNames) {
         return stage.tasks().stream()
-                .filter(task -> !present.contains(task.name()))
+                .filter(task -> !existingNames.contains(task.name()))
                 .toList();
     }
 
-    void attempt(SearchTask task, String attempt, Writer writer) throws IOException {
-        Path tempFolder = Files.createDirectory(root.resolve(task.name() + "." + attempt));
+    void runAttempt(SearchTask task, String attemptId, Writer writer) throws IOException {
+        Path tempFolder = Files.createDirectory(root.resolve(task.name() + "." + attemptId));
         Closeable cleanup = new UnitFolder(tempFolder)::remove;
         try (cleanup) {
             writer.write(tempFolder);

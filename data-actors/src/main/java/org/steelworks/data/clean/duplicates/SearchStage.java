@@ -36,10 +36,10 @@ public record SearchStage(int group, int deduplicator, Step step, int size) {
                 .toList();
     }
 
-    /** Whether this stage's files are still read after {@code complete}, which is this stage or a later one. */
-    boolean isNeededAfter(SearchStage complete) {
-        boolean marked = complete.step == Step.MARK || complete.group != group || complete.deduplicator != deduplicator;
-        boolean partitioned = complete.step == Step.PARTITION || complete.step == Step.VERIFY;
+    /** Whether this stage's files are still read after {@code completedStage}, which is this stage or a later one. */
+    boolean isNeededAfter(SearchStage completedStage) {
+        boolean marked = completedStage.step == Step.MARK || completedStage.group != group || completedStage.deduplicator != deduplicator;
+        boolean partitioned = completedStage.step == Step.PARTITION || completedStage.step == Step.VERIFY;
         return step == Step.MARK || !(marked || (step == Step.SORT && partitioned));
     }
 }

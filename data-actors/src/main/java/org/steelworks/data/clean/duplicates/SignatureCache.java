@@ -11,8 +11,8 @@ import java.util.Map;
  * repeatedly. Not thread-safe.
  */
 final class SignatureCache implements Closeable {
-    private static final int OPEN_FILES = 6;
-    private static final int SIGNATURES = 1024;
+    private static final int MAX_OPEN_FILES = 6;
+    private static final int MAX_CACHED_SIGNATURES = 1024;
 
     private final KeyTable table;
     /** In both maps, the least recently used entry comes first. */
@@ -27,7 +27,7 @@ final class SignatureCache implements Closeable {
     long[] get(long document) throws IOException {
         long[] signature = signatures.get(document);
         if (signature == null) {
-            if (signatures.size() == SIGNATURES) {
+            if (signatures.size() == MAX_CACHED_SIGNATURES) {
                 signatures.remove(signatures.keySet().iterator().next());
             }
             signature = table.signature(document, this::open);
@@ -39,7 +39,7 @@ final class SignatureCache implements Closeable {
     private LongFile open(Path path) throws IOException {
         LongFile file = files.get(path);
         if (file == null) {
-            if (files.size() == OPEN_FILES) {
+            if (files.size() == MAX_OPEN_FILES) {
                 files.remove(files.keySet().iterator().next()).close();
             }
             file = new LongFile(path);

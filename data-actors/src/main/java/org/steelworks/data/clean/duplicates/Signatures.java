@@ -37,8 +37,8 @@ public final class Signatures {
         private final long[][] signatures;
         private final ByteBuffer bytes = ByteBuffer.allocate(BUFFER_BYTES);
         private final long[] buffer = new long[BUFFER_BYTES / Long.BYTES];
-        private final long[] starts;
-        private long consumed;
+        private final long[] signatureOffsets;
+        private long consumedLongs;
         private int position;
         private int limit;
 
@@ -47,7 +47,7 @@ public final class Signatures {
             this.file = file;
             this.deduplicators = deduplicators;
             signatures = new long[deduplicators.size()][0];
-            starts = new long[deduplicators.size()];
+            signatureOffsets = new long[deduplicators.size()];
             channel = FileChannel.open(file);
         }
 
@@ -70,20 +70,20 @@ public final class Signatures {
         public long nextIndex() throws IOException {
             long index = peek();
             position++;
-            consumed++;
+            consumedLongs++;
             for (int i = 0; i < signatures.length; i++) {
                 int longs = deduplicators.get(i).signatureLongs(peek());
-                starts[i] = consumed;
-                consumed += longs;
+                signatureOffsets[i] = consumedLongs;
+                consumedLongs += longs;
                 if (longs > signatures[i].length) {
                     signatures[i] = new long[longs];
                 }
                 for (int copied = 0; copied < longs; ) {
                     peek();
-                    int part = Math.min(longs - copied, limit - position);
-                    System.arraycopy(buffer, position, signatures[i], copied, part);
-                    position += part;
-                    copied += part;
+                    int chunkLongs = Math.min(longs - copied, limit - position);
+                    System.arraycopy(buffer, position, signatures[i], copied, chunkLongs);
+                    position += chunkLongs;
+                    copied += chunkLongs;
                 }
             }
             return index;
@@ -102,8 +102,8 @@ public final class Signatures {
         }
 
         /** Returns the file offset, in longs, of the current document's signature for this deduplicator. */
-        long start(int deduplicator) {
-            return starts[deduplicator];
+        long signatureOffset(int deduplicator) {
+            return signatureOffsets[deduplicator];
         }
 
         @Override

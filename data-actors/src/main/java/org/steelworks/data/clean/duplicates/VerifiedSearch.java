@@ -50,40 +50,40 @@ final class VerifiedSearch {
      * @param memoryLongs the sort buffer size. Sorting needs a second buffer of this size.
      */
     void search(Path partition, Path folder, int memoryLongs, Sink sink) throws IOException {
-        Path rings = folder.resolve("rings");
-        try (RecordSorter members = new RecordSorter(folder, 2, memoryLongs)) {
+        Path ringBufferFile = folder.resolve("rings");
+        try (RecordSorter memberships = new RecordSorter(folder, 2, memoryLongs)) {
             Buckets.read(partition, (first, document) -> {
                 if (document == first) {
                     bucketStart = bucketEnd++;
                 }
                 bucketEnd = Math.min(bucketEnd + 1, bucketStart + 1 + BUCKET_CAPACITY);
-                members.add(document, bucketStart);
+                memberships.add(document, bucketStart);
             });
-            try (MappedLongs mapped = new MappedLongs(rings, bucketEnd)) {
+            try (MappedLongs mapped = new MappedLongs(ringBufferFile, bucketEnd)) {
                 buckets = mapped;
-                decide(members.sorted(), sink);
+                deduplicate(memberships.sorted(), sink);
             }
         }
-        Files.delete(rings);
+        Files.delete(ringBufferFile);
     }
 
     /** @param sorted a record (document, bucket) for each bucket of each document */
-    private void decide(RecordSorter.Sorted sorted, Sink sink) throws IOException {
-        long[] member = new long[2];
+    private void deduplicate(RecordSorter.Sorted sorted, Sink sink) throws IOException {
+        long[] membership = new long[2];
         long[] bucketOffsets = new long[similarity.keys()];
-        for (boolean more = sorted.next(member); more; ) {
-            long document = member[0];
+        for (boolean more = sorted.next(membership); more; ) {
+            long document = membership[0];
             int count = 0;
-            for (; more && member[0] == document; more = sorted.next(member)) {
-                bucketOffsets[count++] = member[1];
+            for (; more && membership[0] == document; more = sorted.next(membership)) {
+                bucketOffsets[count++] = membership[1];
             }
-            if (!isDropped(document, bucketOffsets, count, sink)) {
+            if (!tryDrop(document, bucketOffsets, count, sink)) {
                 keep(document, bucketOffsets, count);
             }
         }
     }
 
-    private boolean isDropped(long document, long[] bucketOffsets, int count, Sink sink) throws IOException {
+    private boolean tryDrop(long document, long[] bucketOffsets, int count, Sink sink) throws IOException {
         int comparisons = 0;
         boolean more = true;
         for (int age = 1; age <= BUCKET_CAPACITY && more; age++) {
@@ -122,9 +122,9 @@ final class VerifiedSearch {
 
     private void keep(long document, long[] bucketOffsets, int count) {
         for (int i = 0; i < count; i++) {
-            long kept = buckets.get(bucketOffsets[i]);
-            buckets.put(bucketOffsets[i] + 1 + (kept & (BUCKET_CAPACITY - 1)), document);
-            buckets.put(bucketOffsets[i], kept + 1);
+            long keptCount = buckets.get(bucketOffsets[i]);
+            buckets.put(bucketOffsets[i] + 1 + (keptCount & (BUCKET_CAPACITY - 1)), document);
+            buckets.put(bucketOffsets[i], keptCount + 1);
         }
     }
 }

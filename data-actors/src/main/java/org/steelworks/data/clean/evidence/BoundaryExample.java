@@ -9,7 +9,7 @@ package org.steelworks.data.clean.evidence;
  * @param text the start of the document
  */
 public record BoundaryExample(String source, long index, double value, boolean kept, String text) {
-    BoundaryExample shifted(long offset) {
+    BoundaryExample withIndexOffset(long offset) {
         return new BoundaryExample(source, index + offset, value, kept, text);
     }
 }

@@ -42,7 +42,7 @@ public record DropExample(String source, long index, String before, String after
                 && Character.isHighSurrogate(text.charAt(at - 1));
     }
 
-    DropExample shifted(long offset) {
+    DropExample withIndexOffset(long offset) {
         return new DropExample(source, index + offset, before, after);
     }
 }

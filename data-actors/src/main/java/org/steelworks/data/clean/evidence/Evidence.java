@@ -23,18 +23,18 @@ public record Evidence(List<OperatorEvidence> operators) {
     }
 
     /** Merges with {@code later}, whose documents must follow these in the input. */
-    public Evidence plus(Evidence later, OperatorRecipe recipe) {
-        List<OperatorEvidence> sums = new ArrayList<>();
+    public Evidence merge(Evidence later, OperatorRecipe recipe) {
+        List<OperatorEvidence> merged = new ArrayList<>();
         for (int i = 0; i < operators.size(); i++) {
-            sums.add(operators.get(i).plus(later.operators.get(i), range(recipe, i)));
+            merged.add(operators.get(i).merge(later.operators.get(i), range(recipe, i)));
         }
-        return new Evidence(sums);
+        return new Evidence(merged);
     }
 
     /** Returns a copy with an offset added to every document index. */
-    public Evidence shifted(long offset) {
+    public Evidence withIndexOffset(long offset) {
         return new Evidence(
-                operators.stream().map(operator -> operator.shifted(offset)).toList());
+                operators.stream().map(operator -> operator.withIndexOffset(offset)).toList());
     }
 
     static StatisticRange range(OperatorRecipe recipe, int operator) {

@@ -18,10 +18,10 @@ public final class EvidenceCollector implements OperatorRecipe.Observer {
     private static final double NO_BOUND = 9e18;
 
     private final List<List<DropExample>> examples = new ArrayList<>();
-    private final List<Map<Integer, Long>> bins = new ArrayList<>();
-    private final List<TreeMap<String, Long>> labels = new ArrayList<>();
-    private final List<Nearest> low = new ArrayList<>();
-    private final List<Nearest> high = new ArrayList<>();
+    private final List<Map<Integer, Long>> histograms = new ArrayList<>();
+    private final List<TreeMap<String, Long>> labelCounts = new ArrayList<>();
+    private final List<Nearest> nearLowerBound = new ArrayList<>();
+    private final List<Nearest> nearUpperBound = new ArrayList<>();
     private final StatisticRange[] ranges;
     private final List<Operator> operators;
     private final long[] droppedBytes;
@@ -33,11 +33,11 @@ public final class EvidenceCollector implements OperatorRecipe.Observer {
         ranges = new StatisticRange[recipe.operators().size()];
         for (int i = 0; i < ranges.length; i++) {
             ranges[i] = Evidence.range(recipe, i);
-            low.add(new Nearest());
-            high.add(new Nearest());
+            nearLowerBound.add(new Nearest());
+            nearUpperBound.add(new Nearest());
             examples.add(new ArrayList<>());
-            bins.add(new TreeMap<>());
-            labels.add(new TreeMap<>());
+            histograms.add(new TreeMap<>());
+            labelCounts.add(new TreeMap<>());
         }
     }
 
@@ -52,22 +52,22 @@ public final class EvidenceCollector implements OperatorRecipe.Observer {
     public void evaluated(int operator, Document document, String text, Verdict verdict) {
         if (!verdict.keep()) {
             droppedBytes[operator] += outputBytes(text);
-            firstDroppedBy.computeIfAbsent(operator, first -> droppedBy(first, text));
+            firstDroppedBy.computeIfAbsent(operator, firstFilter -> droppedBy(firstFilter, text));
         }
         if (!verdict.keep() && examples.get(operator).size() < OperatorEvidence.MAX_EXAMPLES) {
             examples.get(operator)
                     .add(new DropExample(document.source(), document.index(), DropExample.excerpt(text), null));
         }
-        bins.get(operator).merge(Bins.of(verdict.value()), 1L, Long::sum);
+        histograms.get(operator).merge(Bins.of(verdict.value()), 1L, Long::sum);
         for (String label : verdict.labels().values()) {
-            OperatorEvidence.count(labels.get(operator), label, 1);
+            OperatorEvidence.count(labelCounts.get(operator), label, 1);
         }
         StatisticRange range = ranges[operator];
         if (range.min() > 0) {
-            low.get(operator).offer(document, text, verdict, Math.abs(verdict.value() - range.min()));
+            nearLowerBound.get(operator).offer(document, text, verdict, Math.abs(verdict.value() - range.min()));
         }
         if (range.max() < NO_BOUND) {
-            high.get(operator).offer(document, text, verdict, Math.abs(verdict.value() - range.max()));
+            nearUpperBound.get(operator).offer(document, text, verdict, Math.abs(verdict.value() - range.max()));
         }
     }
 
@@ -80,9 +80,9 @@ public final class EvidenceCollector implements OperatorRecipe.Observer {
         return bytes;
     }
 
-    private List<String> droppedBy(int first, String text) {
-        List<String> names = new ArrayList<>(List.of(operators.get(first).name()));
-        for (Operator later : operators.subList(first + 1, operators.size())) {
+    private List<String> droppedBy(int firstFilter, String text) {
+        List<String> names = new ArrayList<>(List.of(operators.get(firstFilter).name()));
+        for (Operator later : operators.subList(firstFilter + 1, operators.size())) {
             if (later instanceof Filter filter && !names.contains(filter.name()) && !keeps(filter, text)) {
                 names.add(filter.name());
             }
@@ -112,19 +112,19 @@ public final class EvidenceCollector implements OperatorRecipe.Observer {
         void offer(Document document, String text, Verdict verdict, double distance) {
             List<BoundaryExample> nearest = verdict.keep() ? kept : dropped;
             double[] distances = verdict.keep() ? keptDistances : droppedDistances;
-            int at = nearest.size();
-            while (at > 0 && distances[at - 1] > distance) {
-                at--;
+            int insertAt = nearest.size();
+            while (insertAt > 0 && distances[insertAt - 1] > distance) {
+                insertAt--;
             }
-            if (at == distances.length) {
+            if (insertAt == distances.length) {
                 return;
             }
             if (nearest.size() == distances.length) {
                 nearest.remove(nearest.size() - 1);
             }
-            System.arraycopy(distances, at, distances, at + 1, nearest.size() - at);
-            distances[at] = distance;
-            nearest.add(at, of(document, text, verdict));
+            System.arraycopy(distances, insertAt, distances, insertAt + 1, nearest.size() - insertAt);
+            distances[insertAt] = distance;
+            nearest.add(insertAt, boundaryExample(document, text, verdict));
         }
 
         List<BoundaryExample> all() {
@@ -134,7 +134,7 @@ public final class EvidenceCollector implements OperatorRecipe.Observer {
         }
     }
 
-    private static BoundaryExample of(Document document, String text, Verdict verdict) {
+    private static BoundaryExample boundaryExample(Document document, String text, Verdict verdict) {
         return new BoundaryExample(
                 document.source(), document.index(), verdict.value(), verdict.keep(), DropExample.excerpt(text));
     }
@@ -145,10 +145,10 @@ public final class EvidenceCollector implements OperatorRecipe.Observer {
         for (int i = 0; i < ranges.length; i++) {
             all.add(new OperatorEvidence(
                     examples.get(i),
-                    bins.get(i),
-                    labels.get(i),
-                    low.get(i).all(),
-                    high.get(i).all(),
+                    histograms.get(i),
+                    labelCounts.get(i),
+                    nearLowerBound.get(i).all(),
+                    nearUpperBound.get(i).all(),
                     droppedBytes[i],
                     firstDroppedBy.getOrDefault(i, List.of())));
         }

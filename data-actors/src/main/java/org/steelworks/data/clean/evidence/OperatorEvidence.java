@@ -47,21 +47,21 @@ public record OperatorEvidence(
     }
 
     /** @param range the filter's range, or null for other operators */
-    OperatorEvidence plus(OperatorEvidence later, StatisticRange range) {
-        List<DropExample> first = Stream.concat(examples.stream(), later.examples.stream())
+    OperatorEvidence merge(OperatorEvidence later, StatisticRange range) {
+        List<DropExample> firstExamples = Stream.concat(examples.stream(), later.examples.stream())
                 .limit(MAX_EXAMPLES)
                 .toList();
         if (range == null) {
-            return new OperatorEvidence(first, Map.of(), Map.of(), List.of(), List.of(), 0, List.of());
+            return new OperatorEvidence(firstExamples, Map.of(), Map.of(), List.of(), List.of(), 0, List.of());
         }
-        Map<Integer, Long> sums = new TreeMap<>(bins);
-        later.bins.forEach((bin, count) -> sums.merge(bin, count, Long::sum));
-        TreeMap<String, Long> names = new TreeMap<>(labels);
-        later.labels.forEach((label, count) -> count(names, label, count));
+        Map<Integer, Long> mergedBins = new TreeMap<>(bins);
+        later.bins.forEach((bin, count) -> mergedBins.merge(bin, count, Long::sum));
+        TreeMap<String, Long> mergedLabels = new TreeMap<>(labels);
+        later.labels.forEach((label, count) -> count(mergedLabels, label, count));
         return new OperatorEvidence(
-                first,
-                sums,
-                names,
+                firstExamples,
+                mergedBins,
+                mergedLabels,
                 nearest(low, later.low, range.min()),
                 nearest(high, later.high, range.max()),
                 droppedBytes + later.droppedBytes,
@@ -83,22 +83,22 @@ public record OperatorEvidence(
         List<BoundaryExample> nearest = new ArrayList<>();
         for (boolean kept : new boolean[] {true, false}) {
             Stream.concat(earlier.stream(), later.stream())
-                    .filter(near -> near.kept() == kept)
+                    .filter(example -> example.kept() == kept)
                     // The sort is stable, so the earlier document wins a tie.
-                    .sorted(Comparator.comparingDouble(near -> Math.abs(near.value() - bound)))
+                    .sorted(Comparator.comparingDouble(example -> Math.abs(example.value() - bound)))
                     .limit(MAX_NEAREST)
                     .forEach(nearest::add);
         }
         return nearest;
     }
 
-    OperatorEvidence shifted(long offset) {
+    OperatorEvidence withIndexOffset(long offset) {
         return new OperatorEvidence(
-                examples.stream().map(example -> example.shifted(offset)).toList(),
+                examples.stream().map(example -> example.withIndexOffset(offset)).toList(),
                 bins,
                 labels,
-                low.stream().map(near -> near.shifted(offset)).toList(),
-                high.stream().map(near -> near.shifted(offset)).toList(),
+                low.stream().map(example -> example.withIndexOffset(offset)).toList(),
+                high.stream().map(example -> example.withIndexOffset(offset)).toList(),
                 droppedBytes,
                 firstDroppedBy);
     }

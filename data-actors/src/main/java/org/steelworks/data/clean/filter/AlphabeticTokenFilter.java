@@ -8,21 +8,21 @@ import org.steelworks.text.PythonCharacters;
 public final class AlphabeticTokenFilter extends RangeFilter {
     public static final String NAME = "alphanumeric_filter";
 
-    private final ToIntFunction<String> tokens;
+    private final ToIntFunction<String> tokenCounter;
 
     /**
      * Both bounds are inclusive.
      *
-     * @param tokens a thread-safe token counter
+     * @param tokenCounter a thread-safe token counter
      */
-    public AlphabeticTokenFilter(ToIntFunction<String> tokens, double minRatio, double maxRatio) {
+    public AlphabeticTokenFilter(ToIntFunction<String> tokenCounter, double minRatio, double maxRatio) {
         super(NAME, new StatisticRange("alpha_token_ratio", "min_ratio", minRatio, "max_ratio", maxRatio));
-        this.tokens = tokens;
+        this.tokenCounter = tokenCounter;
     }
 
     @Override
     public double measure(String text) {
-        int count = tokens.applyAsInt(text);
+        int count = tokenCounter.applyAsInt(text);
         return count == 0 ? 0.0 : (double) PythonCharacters.ALPHABETIC.countIn(text) / count;
     }
 }

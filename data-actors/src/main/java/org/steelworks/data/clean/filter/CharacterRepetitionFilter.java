@@ -30,8 +30,8 @@ public final class CharacterRepetitionFilter extends RangeFilter {
     @Override
     public double measure(String text) {
         int[] codePoints = codePoints(text);
-        int grams = codePoints.length - repLen + 1;
-        return grams < 1 ? 0.0 : ratio(codePoints, grams);
+        int ngramCount = codePoints.length - repLen + 1;
+        return ngramCount < 1 ? 0.0 : ratio(codePoints, ngramCount);
     }
 
     private static int[] codePoints(String text) {
@@ -49,7 +49,7 @@ public final class CharacterRepetitionFilter extends RangeFilter {
         return count == codePoints.length ? codePoints : Arrays.copyOf(codePoints, count);
     }
 
-    private double ratio(int[] codePoints, int grams) {
+    private double ratio(int[] codePoints, int ngramCount) {
         int[] frequencies = NGrams.frequencies(codePoints, repLen);
         int distinct = 0;
         int repeated = 0;
@@ -62,11 +62,11 @@ public final class CharacterRepetitionFilter extends RangeFilter {
             }
         }
         Arrays.sort(frequencies, 0, repeated);
-        int largest = Math.min((int) Math.sqrt(distinct), repeated);
+        int topK = Math.min((int) Math.sqrt(distinct), repeated);
         long sum = 0;
-        for (int i = 1; i <= largest; i++) {
+        for (int i = 1; i <= topK; i++) {
             sum += frequencies[repeated - i];
         }
-        return (double) sum / grams;
+        return (double) sum / ngramCount;
     }
 }

@@ -15,9 +15,9 @@ final class ModelWords {
     private ModelWords() {}
 
     /** Counts the words that contain at least one non-special character. */
-    static int count(WordSplitter split, String text) {
+    static int count(WordSplitter splitter, String text) {
         int[] count = {0};
-        split.forEachWord(text, word -> {
+        splitter.forEachWord(text, word -> {
             if (!PythonText.strip(word, SpecialCharacters.ALL).isEmpty()) {
                 count[0]++;
             }
@@ -26,14 +26,14 @@ final class ModelWords {
     }
 
     /** Returns the IDs of the lowercased words in order. Equal words have equal IDs. */
-    static int[] wordIds(WordSplitter split, String text) {
-        Map<String, Integer> numbers = new HashMap<>();
+    static int[] wordIds(WordSplitter splitter, String text) {
+        Map<String, Integer> idsByWord = new HashMap<>();
         IntStream.Builder words = IntStream.builder();
-        split.forEachWord(text, word -> {
-            String refined = PythonText.strip(PythonText.lower(word), SpecialCharacters.ALL);
-            if (!refined.isEmpty()) {
-                Integer known = numbers.putIfAbsent(refined, numbers.size());
-                words.add(known == null ? numbers.size() - 1 : known);
+        splitter.forEachWord(text, word -> {
+            String normalized = PythonText.strip(PythonText.lower(word), SpecialCharacters.ALL);
+            if (!normalized.isEmpty()) {
+                Integer existingId = idsByWord.putIfAbsent(normalized, idsByWord.size());
+                words.add(existingId == null ? idsByWord.size() - 1 : existingId);
             }
         });
         return words.build().toArray();

@@ -14,22 +14,22 @@ final class NGrams {
      * @return one element per n-gram position, holding the count at the first occurrence and 0 at repeats
      */
     static int[] frequencies(int[] items, int n) {
-        int grams = items.length - n + 1;
-        int mask = Integer.highestOneBit(grams) * 4 - 1;
+        int ngramCount = items.length - n + 1;
+        int mask = Integer.highestOneBit(ngramCount) * 4 - 1;
         // An open-addressing table of first positions plus one, where 0 is empty. Stored hashes avoid most comparisons.
         int[] firstStart = new int[mask + 1];
         int[] hashes = new int[mask + 1];
-        int[] frequency = new int[grams];
+        int[] frequency = new int[ngramCount];
         long leadingFactor = power(n - 1);
         long hash = 0;
         for (int i = 0; i < n - 1; i++) {
             hash = hash * MULTIPLIER + items[i] + 1;
         }
-        for (int start = 0; start < grams; start++) {
+        for (int start = 0; start < ngramCount; start++) {
             hash = hash * MULTIPLIER + items[start + n - 1] + 1;
             int mixed = (int) (hash ^ hash >>> 32);
             int slot = mixed & mask;
-            while (firstStart[slot] != 0 && (hashes[slot] != mixed || !same(items, n, firstStart[slot] - 1, start))) {
+            while (firstStart[slot] != 0 && (hashes[slot] != mixed || !ngramsEqual(items, n, firstStart[slot] - 1, start))) {
                 slot = slot + 1 & mask;
             }
             if (firstStart[slot] == 0) {
@@ -50,7 +50,7 @@ final class NGrams {
         return power;
     }
 
-    private static boolean same(int[] items, int n, int first, int second) {
+    private static boolean ngramsEqual(int[] items, int n, int first, int second) {
         for (int i = 0; i < n; i++) {
             if (items[first + i] != items[second + i]) {
                 return false;

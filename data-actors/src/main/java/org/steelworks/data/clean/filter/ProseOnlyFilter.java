@@ -15,7 +15,7 @@ import org.steelworks.text.Verbatim;
  * cannot cause a long code listing to be dropped. The ratio is also scaled down for very short texts.
  */
 public final class ProseOnlyFilter extends RangeFilter {
-    private static final int WORD_LETTERS = 5;
+    private static final int PLACEHOLDER_LENGTH = 5;
 
     /**
      * Smooths the ratio as if this many ordinary characters were added, because a few punctuation marks would dominate
@@ -24,19 +24,19 @@ public final class ProseOnlyFilter extends RangeFilter {
     private static final int SMOOTHING_CHARS = 10;
 
     /** A text with more visible characters per letter or digit than this is not code, whatever its layout. */
-    private static final int CHARACTERS_PER_LETTER = 20;
+    private static final int MAX_CHARS_PER_LETTER = 20;
 
     /** A text that is more than this many times as long as its distinct lines is not code. */
     private static final int MAX_REPEATS = 5;
 
     /** Caches the last result, because consecutive filters analyze the same text. */
-    private static final ThreadLocal<WeakReference<Prose>> LAST =
+    private static final ThreadLocal<WeakReference<Prose>> LAST_RESULT =
             ThreadLocal.withInitial(() -> new WeakReference<>(null));
 
     private final Filter filter;
 
-    /** The condensed {@code text} that is measured instead of {@code whole}, and the weight applied to the ratio. */
-    private record Prose(String whole, String text, double weight) {}
+    /** The condensed {@code text} that is measured instead of {@code original}, and the weight applied to the ratio. */
+    private record Prose(String original, String text, double weight) {}
 
     public ProseOnlyFilter(Filter filter) {
         super(filter.name(), filter.range());
@@ -45,10 +45,10 @@ public final class ProseOnlyFilter extends RangeFilter {
 
     @Override
     public double measure(String text) {
-        Prose prose = LAST.get().get();
-        if (prose == null || !prose.whole.equals(text)) {
+        Prose prose = LAST_RESULT.get().get();
+        if (prose == null || !prose.original.equals(text)) {
             prose = prose(text);
-            LAST.set(new WeakReference<>(prose));
+            LAST_RESULT.set(new WeakReference<>(prose));
         }
         return filter.measure(prose.text) * prose.weight;
     }
@@ -59,27 +59,27 @@ public final class ProseOnlyFilter extends RangeFilter {
         if (!verbatim.isEmpty() && (lacksLetters(chars) || repeatsLines(chars))) {
             return new Prose(text, text, 1);
         }
-        double share = 1 - (double) verbatim.cardinality() / Math.max(1, chars.length);
-        double weight = Math.min(1, 2 * share) * chars.length / (chars.length + SMOOTHING_CHARS);
+        double proseFraction = 1 - (double) verbatim.cardinality() / Math.max(1, chars.length);
+        double weight = Math.min(1, 2 * proseFraction) * chars.length / (chars.length + SMOOTHING_CHARS);
         return new Prose(text, condensed(chars, verbatim), weight);
     }
 
     private static String condensed(char[] chars, BitSet verbatim) {
         CharBuilder out = new CharBuilder(chars.length);
-        int next = verbatim.nextSetBit(0);
-        int parts = 0;
+        int nextVerbatimStart = verbatim.nextSetBit(0);
+        int placeholderCount = 0;
         for (int i = 0; i < chars.length; i++) {
-            if (i == next) {
+            if (i == nextVerbatimStart) {
                 // Vary the placeholder words so that they do not count as repetition.
-                int letters = ++parts * 0x9E3779B9;
-                for (int k = 0; k < WORD_LETTERS; k++) {
-                    out.append((char) ('a' + (letters >>> (28 - 4 * k) & 15)));
+                int placeholderBits = ++placeholderCount * 0x9E3779B9;
+                for (int k = 0; k < PLACEHOLDER_LENGTH; k++) {
+                    out.append((char) ('a' + (placeholderBits >>> (28 - 4 * k) & 15)));
                 }
                 i = verbatim.nextClearBit(i) - 1;
-                next = verbatim.nextSetBit(i + 1);
+                nextVerbatimStart = verbatim.nextSetBit(i + 1);
             } else if (isDigit(chars, i)) {
                 out.append(chars[i]);
-                while (i + 1 != next && continuesNumber(chars, i + 1)) {
+                while (i + 1 != nextVerbatimStart && continuesNumber(chars, i + 1)) {
                     i++;
                 }
             } else if (i == 0 || !isBlank(chars[i]) || !isBlank(chars[i - 1])) {
@@ -109,20 +109,20 @@ public final class ProseOnlyFilter extends RangeFilter {
             visible += c > ' ' ? 1 : 0;
             letters += PythonCharacters.ALPHANUMERIC.contains(c) ? 1 : 0;
         }
-        return letters * CHARACTERS_PER_LETTER < visible;
+        return letters * MAX_CHARS_PER_LETTER < visible;
     }
 
     private static boolean repeatsLines(char[] chars) {
         Numbering lines = new Numbering(chars.length);
-        long distinct = 0;
+        long distinctLineChars = 0;
         int start = 0;
         for (int i = 0; i <= chars.length; i++) {
             if (i == chars.length || chars[i] == '\n') {
-                int known = lines.size();
-                distinct += lines.of(chars, start, i) == known ? i + 1 - start : 0;
+                int nextLineId = lines.size();
+                distinctLineChars += lines.intern(chars, start, i) == nextLineId ? i + 1 - start : 0;
                 start = i + 1;
             }
         }
-        return distinct * MAX_REPEATS < chars.length;
+        return distinctLineChars * MAX_REPEATS < chars.length;
     }
 }

@@ -11,7 +11,7 @@ import org.steelworks.data.clean.WordSplitter;
 public final class WordRepetitionFilter extends RangeFilter {
     public static final String NAME = "word_repetition_filter";
 
-    private final Function<String, int[]> words;
+    private final Function<String, int[]> toWordIds;
     private final int repLen;
 
     /**
@@ -24,22 +24,22 @@ public final class WordRepetitionFilter extends RangeFilter {
     }
 
     /** Splits words with the given tokenizer. */
-    public WordRepetitionFilter(WordSplitter split, int repLen, double minRatio, double maxRatio) {
-        this(repLen, minRatio, maxRatio, text -> ModelWords.wordIds(split, text));
+    public WordRepetitionFilter(WordSplitter splitter, int repLen, double minRatio, double maxRatio) {
+        this(repLen, minRatio, maxRatio, text -> ModelWords.wordIds(splitter, text));
     }
 
-    private WordRepetitionFilter(int repLen, double minRatio, double maxRatio, Function<String, int[]> words) {
+    private WordRepetitionFilter(int repLen, double minRatio, double maxRatio, Function<String, int[]> toWordIds) {
         super(NAME, new StatisticRange("word_rep_ratio", "min_ratio", minRatio, "max_ratio", maxRatio));
         if (repLen < 1) {
             throw new IllegalArgumentException("rep_len " + repLen + " is below 1: an n-gram has at least one word");
         }
-        this.words = words;
+        this.toWordIds = toWordIds;
         this.repLen = repLen;
     }
 
     @Override
     public double measure(String text) {
-        int[] wordIds = words.apply(text);
+        int[] wordIds = toWordIds.apply(text);
         return wordIds.length < repLen ? 0.0 : ratio(wordIds);
     }
 

@@ -11,13 +11,13 @@ import org.steelworks.text.SpecialCharacters;
  */
 final class Words {
     private final char[] text;
-    private final Numbering words;
-    private int[] numbers = new int[64];
+    private final Numbering vocabulary;
+    private int[] ids = new int[64];
     private int count;
 
     private Words(char[] text) {
         this.text = text;
-        words = new Numbering(text.length / 2);
+        vocabulary = new Numbering(text.length / 2);
     }
 
     /** Counts the words that contain at least one non-special character. */
@@ -63,7 +63,7 @@ final class Words {
                 start = i + 1;
             }
         }
-        return Arrays.copyOf(numbers, count);
+        return Arrays.copyOf(ids, count);
     }
 
     private void word(int from, int to) {
@@ -104,10 +104,10 @@ final class Words {
             end -= Character.charCount(codePoint);
         }
         if (end > start) {
-            if (count == numbers.length) {
-                numbers = Arrays.copyOf(numbers, 2 * count);
+            if (count == ids.length) {
+                ids = Arrays.copyOf(ids, 2 * count);
             }
-            numbers[count++] = words.of(word, start, end);
+            ids[count++] = vocabulary.intern(word, start, end);
         }
     }
 }

@@ -8,7 +8,7 @@ import org.steelworks.data.clean.WordSplitter;
 public final class WordsNumFilter extends RangeFilter {
     public static final String NAME = "words_num_filter";
 
-    private final ToIntFunction<String> words;
+    private final ToIntFunction<String> wordCounter;
 
     /** Splits words at white space. Both bounds are inclusive. */
     public WordsNumFilter(long minNum, long maxNum) {
@@ -16,17 +16,17 @@ public final class WordsNumFilter extends RangeFilter {
     }
 
     /** Splits words with the given tokenizer. Both bounds are inclusive. */
-    public WordsNumFilter(WordSplitter split, long minNum, long maxNum) {
-        this(minNum, maxNum, text -> ModelWords.count(split, text));
+    public WordsNumFilter(WordSplitter splitter, long minNum, long maxNum) {
+        this(minNum, maxNum, text -> ModelWords.count(splitter, text));
     }
 
-    private WordsNumFilter(long minNum, long maxNum, ToIntFunction<String> words) {
+    private WordsNumFilter(long minNum, long maxNum, ToIntFunction<String> wordCounter) {
         super(NAME, new StatisticRange("num_words", "min_num", minNum, "max_num", maxNum));
-        this.words = words;
+        this.wordCounter = wordCounter;
     }
 
     @Override
     public double measure(String text) {
-        return words.applyAsInt(text);
+        return wordCounter.applyAsInt(text);
     }
 }

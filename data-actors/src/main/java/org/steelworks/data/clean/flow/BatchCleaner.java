@@ -33,7 +33,7 @@ final class BatchCleaner {
     private static final String DROPPED_BY = "dropped_by";
     private static final String TEXT = "text";
 
-    private final String set;
+    private final String setName;
     private final String source;
     private final RawParser parser;
     private final OperatorRecipe recipe;
@@ -41,14 +41,14 @@ final class BatchCleaner {
     private final boolean traces;
     private final TraceHash traceHash;
     private final TraceSample sample;
-    private final boolean abortsFile;
+    private final boolean abortFileOnMalformed;
 
     /**
      * @param sample selects the documents to trace, if tracing is on
      * @param nanoClock a clock such as {@code System::nanoTime}
      */
     BatchCleaner(PreparePlan plan, Unit unit, TraceSample sample, LongSupplier nanoClock) {
-        this.set = plan.set(unit).name();
+        this.setName = plan.set(unit).name();
         this.source = unit.file().source();
         this.parser =
                 unit.file().format().parser(plan.spec().rules(), plan.set(unit).textField());
@@ -57,24 +57,24 @@ final class BatchCleaner {
         this.traces = plan.spec().trace();
         this.traceHash = TraceHash.of(plan, unit);
         this.sample = sample;
-        this.abortsFile = plan.spec().rules() == ReadingRules.COMPAT;
+        this.abortFileOnMalformed = plan.spec().rules() == ReadingRules.COMPAT;
     }
 
     CleanedBatch clean(LineBatch batch) {
         BatchBuilder builder = new BatchBuilder();
         for (RawLine line : batch.lines()) {
-            RawRecord record = parser.parse(line, field -> builder.leftOut.merge(field, 1L, Long::sum));
+            RawRecord record = parser.parse(line, field -> builder.ignoredFields.merge(field, 1L, Long::sum));
             if (record instanceof RawRecord.Text text) {
-                cleanGuarded(builder, line, new Document(source, line.index(), text.text()));
+                cleanOrQuarantine(builder, line, new Document(source, line.index(), text.text()));
             } else if (record instanceof RawRecord.NoText && recipe.operators().isEmpty()) {
-                builder.noText();
+                builder.addNullText();
             } else if (record instanceof RawRecord.NoText) {
                 builder.skipped.merge("text is null", 1L, Long::sum);
             } else if (record instanceof RawRecord.Skipped skipped) {
                 builder.skipped.merge(skipped.reason(), 1L, Long::sum);
             } else if (record instanceof RawRecord.Malformed malformed) {
-                builder.quarantine(line, malformed.reason(), abortsFile);
-                if (abortsFile) {
+                builder.quarantine(line, malformed.reason(), abortFileOnMalformed);
+                if (abortFileOnMalformed) {
                     break;
                 }
             }
@@ -82,7 +82,7 @@ final class BatchCleaner {
         return builder.result(batch);
     }
 
-    private void cleanGuarded(BatchBuilder builder, RawLine line, Document document) {
+    private void cleanOrQuarantine(BatchBuilder builder, RawLine line, Document document) {
         OperatorRecipe.Outcome outcome;
         long hash = traceHash.of(document.index());
         boolean traced = traces && sample.isCandidate(hash);
@@ -108,7 +108,7 @@ final class BatchCleaner {
         private final List<CleanedBatch.TraceLine> traces = new ArrayList<>();
         private final ByteArrayOutputStream signatures = new ByteArrayOutputStream();
         private final Map<String, Long> skipped = new TreeMap<>();
-        private final Map<String, Long> leftOut = new TreeMap<>();
+        private final Map<String, Long> ignoredFields = new TreeMap<>();
         private long seen;
         private long kept;
         private long quarantined;
@@ -126,7 +126,7 @@ final class BatchCleaner {
         }
 
         /** Keeps a record whose text is null. Only used if the recipe has no operators. */
-        void noText() {
+        void addNullText() {
             seen++;
             kept++;
             DocumentText.appendNull(documents);
@@ -137,7 +137,7 @@ final class BatchCleaner {
             aborted |= endsFile;
             String message = endsFile ? reason + "; the original gives up the rest of the file" : reason;
             Reject reject = new Reject(source, line.number(), message, RecordParser.excerpt(line));
-            quarantine.append(Quarantine.line(set, reject)).append('\n');
+            quarantine.append(Quarantine.line(setName, reject)).append('\n');
         }
 
         CleanedBatch result(LineBatch batch) {
@@ -150,7 +150,7 @@ final class BatchCleaner {
                     kept,
                     quarantined,
                     skipped,
-                    leftOut,
+                    ignoredFields,
                     measured.tallies());
             return new CleanedBatch(
                     documents.toString(),
@@ -165,7 +165,7 @@ final class BatchCleaner {
     }
 
     /** Changes a kept document's trace entry to mark it as dropped. */
-    static void drop(ObjectNode trace, String operatorName) {
+    static void markDropped(ObjectNode trace, String operatorName) {
         trace.put(KEPT, false);
         trace.put(DROPPED_BY, operatorName);
         trace.putNull(TEXT);

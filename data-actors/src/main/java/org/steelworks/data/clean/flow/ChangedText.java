@@ -8,16 +8,16 @@ final class ChangedText {
 
     /** Renders the input, with the removed part in a {@code del} element. */
     static String before(String before, String after) {
-        return marked(before, after, "del");
+        return highlightDifference(before, after, "del");
     }
 
     /** Renders the output, with the new part in an {@code ins} element. */
     static String after(String before, String after) {
-        return marked(after, before, "ins");
+        return highlightDifference(after, before, "ins");
     }
 
     /** Wraps the part between the common prefix and the common suffix in a tag. */
-    private static String marked(String text, String other, String tag) {
+    private static String highlightDifference(String text, String other, String tag) {
         int shorter = Math.min(text.length(), other.length());
         int from = 0;
         while (from < shorter && text.charAt(from) == other.charAt(from)) {

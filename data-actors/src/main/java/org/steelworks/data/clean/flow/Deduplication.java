@@ -35,11 +35,11 @@ final class Deduplication implements Closeable {
     /** A unit's group, and the index of the unit's first document in that group. */
     private record GroupMember(Group group, long firstDocument) {
         int deduplicatorNumber(long document) {
-            return group.found.droppedBy(firstDocument + document);
+            return group.duplicates.droppedBy(firstDocument + document);
         }
     }
 
-    private record Group(SearchGroup units, List<Deduplicator> deduplicators, Duplicates found) {}
+    private record Group(SearchGroup units, List<Deduplicator> deduplicators, Duplicates duplicates) {}
 
     /** Opens the result of a search that is complete. */
     Deduplication(PreparePlan plan, UnitFolder folder, Map<Integer, UnitTally> tallies) throws IOException {
@@ -86,7 +86,7 @@ final class Deduplication implements Closeable {
         List<List<Pair>> pairs = new ArrayList<>();
         for (int i = 1; i <= deduplicators.size(); i++) {
             List<Pair> dropped = new ArrayList<>();
-            group.found
+            group.duplicates
                     .pairs(i, set)
                     .forEach((document, kept) -> dropped.add(new Pair(locate(group, document), locate(group, kept))));
             pairs.add(dropped);
@@ -146,6 +146,6 @@ final class Deduplication implements Closeable {
 
     @Override
     public void close() {
-        groups.values().forEach(group -> group.found.close());
+        groups.values().forEach(group -> group.duplicates.close());
     }
 }

@@ -53,12 +53,12 @@ final class DocumentFile {
     /**
      * Writes the rest of the file and returns the final position.
      *
-     * @param written a progress callback that receives the number of units in each completed part, including parts
+     * @param onUnitsWritten a progress callback that receives the number of units in each completed part, including parts
      *     written by earlier runs
      */
-    Position write(UnitLines lines, IntConsumer written) throws IOException {
+    Position write(UnitLines lines, IntConsumer onUnitsWritten) throws IOException {
         Position position = state.read().orElse(new Position(0, 0, Map.of(), null));
-        release(0, position.units, written);
+        deleteUnitFiles(0, position.units, onUnitsWritten);
         if (position.output != null) {
             return position;
         }
@@ -68,11 +68,11 @@ final class DocumentFile {
                         folder, file + " has " + channel.size() + " bytes, but " + position.bytes + " were written");
             }
             channel.truncate(position.bytes).position(position.bytes);
-            return append(position, channel, lines, written);
+            return append(position, channel, lines, onUnitsWritten);
         }
     }
 
-    private Position append(Position start, FileChannel channel, UnitLines lines, IntConsumer written)
+    private Position append(Position start, FileChannel channel, UnitLines lines, IntConsumer onUnitsWritten)
             throws IOException {
         Position recorded = start;
         Map<String, Long> duplicateBytes = new HashMap<>(start.duplicateBytes);
@@ -85,27 +85,27 @@ final class DocumentFile {
                     recorded = commit(
                             recorded,
                             new Position(next, channel.position(), Map.copyOf(duplicateBytes), null),
-                            written);
+                            onUnitsWritten);
                 }
-                lines.documents(units.get(next), out, duplicateBytes);
+                lines.writeDocuments(units.get(next), out, duplicateBytes);
                 out.flush();
             }
             channel.force(true);
         }
         PrepareReport.Output output = new PrepareReport.Output(name, Files.size(file), out.digest());
-        return commit(recorded, new Position(units.size(), output.bytes(), duplicateBytes, output), written);
+        return commit(recorded, new Position(units.size(), output.bytes(), duplicateBytes, output), onUnitsWritten);
     }
 
-    private Position commit(Position before, Position now, IntConsumer written) throws IOException {
-        state.write(now, store);
-        release(before.units, now.units, written);
-        return now;
+    private Position commit(Position before, Position current, IntConsumer onUnitsWritten) throws IOException {
+        state.write(current, store);
+        deleteUnitFiles(before.units, current.units, onUnitsWritten);
+        return current;
     }
 
-    private void release(int from, int to, IntConsumer written) throws IOException {
+    private void deleteUnitFiles(int from, int to, IntConsumer onUnitsWritten) throws IOException {
         for (Unit unit : units.subList(from, to)) {
             Files.deleteIfExists(folder.part(unit.number(), UnitFolder.Part.DOCUMENTS));
         }
-        written.accept(to - from);
+        onUnitsWritten.accept(to - from);
     }
 }

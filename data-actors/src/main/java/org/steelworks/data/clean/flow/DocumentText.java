@@ -7,7 +7,7 @@ import org.steelworks.text.CharBuilder;
  */
 final class DocumentText {
     /** The per-line JSON overhead in bytes. */
-    static final int FRAME_BYTES = "{\"text\": \"\"}\n".length();
+    static final int JSON_OVERHEAD_BYTES = "{\"text\": \"\"}\n".length();
 
     private static final char[] HEX = "0123456789abcdef".toCharArray();
 

@@ -24,11 +24,11 @@ public record DroppedText(long keptBytes, List<Cause> causes) {
     static final DroppedText NONE = new DroppedText(0, List.of());
 
     /** The option of {@code steel prepare} and {@code steel quickstart} that leaves an operator out. */
-    public static final String OPTION = "--skip-operator";
+    public static final String SKIP_OPTION = "--skip-operator";
 
-    private static final double WARNING_SHARE = 0.1;
+    private static final double WARNING_FRACTION = 0.1;
     /** The minimum fraction of all text that an operator must drop to be listed. The largest cause is always listed. */
-    private static final double MIN_CAUSE_SHARE = 0.02;
+    private static final double MIN_CAUSE_FRACTION = 0.02;
 
     private static final int EXCERPT_LENGTH = 80;
     private static final Pattern INVISIBLE = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Z}]+");
@@ -75,12 +75,12 @@ public record DroppedText(long keptBytes, List<Cause> causes) {
                                     set.duplicates(i).get(0)));
                 } else if (operatorEvidence.droppedBytes() > 0) {
                     DropExample first = operatorEvidence.examples().get(0);
-                    String place = place(first.source(), first.index());
+                    String location = location(first.source(), first.index());
                     Cause cause = new Cause(
                             name,
                             operatorEvidence.droppedBytes(),
-                            place,
-                            line(first.before()),
+                            location,
+                            oneLineExcerpt(first.before()),
                             operatorEvidence.firstDroppedBy());
                     causes.merge(name, cause, Cause::plus);
                 }
@@ -94,20 +94,20 @@ public record DroppedText(long keptBytes, List<Cause> causes) {
     }
 
     private static Cause duplicates(String name, long bytes, DuplicatePair first) {
-        String place = place(first.dropped().source(), first.dropped().index()) + " (a duplicate of "
-                + place(first.kept().source(), first.kept().index()) + ")";
-        return new Cause(name, bytes, place, line(first.dropped().text()), List.of(name));
+        String location = location(first.dropped().source(), first.dropped().index()) + " (a duplicate of "
+                + location(first.kept().source(), first.kept().index()) + ")";
+        return new Cause(name, bytes, location, oneLineExcerpt(first.dropped().text()), List.of(name));
     }
 
-    private static String place(String source, long index) {
+    private static String location(String source, long index) {
         return String.format(Locale.ROOT, "%s, document %,d", ShownName.of(source), index + 1);
     }
 
-    private static String line(String text) {
-        String line = INVISIBLE.matcher(text).replaceAll(" ").strip();
-        return line.codePointCount(0, line.length()) <= EXCERPT_LENGTH
-                ? line
-                : line.substring(0, line.offsetByCodePoints(0, EXCERPT_LENGTH)) + "…";
+    private static String oneLineExcerpt(String text) {
+        String oneLineExcerpt = INVISIBLE.matcher(text).replaceAll(" ").strip();
+        return oneLineExcerpt.codePointCount(0, oneLineExcerpt.length()) <= EXCERPT_LENGTH
+                ? oneLineExcerpt
+                : oneLineExcerpt.substring(0, oneLineExcerpt.offsetByCodePoints(0, EXCERPT_LENGTH)) + "…";
     }
 
     public long droppedBytes() {
@@ -115,22 +115,22 @@ public record DroppedText(long keptBytes, List<Cause> causes) {
     }
 
     /** Returns the causes to warn about. Empty unless more than a tenth of the text was dropped. */
-    public List<Cause> heavyCauses() {
-        if (share(droppedBytes()) <= WARNING_SHARE) {
+    public List<Cause> majorCauses() {
+        if (fraction(droppedBytes()) <= WARNING_FRACTION) {
             return List.of();
         }
         return causes.stream()
-                .filter(cause -> cause.equals(causes.get(0)) || share(cause.bytes) >= MIN_CAUSE_SHARE)
+                .filter(cause -> cause.equals(causes.get(0)) || fraction(cause.bytes) >= MIN_CAUSE_FRACTION)
                 .toList();
     }
 
-    private double share(long bytes) {
+    private double fraction(long bytes) {
         return (double) bytes / Math.max(1, keptBytes + droppedBytes());
     }
 
     /** Formats a byte count as a percentage of all text, with one decimal. */
     public String percent(long bytes) {
-        return String.format(Locale.ROOT, "%.1f", 100 * share(bytes));
+        return String.format(Locale.ROOT, "%.1f", 100 * fraction(bytes));
     }
 
     /**
@@ -140,7 +140,7 @@ public record DroppedText(long keptBytes, List<Cause> causes) {
      */
     public List<String> warning(Function<String, String> advice) {
         List<String> lines = new ArrayList<>();
-        for (Cause cause : heavyCauses()) {
+        for (Cause cause : majorCauses()) {
             if (lines.isEmpty()) {
                 lines.add(String.format(
                         Locale.ROOT,
@@ -152,7 +152,7 @@ public record DroppedText(long keptBytes, List<Cause> causes) {
             lines.add("  " + cause.operator + " dropped " + percent(cause.bytes) + " %, for example " + cause.place
                     + ":");
             lines.add("    \"" + cause.example + "\"");
-            lines.add("    to keep such text, " + advice.apply(OPTION + " " + String.join(",", cause.skip)));
+            lines.add("    to keep such text, " + advice.apply(SKIP_OPTION + " " + String.join(",", cause.skip)));
         }
         return lines;
     }

@@ -27,7 +27,7 @@ final class Histogram {
     private final int firstPositiveBin;
 
     private final boolean hasZeroBin;
-    private final int bars;
+    private final int barCount;
 
     private Histogram(Map<Integer, Long> bins, StatisticRange range) {
         this.bins = new TreeMap<>(bins);
@@ -35,7 +35,7 @@ final class Histogram {
         hasZeroBin = this.bins.firstKey() == 0;
         Integer above = this.bins.higherKey(0);
         firstPositiveBin = above == null ? 1 : above;
-        bars = (hasZeroBin ? 1 : 0) + (above == null ? 0 : this.bins.lastKey() - firstPositiveBin + 1);
+        barCount = (hasZeroBin ? 1 : 0) + (above == null ? 0 : this.bins.lastKey() - firstPositiveBin + 1);
     }
 
     /** @param bins the counts by bin, which must not be empty */
@@ -48,7 +48,7 @@ final class Histogram {
     }
 
     private void draw(Html page) {
-        int width = Math.max(MIN_WIDTH, LEFT + bars * BAR_WIDTH + 30);
+        int width = Math.max(MIN_WIDTH, LEFT + barCount * BAR_WIDTH + 30);
         long maxCount = bins.values().stream().mapToLong(Long::longValue).max().orElse(1);
         page.add(
                 "<svg viewBox='0 0 %d %d' width='%d' role=img aria-label='%s'>",
@@ -56,24 +56,24 @@ final class Histogram {
         page.add("<text x=0 y=11>documents</text>");
         page.add("<text x='%d' y='%d' text-anchor=end>%,d</text>", LEFT - 6, TOP + 10, maxCount);
         page.add("<text x='%d' y='%d' text-anchor=end>0</text>", LEFT - 6, TOP + HEIGHT);
-        bins.forEach((bin, count) -> bar(bin, count, maxCount, page));
+        bins.forEach((bin, count) -> drawBar(bin, count, maxCount, page));
         page.add(
                 "<line class=axis x1='%d' y1='%d' x2='%d' y2='%d'/>",
-                LEFT, TOP + HEIGHT, LEFT + bars * BAR_WIDTH, TOP + HEIGHT);
+                LEFT, TOP + HEIGHT, LEFT + barCount * BAR_WIDTH, TOP + HEIGHT);
         if (hasZeroBin) {
-            label(0, 0, page);
+            drawLabel(0, 0, page);
         }
-        for (int bin = firstPositiveBin; bin <= firstPositiveBin + bars - (hasZeroBin ? 1 : 0); bin += LABEL_EVERY) {
-            label(barIndex(bin), Bins.lower(bin), page);
+        for (int bin = firstPositiveBin; bin <= firstPositiveBin + barCount - (hasZeroBin ? 1 : 0); bin += LABEL_EVERY) {
+            drawLabel(barIndex(bin), Bins.lower(bin), page);
         }
-        bound(range.min(), page);
-        bound(range.max(), page);
+        drawBound(range.min(), page);
+        drawBound(range.max(), page);
         page.add(
                 "<text x='%d' y='%d'>%s</text></svg>",
                 LEFT, TOP + HEIGHT + BOTTOM - 8, Html.escaped(range.statistic()));
     }
 
-    private void bar(int bin, long count, long maxCount, Html page) {
+    private void drawBar(int bin, long count, long maxCount, Html page) {
         double low = Bins.lower(bin);
         double high = Bins.lower(bin + 1);
         boolean outOfRange = (bin == 0 ? 0 < range.min() : high <= range.min()) || low > range.max();
@@ -85,28 +85,28 @@ final class Histogram {
                 BAR_WIDTH - 1,
                 height,
                 outOfRange ? " class=out" : "",
-                number(low),
-                number(high),
+                formatNumber(low),
+                formatNumber(high),
                 count);
     }
 
-    private static void label(int barIndex, double value, Html page) {
-        page.add("<text x='%d' y='%d'>%s</text>", LEFT + barIndex * BAR_WIDTH, TOP + HEIGHT + 14, number(value));
+    private static void drawLabel(int barIndex, double value, Html page) {
+        page.add("<text x='%d' y='%d'>%s</text>", LEFT + barIndex * BAR_WIDTH, TOP + HEIGHT + 14, formatNumber(value));
     }
 
-    private void bound(double value, Html page) {
+    private void drawBound(double value, Html page) {
         int bin = Bins.of(value);
-        if (value <= 0 || value >= NO_BOUND || bin < firstPositiveBin || barIndex(bin) >= bars) {
+        if (value <= 0 || value >= NO_BOUND || bin < firstPositiveBin || barIndex(bin) >= barCount) {
             return;
         }
-        double within = (value - Bins.lower(bin)) / (Bins.lower(bin + 1) - Bins.lower(bin));
-        long x = Math.round(LEFT + (barIndex(bin) + within) * BAR_WIDTH);
+        double fractionOfBin = (value - Bins.lower(bin)) / (Bins.lower(bin + 1) - Bins.lower(bin));
+        long x = Math.round(LEFT + (barIndex(bin) + fractionOfBin) * BAR_WIDTH);
         page.add("<line class=bound x1='%d' y1='%d' x2='%d' y2='%d'/>", x, TOP - 4, x, TOP + HEIGHT);
-        page.add("<text x='%d' y='11' text-anchor=middle>%s</text>", x, number(value));
+        page.add("<text x='%d' y='11' text-anchor=middle>%s</text>", x, formatNumber(value));
     }
 
     /** Formats integers with thousands separators, and other values with four significant digits. */
-    static String number(double value) {
+    static String formatNumber(double value) {
         return value == Math.rint(value) && Math.abs(value) < 1e15
                 ? String.format(Locale.ROOT, "%,d", (long) value)
                 : String.format(Locale.ROOT, "%.4g", value).replaceFirst("(\\.[0-9]*?)0+$", "$1");

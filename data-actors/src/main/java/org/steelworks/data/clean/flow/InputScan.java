@@ -36,7 +36,7 @@ record InputScan(List<InputFile> files, List<String> notes) {
         List<InputFile> files = new ArrayList<>();
         List<String> notes = new ArrayList<>();
         for (int set = 0; set < sets.size(); set++) {
-            int before = files.size();
+            int fileCountBefore = files.size();
             Scan scan = new Scan(
                     set,
                     sets.get(set),
@@ -47,22 +47,22 @@ record InputScan(List<InputFile> files, List<String> notes) {
                     new DetectedEncodings(),
                     onOpen);
             sets.get(set).paths().forEach(scan::root);
-            if (files.size() == before) {
+            if (files.size() == fileCountBefore) {
                 throw noInputFailure(sets.get(set), rules, scan.skipped.summarize());
             }
             notes.addAll(scan.skipped.summarize());
-            notes.addAll(scan.readAs.summarize());
+            notes.addAll(scan.encodings.summarize());
         }
         return new InputScan(List.copyOf(files), List.copyOf(notes));
     }
 
     private static PrepareFailure noInputFailure(InputSet set, ReadingRules rules, List<String> skipped) {
-        List<String> first = skipped.subList(0, Math.min(MAX_LISTED_CAUSES, skipped.size()));
-        int more = skipped.size() - first.size();
+        List<String> listedCauses = skipped.subList(0, Math.min(MAX_LISTED_CAUSES, skipped.size()));
+        int omittedCount = skipped.size() - listedCauses.size();
         return new PrepareFailure("input set \"" + set.name() + "\": nothing to read in " + set.paths()
-                + (first.isEmpty()
+                + (listedCauses.isEmpty()
                         ? ""
-                        : " (" + String.join("; ", first) + (more > 0 ? "; " + more + " more" : "") + ")")
+                        : " (" + String.join("; ", listedCauses) + (omittedCount > 0 ? "; " + omittedCount + " more" : "") + ")")
                 + "; give a file of that format, or a folder with files that "
                 + NameRule.of(set.format(), rules).describe());
     }
@@ -74,15 +74,15 @@ record InputScan(List<InputFile> files, List<String> notes) {
             int maxRecordBytes,
             List<InputFile> files,
             SkippedFiles skipped,
-            DetectedEncodings readAs,
+            DetectedEncodings encodings,
             Consumer<Path> onOpen) {
         void root(Path root) {
             onOpen.accept(root);
             try {
-                for (Path path : paths(root)) {
+                for (Path path : listFiles(root)) {
                     onOpen.accept(path);
                     try {
-                        file(root, path);
+                        scanFile(root, path);
                     } catch (FormatScan.NotRead e) {
                         skipped.add(path, e.getMessage());
                     } catch (AccessDeniedException e) {
@@ -104,14 +104,14 @@ record InputScan(List<InputFile> files, List<String> notes) {
          * Lists the files to read. Under the corrected rules, generic formats exclude held-out files. Steel-LLM formats
          * keep them, matching its scripts.
          */
-        private List<Path> paths(Path root) throws IOException {
+        private List<Path> listFiles(Path root) throws IOException {
             List<Path> all = FolderFiles.of(root, NameRule.of(inputs.format(), rules), skipped);
-            boolean ordinary =
+            boolean isGenericFormat =
                     List.of(RawFormat.AUTO, RawFormat.JSONL, RawFormat.RECORDS).contains(inputs.format());
-            return ordinary && rules == ReadingRules.CORRECTED ? DatasetFolder.withoutHeldOut(root, all, skipped) : all;
+            return isGenericFormat && rules == ReadingRules.CORRECTED ? DatasetFolder.withoutHeldOut(root, all, skipped) : all;
         }
 
-        private void file(Path root, Path path) throws IOException, FormatScan.NotRead {
+        private void scanFile(Path root, Path path) throws IOException, FormatScan.NotRead {
             String source = (Files.isDirectory(root) ? root.relativize(path) : path.getFileName())
                     .toString()
                     .replace('\\', '/');
@@ -124,21 +124,21 @@ record InputScan(List<InputFile> files, List<String> notes) {
                 throw new AccessDeniedException(path.toString());
             }
             FormatScan scan = new FormatScan(source, path, inputs.textField(), inputs.texts(), maxRecordBytes);
-            FormatScan.Detection found =
-                    inputs.format() == RawFormat.AUTO ? scan.found() : withExplicitFormat(source, path);
-            scan.notes(found).forEach(note -> skipped.addPart(path, note));
+            FormatScan.Detection detection =
+                    inputs.format() == RawFormat.AUTO ? scan.detect() : withExplicitFormat(source, path);
+            scan.notes(detection).forEach(note -> skipped.addPartialSkip(path, note));
             if (inputs.texts().encoding() == null) {
-                readAs.add(source, found.encoding());
+                encodings.add(source, detection.encoding());
             }
             long modifiedMs = Files.getLastModifiedTime(path).toMillis();
             files.add(new InputFile(
-                    set, source, path, bytes, modifiedMs, found.format(), found.container(), found.encoding()));
+                    set, source, path, bytes, modifiedMs, detection.format(), detection.container(), detection.encoding()));
         }
 
         private FormatScan.Detection withExplicitFormat(String source, Path path)
                 throws IOException, FormatScan.NotRead {
             if (inputs.format() == RawFormat.PAGE) {
-                return new FormatScan(source, path, inputs.textField(), inputs.texts(), maxRecordBytes).ofPage();
+                return new FormatScan(source, path, inputs.textField(), inputs.texts(), maxRecordBytes).detectHtml();
             }
             Encoding encoding = inputs.texts().encoding() == null
                     ? Encoding.UTF_8

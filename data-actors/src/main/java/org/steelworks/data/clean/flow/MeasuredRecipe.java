@@ -49,8 +49,8 @@ final class MeasuredRecipe {
     private static final class Meter {
         private final String name;
         private final LongSupplier clock;
-        private long in;
-        private long out;
+        private long documentsIn;
+        private long documentsOut;
         private long changed;
         private long nanos;
 
@@ -63,15 +63,15 @@ final class MeasuredRecipe {
             return clock.getAsLong();
         }
 
-        void count(boolean kept, boolean change, long startNs) {
+        void count(boolean kept, boolean wasChanged, long startNs) {
             nanos += clock.getAsLong() - startNs;
-            in++;
-            out += kept ? 1 : 0;
-            changed += change ? 1 : 0;
+            documentsIn++;
+            documentsOut += kept ? 1 : 0;
+            changed += wasChanged ? 1 : 0;
         }
 
         OperatorTally tally() {
-            return new OperatorTally(name, in, out, changed, nanos);
+            return new OperatorTally(name, documentsIn, documentsOut, changed, nanos);
         }
     }
 

@@ -28,7 +28,7 @@ import org.steelworks.data.read.unit.UnitTally;
  * the rules.
  */
 public final class PrepareFlow {
-    private static final String BLOCKING = "pekko.actor.default-blocking-io-dispatcher";
+    private static final String BLOCKING_DISPATCHER = "pekko.actor.default-blocking-io-dispatcher";
 
     private final PreparePlan plan;
     private final UnitFolder folder;
@@ -68,7 +68,7 @@ public final class PrepareFlow {
                                     bytesRead.accept(batch.bytes());
                                 }),
                                 Keep.right())
-                        .addAttributes(ActorAttributes.dispatcher(BLOCKING))
+                        .addAttributes(ActorAttributes.dispatcher(BLOCKING_DISPATCHER))
                         .run(system)
                         .handleAsync((done, failure) -> finish(unit, output, failure), blocking));
     }
@@ -80,12 +80,12 @@ public final class PrepareFlow {
 
     private Source<CleanedBatch, ?> stream(Unit unit, BatchCleaner cleaner) {
         return Source.unfoldResource(
-                        () -> guarded(() -> UnitReader.open(
+                        () -> catchStackOverflow(() -> UnitReader.open(
                                 plan.spec(),
                                 unit,
                                 plan.set(unit).textField(),
                                 plan.set(unit).maxDocumentChars())),
-                        reader -> guarded(reader::next),
+                        reader -> catchStackOverflow(reader::next),
                         UnitReader::close)
                 .mapAsync(
                         // Queue one extra batch, so that a thread that finishes does not wait.
@@ -96,7 +96,7 @@ public final class PrepareFlow {
     }
 
     /** Pekko exits the JVM if a stream overflows its stack, so the error becomes a failure of the unit. */
-    private static <T> T guarded(Callable<T> reading) throws Exception {
+    private static <T> T catchStackOverflow(Callable<T> reading) throws Exception {
         try {
             return reading.call();
         } catch (StackOverflowError e) {
@@ -105,7 +105,7 @@ public final class PrepareFlow {
     }
 
     private UnitOutput open(Unit unit, String attempt, TraceSample sample) {
-        requireModels(unit);
+        requireUnchangedModels(unit);
         try {
             return UnitOutput.open(
                     folder,
@@ -126,10 +126,10 @@ public final class PrepareFlow {
                 output.discard();
                 throw new UnitFailure(failure);
             }
-            Optional<String> changed = plan.set(unit).recipe().changedModel();
-            if (changed.isPresent()) {
+            Optional<String> modelChangeMessage = plan.set(unit).recipe().changedModel();
+            if (modelChangeMessage.isPresent()) {
                 output.discard();
-                throw new PrepareFailure(changed.get());
+                throw new PrepareFailure(modelChangeMessage.get());
             }
             return output.publish();
         } catch (IOException e) {
@@ -137,9 +137,9 @@ public final class PrepareFlow {
         }
     }
 
-    private void requireModels(Unit unit) {
-        plan.set(unit).recipe().changedModel().ifPresent(changed -> {
-            throw new PrepareFailure(changed);
+    private void requireUnchangedModels(Unit unit) {
+        plan.set(unit).recipe().changedModel().ifPresent(modelChangeMessage -> {
+            throw new PrepareFailure(modelChangeMessage);
         });
     }
 }

@@ -55,14 +55,14 @@ public record PreparePlan(
                     + spec.sets().stream().map(InputSet::name).toList()
                     + " are empty; give files with records");
         }
-        List<String> earlier = IntStream.range(FIRST_RELEASED_VERSION, OUTPUT_VERSION)
+        List<String> legacyDigests = IntStream.range(FIRST_RELEASED_VERSION, OUTPUT_VERSION)
                 .mapToObj(version -> digest(version, spec, scan.files()))
                 .toList();
         return new PreparePlan(
                 spec,
                 units,
                 digest(OUTPUT_VERSION, spec, scan.files()),
-                earlier,
+                legacyDigests,
                 scan.notes(),
                 SizeWarnings.peakBytes(spec, units));
     }
@@ -95,8 +95,8 @@ public record PreparePlan(
         return new PreparePlan(changed, units, digest, earlierDigests, notes, peakBytes);
     }
 
-    public PreparePlan withUnits(List<Unit> others) {
-        return new PreparePlan(spec, others, digest, earlierDigests, notes, peakBytes);
+    public PreparePlan withUnits(List<Unit> newUnits) {
+        return new PreparePlan(spec, newUnits, digest, earlierDigests, notes, peakBytes);
     }
 
     /** Reads the document counts of all work units, which must all be complete. */

@@ -10,8 +10,8 @@ import org.steelworks.core.reason.Reason;
  * @param documents the documents read in finished units
  * @param kept the documents kept in finished units
  * @param nodes the number of nodes that are running units
- * @param heldUp why no unit is running although some are pending, or empty
- * @param finishing the progress of the duplicate search or publication, or empty before they start
+ * @param blockedReason why no unit is running although some are pending, or empty
+ * @param finalizationStatus the progress of the duplicate search or publication, or empty before they start
  */
 public record PrepareProgress(
         int unitsDone,
@@ -21,5 +21,5 @@ public record PrepareProgress(
         long documents,
         long kept,
         int nodes,
-        Reason heldUp,
-        Reason finishing) {}
+        Reason blockedReason,
+        Reason finalizationStatus) {}

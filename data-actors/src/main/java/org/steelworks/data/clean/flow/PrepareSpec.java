@@ -11,7 +11,7 @@ import org.steelworks.data.read.record.ReadingRules;
  * @param out the output folder, created if necessary
  * @param rules how malformed input is handled
  * @param traceDocuments the number of documents in {@code trace.jsonl}, at most {@link #MAX_TRACE_SAMPLE}. 0 disables the
- *     trace, and {@link #ALL} traces every document.
+ *     trace, and {@link #TRACE_ALL} traces every document.
  * @param parallelism the number of batches cleaned concurrently
  * @param unitBytes the size of a unit on disk
  * @param longestLine the maximum line length in bytes. Each concurrent batch may use a few times this much memory.
@@ -25,7 +25,7 @@ public record PrepareSpec(
         long unitBytes,
         int longestLine) {
     /** Every document is traced. */
-    public static final int ALL = Integer.MAX_VALUE;
+    public static final int TRACE_ALL = Integer.MAX_VALUE;
 
     /** Limits memory use, since each running unit holds the hashes of a full sample. */
     public static final int MAX_TRACE_SAMPLE = 1_000_000;
@@ -45,7 +45,7 @@ public record PrepareSpec(
             throw new IllegalArgumentException("parallelism " + parallelism + ", unit bytes " + unitBytes
                     + " and longest line " + longestLine + " must be at least 1");
         }
-        if (traceDocuments < 0 || (traceDocuments > MAX_TRACE_SAMPLE && traceDocuments != ALL)) {
+        if (traceDocuments < 0 || (traceDocuments > MAX_TRACE_SAMPLE && traceDocuments != TRACE_ALL)) {
             throw new IllegalArgumentException("a trace of " + traceDocuments + " documents is not from 0 to "
                     + MAX_TRACE_SAMPLE + "; trace all of them, or fewer");
         }
@@ -58,7 +58,7 @@ public record PrepareSpec(
      * @param sample the sample size, or 0 if not given
      */
     public static int documents(boolean all, int sample) {
-        return sample > 0 ? sample : all ? ALL : 0;
+        return sample > 0 ? sample : all ? TRACE_ALL : 0;
     }
 
     /** Whether {@code trace.jsonl} is written. */
@@ -68,7 +68,7 @@ public record PrepareSpec(
 
     /** Whether every document is traced. */
     public boolean tracesAll() {
-        return traceDocuments == ALL;
+        return traceDocuments == TRACE_ALL;
     }
 
     /** Creates a spec with the corrected rules, no trace and default sizes. */
@@ -79,16 +79,16 @@ public record PrepareSpec(
 
     /** Traces every document or none. */
     public PrepareSpec withTrace(boolean on) {
-        return withTraceOf(on ? ALL : 0);
+        return withTraceSample(on ? TRACE_ALL : 0);
     }
 
     /** Traces a sample of the given size. */
-    public PrepareSpec withTraceOf(int documents) {
+    public PrepareSpec withTraceSample(int documents) {
         return new PrepareSpec(sets, out, rules, documents, parallelism, unitBytes, longestLine);
     }
 
-    public PrepareSpec withRules(ReadingRules other) {
-        return new PrepareSpec(sets, out, other, traceDocuments, parallelism, unitBytes, longestLine);
+    public PrepareSpec withRules(ReadingRules newRules) {
+        return new PrepareSpec(sets, out, newRules, traceDocuments, parallelism, unitBytes, longestLine);
     }
 
     public PrepareSpec withUnitBytes(long bytes) {

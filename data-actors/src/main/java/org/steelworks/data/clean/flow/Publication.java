@@ -64,7 +64,7 @@ public final class Publication {
         PrepareReport report;
         try (Deduplication duplicates = new Deduplication(plan, folder, tallies)) {
             UnitLines lines = new UnitLines(plan, folder, tallies, duplicates);
-            Summary summary = storedSummary(duplicates, lines);
+            Summary summary = loadOrCreateSummary(duplicates, lines);
             for (Unit unit : plan.units()) {
                 for (UnitFolder.Part part : EnumSet.complementOf(EnumSet.of(UnitFolder.Part.DOCUMENTS))) {
                     Files.deleteIfExists(folder.part(unit.number(), part));
@@ -72,7 +72,7 @@ public final class Publication {
             }
             report = buildReport(summary, writeDocuments(lines, threads, progress));
         }
-        ReportFile.retract(plan.spec().out(), report.outputs());
+        ReportFile.deleteStaleOutputs(plan.spec().out(), report.outputs());
         files.publish(report.outputs(), plan.spec().out());
         ReportFile.write(plan.spec(), report, store);
         return report;
@@ -82,25 +82,25 @@ public final class Publication {
             throws IOException {
         DocumentFile.Position[] written =
                 new DocumentFile.Position[plan.spec().sets().size()];
-        AtomicInteger next = new AtomicInteger();
+        AtomicInteger nextSet = new AtomicInteger();
         BackgroundTask.Work<Void> writer = () -> {
             try {
-                for (int set = next.getAndIncrement(); set < written.length; set = next.getAndIncrement()) {
+                for (int set = nextSet.getAndIncrement(); set < written.length; set = nextSet.getAndIncrement()) {
                     written[set] =
                             new DocumentFile(plan, set, folder, store).write(lines, units -> count(units, progress));
                 }
                 return null;
             } finally {
                 // after a failure, the other writers start no further set
-                next.set(written.length);
+                nextSet.set(written.length);
             }
         };
         List<BackgroundTask<Void>> writers = Stream.generate(() -> BackgroundTask.start("prepare-write", writer))
                 .limit(Math.min(MAX_WRITERS, Math.min(threads, written.length)))
                 .toList();
         writers.forEach(BackgroundTask::close);
-        for (BackgroundTask<Void> ended : writers) {
-            ended.get();
+        for (BackgroundTask<Void> task : writers) {
+            task.get();
         }
         return List.of(written);
     }
@@ -113,7 +113,7 @@ public final class Publication {
     private PrepareReport buildReport(Summary summary, List<DocumentFile.Position> documents) {
         List<PrepareReport.Output> outputs = new ArrayList<>();
         Map<String, Long> duplicateBytes = new HashMap<>();
-        long keptBytes = -summary.total.kept() * DocumentText.FRAME_BYTES;
+        long keptBytes = -summary.total.kept() * DocumentText.JSON_OVERHEAD_BYTES;
         for (DocumentFile.Position file : documents) {
             outputs.add(file.output());
             keptBytes += file.bytes();
@@ -125,7 +125,7 @@ public final class Publication {
                 plan.digest(), summary.reports, summary.total, outputs, plan.notes(), summary.quarantine, text);
     }
 
-    private Summary storedSummary(Deduplication duplicates, UnitLines lines) throws IOException {
+    private Summary loadOrCreateSummary(Deduplication duplicates, UnitLines lines) throws IOException {
         StateFile<Summary> file = new StateFile<>(folder, "summary.json", Summary.class);
         Optional<Summary> stored = file.read();
         if (stored.isPresent()) {
@@ -142,9 +142,9 @@ public final class Publication {
     private Summary summarize(BackgroundTask<List<Evidence>> evidence, Deduplication duplicates, UnitLines lines)
             throws IOException {
         List<PrepareReport.Output> outputs = new ArrayList<>();
-        outputs.add(files.write("quarantine.jsonl", lines::quarantine));
+        outputs.add(files.write("quarantine.jsonl", lines::writeQuarantine));
         if (plan.spec().trace()) {
-            outputs.add(files.write("trace.jsonl", lines::traces));
+            outputs.add(files.write("trace.jsonl", lines::writeTraces));
         }
         Map<Integer, UnitTally> finalTallies = new HashMap<>();
         plan.units().forEach(unit -> finalTallies.put(unit.number(), duplicates.tally(unit)));

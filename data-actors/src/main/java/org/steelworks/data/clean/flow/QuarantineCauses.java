@@ -29,39 +29,39 @@ final class QuarantineCauses {
 
     /** Returns the causes over all units, most frequent first. */
     static List<PrepareReport.Cause> of(PreparePlan plan, UnitFolder folder) throws IOException {
-        QuarantineCauses counted = new QuarantineCauses();
+        QuarantineCauses counter = new QuarantineCauses();
         for (Unit unit : plan.units()) {
             try (BufferedReader lines = Files.newBufferedReader(
                     folder.part(unit.number(), UnitFolder.Part.QUARANTINE), StandardCharsets.UTF_8)) {
-                for (String read = lines.readLine(); read != null; read = lines.readLine()) {
-                    counted.add(LineJson.read(read));
+                for (String jsonLine = lines.readLine(); jsonLine != null; jsonLine = lines.readLine()) {
+                    counter.add(LineJson.read(jsonLine));
                 }
             }
         }
-        List<PrepareReport.Cause> sorted = new ArrayList<>(counted.causes.values());
+        List<PrepareReport.Cause> sorted = new ArrayList<>(counter.causes.values());
         sorted.sort((left, right) -> left.count() == right.count()
                 ? Long.compare(left.line(), right.line())
                 : Long.compare(right.count(), left.count()));
         return sorted;
     }
 
-    private void add(JsonNode reject) {
+    private void add(JsonNode entry) {
         line++;
-        String reason = reject.path("reason").asText();
-        String kind = NUMBERS.matcher(reason).replaceAll("0");
-        if (causes.size() >= MAX_CAUSES && !causes.containsKey(kind)) {
-            kind = OTHERS;
+        String reason = entry.path("reason").asText();
+        String normalizedReason = NUMBERS.matcher(reason).replaceAll("0");
+        if (causes.size() >= MAX_CAUSES && !causes.containsKey(normalizedReason)) {
+            normalizedReason = OTHERS;
         }
-        PrepareReport.Cause before = causes.get(kind);
+        PrepareReport.Cause existing = causes.get(normalizedReason);
         causes.put(
-                kind,
-                before == null
+                normalizedReason,
+                existing == null
                         ? new PrepareReport.Cause(
-                                kind.equals(OTHERS) ? OTHERS : reason,
+                                normalizedReason.equals(OTHERS) ? OTHERS : reason,
                                 1,
                                 line,
-                                reject.path("source").asText(),
-                                reject.path("excerpt").asText())
-                        : before.plusOne());
+                                entry.path("source").asText(),
+                                entry.path("excerpt").asText())
+                        : existing.plusOne());
     }
 }

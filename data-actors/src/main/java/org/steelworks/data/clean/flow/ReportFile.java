@@ -29,32 +29,32 @@ public final class ReportFile {
     private ReportFile() {}
 
     /** The path of the report in an output folder. */
-    public static Path in(Path out) {
+    public static Path pathIn(Path out) {
         return out.resolve(NAME);
     }
 
     /** Returns the report in {@code out} if it belongs to this plan and all output files have their recorded sizes. */
     public static Optional<PrepareReport> readIfComplete(Path out, String planDigest) throws IOException {
-        Optional<PrepareReport> found = read(out);
-        if (found.isEmpty() || !found.get().plan().equals(planDigest)) {
+        Optional<PrepareReport> report = read(out);
+        if (report.isEmpty() || !report.get().plan().equals(planDigest)) {
             return Optional.empty();
         }
-        for (PrepareReport.Output output : found.get().outputs()) {
+        for (PrepareReport.Output output : report.get().outputs()) {
             Path file = out.resolve(output.file());
             if (!Files.exists(file) || Files.size(file) != output.bytes()) {
                 return Optional.empty();
             }
         }
-        return found;
+        return report;
     }
 
     /** Removes the report of an earlier result and those of its files that the next result does not replace. */
-    static void retract(Path out, List<PrepareReport.Output> next) throws IOException {
-        List<PrepareReport.Output> earlier =
+    static void deleteStaleOutputs(Path out, List<PrepareReport.Output> newOutputs) throws IOException {
+        List<PrepareReport.Output> oldOutputs =
                 read(out).map(PrepareReport::outputs).orElse(List.of());
         Files.deleteIfExists(out.resolve(NAME));
-        for (PrepareReport.Output output : earlier) {
-            if (next.stream().noneMatch(n -> n.file().equals(output.file()))) {
+        for (PrepareReport.Output output : oldOutputs) {
+            if (newOutputs.stream().noneMatch(n -> n.file().equals(output.file()))) {
                 Files.deleteIfExists(out.resolve(output.file()));
             }
         }
@@ -101,7 +101,7 @@ public final class ReportFile {
 
     private static ObjectNode json(PrepareReport report) {
         ObjectNode root = JSON.createObjectNode();
-        counts(root, report.total());
+        putCounts(root, report.total());
         root.put("text_bytes_kept", report.text().keptBytes());
         root.put("text_bytes_dropped", report.text().droppedBytes());
         ArrayNode sets = root.putArray("sets");
@@ -111,7 +111,7 @@ public final class ReportFile {
                     .put("recipe", set.recipe())
                     .put("files", set.files())
                     .put("bytes", set.bytes());
-            counts(node, set.tally());
+            putCounts(node, set.tally());
             ArrayNode operators = node.putArray("operators");
             for (int i = 0; i < set.tally().operators().size(); i++) {
                 OperatorTally operator = set.tally().operators().get(i);
@@ -133,7 +133,7 @@ public final class ReportFile {
         return root;
     }
 
-    private static void counts(ObjectNode node, UnitTally tally) {
+    private static void putCounts(ObjectNode node, UnitTally tally) {
         node.put("documents_in", tally.documents());
         node.put("documents_kept", tally.kept());
         node.put("documents_dropped", tally.documents() - tally.kept());

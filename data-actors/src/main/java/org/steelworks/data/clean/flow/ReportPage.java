@@ -39,20 +39,20 @@ final class ReportPage {
 
     private ReportPage() {}
 
-    static String of(List<Part> parts, Totals whole) {
+    static String of(List<Part> parts, Totals totals) {
         ReportPage report = new ReportPage();
-        report.write(parts, whole);
+        report.write(parts, totals);
         return report.page.toString();
     }
 
-    private void write(List<Part> parts, Totals whole) {
+    private void write(List<Part> parts, Totals totals) {
         page.add("<!doctype html><html lang=en><meta charset=utf-8>");
         page.add("<meta name=viewport content='width=device-width,initial-scale=1'>");
         page.add("<title>Cleaning report</title><style>");
         page.add(style());
         page.add("</style><h1>Cleaning report</h1>");
-        writeSummary(whole.total(), parts);
-        writeInputProblems(whole);
+        writeSummary(totals.total(), parts);
+        writeInputProblems(totals);
         if (parts.size() > 1) {
             page.add("<div class=wide><table><tr><th>input<th class=n>documents<th class=n>kept");
             parts.forEach(part -> page.add(
@@ -83,7 +83,7 @@ final class ReportPage {
                 total.documents(),
                 total.documents() == 0
                         ? ""
-                        : String.format(Locale.ROOT, " (%s)", share(total.kept(), total.documents())));
+                        : String.format(Locale.ROOT, " (%s)", formatPercent(total.kept(), total.documents())));
         Map<String, Long> dropped = new LinkedHashMap<>();
         parts.stream()
                 .flatMap(part -> part.report.tally().operators().stream())
@@ -99,35 +99,35 @@ final class ReportPage {
         page.add("</p>");
     }
 
-    private static String share(long part, long whole) {
+    private static String formatPercent(long part, long whole) {
         return String.format(Locale.ROOT, "%.1f %%", 100.0 * part / whole);
     }
 
-    private void writeInputProblems(Totals whole) {
-        if (!whole.notes().isEmpty()) {
+    private void writeInputProblems(Totals totals) {
+        if (!totals.notes().isEmpty()) {
             page.add("<h2>Files</h2><ul>");
-            whole.notes().forEach(note -> page.add("<li>" + Html.escaped(note)));
+            totals.notes().forEach(note -> page.add("<li>" + Html.escaped(note)));
             page.add("</ul>");
         }
-        if (!whole.total().skipped().isEmpty()) {
+        if (!totals.total().skipped().isEmpty()) {
             page.add("<h2>Skipped by the input format</h2><ul>");
-            whole.total().skipped().forEach((reason, count) -> page.add("<li>%s: %,d", Html.escaped(reason), count));
+            totals.total().skipped().forEach((reason, count) -> page.add("<li>%s: %,d", Html.escaped(reason), count));
             page.add("</ul>");
         }
-        if (!whole.total().leftOut().isEmpty()) {
+        if (!totals.total().leftOut().isEmpty()) {
             page.add("<h2>Fields that the format's rule leaves out of documents</h2><ul>");
-            whole.total().leftOut().forEach((field, count) -> page.add("<li>%s: %,d", Html.escaped(field), count));
+            totals.total().leftOut().forEach((field, count) -> page.add("<li>%s: %,d", Html.escaped(field), count));
             page.add("</ul>");
         }
-        if (whole.quarantine().isEmpty()) {
+        if (totals.quarantine().isEmpty()) {
             return;
         }
         page.add(
                 "<h2>In quarantine</h2><p>%,d records could not be read. <a href='quarantine.jsonl'>quarantine.jsonl</a> has"
                         + " each with its file, line and cause.</p>",
-                whole.total().quarantined());
+                totals.total().quarantined());
         page.add("<div class=wide><table><tr><th class=n>records<th>cause<th>the first");
-        whole.quarantine()
+        totals.quarantine()
                 .forEach(cause -> page.add(
                         "<tr><td class=n>%,d<td>%s<td><span class=muted>%s, line %,d of quarantine.jsonl</span><pre>%s</pre>",
                         cause.count(),
@@ -159,7 +159,7 @@ final class ReportPage {
                     operator.in(),
                     operator.changed(),
                     dropped,
-                    dropped == 0 ? "" : share(dropped, operator.in()));
+                    dropped == 0 ? "" : formatPercent(dropped, operator.in()));
         }
         page.add("</table></div>");
         for (int i = 0; i < part.recipe.operators().size(); i++) {
@@ -177,9 +177,9 @@ final class ReportPage {
             page.add("<p class=muted>Keeps documents whose " + range.statistic() + " is " + describeRange(range)
                     + ".</p>");
             Histogram.draw(evidence.bins(), range, page);
-            labels(evidence.labels());
-            near("around " + range.minName() + " " + Histogram.number(range.min()), evidence.low());
-            near("around " + range.maxName() + " " + Histogram.number(range.max()), evidence.high());
+            writeLabels(evidence.labels());
+            writeBoundaryExamples("around " + range.minName() + " " + Histogram.formatNumber(range.min()), evidence.low());
+            writeBoundaryExamples("around " + range.maxName() + " " + Histogram.formatNumber(range.max()), evidence.high());
         }
         if (!evidence.examples().isEmpty()) {
             int count = evidence.examples().size();
@@ -191,7 +191,7 @@ final class ReportPage {
             page.add(
                     "<details><summary>%d %s</summary>",
                     duplicates.size(), duplicates.size() == 1 ? "duplicate" : "duplicates");
-            duplicates.forEach(this::duplicate);
+            duplicates.forEach(this::writeDuplicate);
             page.add("</details>");
         }
     }
@@ -199,26 +199,26 @@ final class ReportPage {
     private static String describeRange(StatisticRange range) {
         boolean hasMinimum = range.min() > -Histogram.NO_BOUND;
         if (range.max() >= Histogram.NO_BOUND) {
-            return hasMinimum ? "at least " + Histogram.number(range.min()) : "any";
+            return hasMinimum ? "at least " + Histogram.formatNumber(range.min()) : "any";
         }
         return hasMinimum
-                ? "from " + Histogram.number(range.min()) + " to " + Histogram.number(range.max())
-                : "at most " + Histogram.number(range.max());
+                ? "from " + Histogram.formatNumber(range.min()) + " to " + Histogram.formatNumber(range.max())
+                : "at most " + Histogram.formatNumber(range.max());
     }
 
-    private void duplicate(DuplicatePair pair) {
+    private void writeDuplicate(DuplicatePair pair) {
         page.add("<div class=example>" + side("dropped", pair.dropped(), " class=gone")
                 + side("kept instead", pair.kept(), "") + "</div>");
     }
 
-    private static String side(String label, DuplicatePair.Side side, String mark) {
+    private static String side(String label, DuplicatePair.Side side, String cssAttribute) {
         return "<div class=muted>" + label + ": " + Html.escaped(side.set()) + ", "
-                + location(side.source(), side.index()) + "</div><pre" + mark + ">" + Html.escaped(side.text())
+                + location(side.source(), side.index()) + "</div><pre" + cssAttribute + ">" + Html.escaped(side.text())
                 + "</pre>";
     }
 
     /** Lists a filter's most frequent labels. */
-    private void labels(Map<String, Long> counts) {
+    private void writeLabels(Map<String, Long> counts) {
         if (counts.isEmpty()) {
             return;
         }
@@ -245,13 +245,13 @@ final class ReportPage {
         }
     }
 
-    private void near(String title, List<BoundaryExample> texts) {
+    private void writeBoundaryExamples(String title, List<BoundaryExample> texts) {
         if (texts.isEmpty()) {
             return;
         }
         page.add("<details><summary>texts " + title + "</summary>");
         for (BoundaryExample text : texts) {
-            page.add("<div class=example><div class=muted>" + Histogram.number(text.value()) + ", "
+            page.add("<div class=example><div class=muted>" + Histogram.formatNumber(text.value()) + ", "
                     + (text.kept() ? "kept" : "<span class=gone>dropped</span>") + "; "
                     + location(text.source(), text.index()) + "</div><pre>" + Html.escaped(text.text())
                     + "</pre></div>");

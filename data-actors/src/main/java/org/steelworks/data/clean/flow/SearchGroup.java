@@ -23,7 +23,7 @@ public final class SearchGroup {
     private final int number;
     private final List<Deduplicator> deduplicators;
     private final List<Member> members;
-    private final Ranges contents;
+    private final Ranges documentRanges;
 
     /**
      * A work unit in the group.
@@ -37,7 +37,7 @@ public final class SearchGroup {
         this.number = number;
         this.deduplicators = deduplicators;
         this.members = members;
-        this.contents = new Ranges(members.stream().mapToLong(Member::end).toArray());
+        this.documentRanges = new Ranges(members.stream().mapToLong(Member::end).toArray());
     }
 
     /** Returns the deduplicators of each group in the plan, indexed by group number. */
@@ -106,20 +106,20 @@ public final class SearchGroup {
         }
         SignatureSource source = new SignatureSource(
                 file -> folder.part(members.get(file).unit(), UnitFolder.Part.SIGNATURES),
-                contents,
+                documentRanges,
                 new Ranges(setEnds),
                 deduplicators,
-                this::ofOneText);
+                this::areFromSameText);
         return new DuplicateSearch(source, SearchFolder.of(folder), number);
     }
 
-    private boolean ofOneText(long document, long other) {
+    private boolean areFromSameText(long document, long other) {
         Member member = member(document);
         return member.oneText() && member.equals(member(other));
     }
 
     Member member(long document) {
-        return members.get(contents.indexOf(document));
+        return members.get(documentRanges.indexOf(document));
     }
 
     List<Member> members() {

@@ -42,23 +42,23 @@ final class SetEvidence {
         List<Evidence> sets = new ArrayList<>();
         for (int set = 0; set < plan.spec().sets().size(); set++) {
             OperatorRecipe recipe = plan.spec().sets().get(set).recipe();
-            Evidence all = Evidence.none(recipe);
+            Evidence merged = Evidence.none(recipe);
             for (Unit unit : plan.units(set)) {
                 Evidence unitEvidence = JSON.readValue(
                         folder.part(unit.number(), UnitFolder.Part.EVIDENCE).toFile(), Evidence.class);
-                all = all.plus(unitEvidence.shifted(starts.of(unit)), recipe);
+                merged = merged.merge(unitEvidence.withIndexOffset(starts.of(unit)), recipe);
             }
-            sets.add(all);
+            sets.add(merged);
         }
         return sets;
     }
 
     /** Returns a set's first duplicate pairs, in one list per deduplicator. */
     List<List<DuplicatePair>> duplicates(int set) throws IOException {
-        List<List<Deduplication.Pair>> all = duplicates.pairs(set);
-        Map<Deduplication.Location, DuplicatePair.Side> excerpts = excerpts(all);
+        List<List<Deduplication.Pair>> pairsByDeduplicator = duplicates.pairs(set);
+        Map<Deduplication.Location, DuplicatePair.Side> excerpts = excerpts(pairsByDeduplicator);
         List<List<DuplicatePair>> pairs = new ArrayList<>();
-        for (List<Deduplication.Pair> group : all) {
+        for (List<Deduplication.Pair> group : pairsByDeduplicator) {
             pairs.add(group.stream()
                     .map(pair -> new DuplicatePair(excerpts.get(pair.dropped()), excerpts.get(pair.kept())))
                     .toList());
@@ -68,17 +68,17 @@ final class SetEvidence {
 
     private Map<Deduplication.Location, DuplicatePair.Side> excerpts(List<List<Deduplication.Pair>> pairs)
             throws IOException {
-        Map<Unit, Set<Long>> wanted = new HashMap<>();
+        Map<Unit, Set<Long>> documentsByUnit = new HashMap<>();
         for (List<Deduplication.Pair> group : pairs) {
             for (Deduplication.Pair pair : group) {
                 for (Deduplication.Location location : List.of(pair.dropped(), pair.kept())) {
-                    wanted.computeIfAbsent(location.unit(), unit -> new TreeSet<>())
+                    documentsByUnit.computeIfAbsent(location.unit(), unit -> new TreeSet<>())
                             .add(location.document());
                 }
             }
         }
         Map<Deduplication.Location, DuplicatePair.Side> excerpts = new HashMap<>();
-        for (Map.Entry<Unit, Set<Long>> unit : wanted.entrySet()) {
+        for (Map.Entry<Unit, Set<Long>> unit : documentsByUnit.entrySet()) {
             readExcerpts(unit.getKey(), unit.getValue(), excerpts);
         }
         return excerpts;

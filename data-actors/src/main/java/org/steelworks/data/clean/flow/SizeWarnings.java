@@ -21,48 +21,48 @@ import org.steelworks.data.read.unit.Unit;
 public final class SizeWarnings {
     private static final long HUGE_UNIT_BYTES = 1_000_000_000;
     /** The usual ratio of text to its compressed size. */
-    private static final double COMPRESSION = 3;
+    private static final double COMPRESSION_RATIO = 3;
     /**
      * The bytes of signatures and scratch files per byte of text. For example, a 3-byte Chinese character produces a
      * 4-byte shingle.
      */
-    private static final double VERIFIED_SEARCH = 1.5;
+    private static final double VERIFIED_DEDUP_OVERHEAD = 1.5;
 
-    private static final double OTHER_SEARCH = 0.2;
+    private static final double OTHER_DEDUP_OVERHEAD = 0.2;
 
     private SizeWarnings() {}
 
     /** Estimates the peak size of the output folder if the filters keep all text. */
     static long peakBytes(PrepareSpec spec, List<Unit> units) {
-        double[] texts = new double[spec.sets().size()];
-        double largest = 0;
+        double[] textBytesBySet = new double[spec.sets().size()];
+        double maxUnitBytes = 0;
         for (Unit unit : units) {
             boolean compressed =
                     RawFile.isCompressed(unit.file().source()) || unit.file().container() == Container.TABLE;
-            double text = (double) unit.bytes() * (compressed ? COMPRESSION : 1);
-            texts[unit.file().set()] += text;
-            largest = Math.max(largest, text);
+            double textBytes = (double) unit.bytes() * (compressed ? COMPRESSION_RATIO : 1);
+            textBytesBySet[unit.file().set()] += textBytes;
+            maxUnitBytes = Math.max(maxUnitBytes, textBytes);
         }
-        double text = Arrays.stream(texts).sum();
-        double search = spec.tracesAll() ? 2 * text : 0;
-        for (int set = 0; set < texts.length; set++) {
+        double textBytes = Arrays.stream(textBytesBySet).sum();
+        double scratchBytes = spec.tracesAll() ? 2 * textBytes : 0;
+        for (int set = 0; set < textBytesBySet.length; set++) {
             for (Deduplicator deduplicator : spec.sets().get(set).recipe().deduplicators()) {
-                search += texts[set]
-                        * (deduplicator.similarity() instanceof Likeness.Verified ? VERIFIED_SEARCH : OTHER_SEARCH);
+                scratchBytes += textBytesBySet[set]
+                        * (deduplicator.similarity() instanceof Likeness.Verified ? VERIFIED_DEDUP_OVERHEAD : OTHER_DEDUP_OVERHEAD);
             }
         }
-        double parts = Math.min(Publication.MAX_WRITERS, texts.length)
-                * (largest + (double) spec.unitBytes() * DocumentFile.PART_UNITS);
-        return (long) (text + Math.max(search, Math.min(text, parts)));
+        double inFlightCopyBytes = Math.min(Publication.MAX_WRITERS, textBytesBySet.length)
+                * (maxUnitBytes + (double) spec.unitBytes() * DocumentFile.PART_UNITS);
+        return (long) (textBytes + Math.max(scratchBytes, Math.min(textBytes, inFlightCopyBytes)));
     }
 
     /** @param remaining the units that are not done yet */
     public static List<Reason> of(PreparePlan plan, List<Unit> remaining, long freeBytes) {
         List<Reason> warnings = new ArrayList<>();
-        double share = (double) remaining.stream().mapToLong(Unit::bytes).sum() / plan.bytes();
-        long needed = (long) (share * plan.peakBytes());
-        if (needed > freeBytes) {
-            warnings.add(ReasonCode.PREPARE_DISK_SMALL.of(plan.spec().out(), gigabytes(needed), gigabytes(freeBytes)));
+        double remainingFraction = (double) remaining.stream().mapToLong(Unit::bytes).sum() / plan.bytes();
+        long neededBytes = (long) (remainingFraction * plan.peakBytes());
+        if (neededBytes > freeBytes) {
+            warnings.add(ReasonCode.PREPARE_DISK_SMALL.of(plan.spec().out(), gigabytes(neededBytes), gigabytes(freeBytes)));
         }
         List<Unit> huge = remaining.stream()
                 .filter(unit -> unit.bytes() > HUGE_UNIT_BYTES)

@@ -10,7 +10,7 @@ import org.steelworks.data.read.unit.Unit;
  * index.
  */
 record TraceHash(long unit) {
-    private static final long STEP = 0x9E3779B97F4A7C15L;
+    private static final long GOLDEN_GAMMA = 0x9E3779B97F4A7C15L;
 
     static TraceHash of(PreparePlan plan, Unit unit) {
         String key = plan.set(unit).name() + '\0' + unit.file().source() + '\0' + unit.start();
@@ -21,7 +21,7 @@ record TraceHash(long unit) {
     /** @param index the document's index within the unit */
     long of(long index) {
         // SplitMix64
-        long hash = unit + (index + 1) * STEP;
+        long hash = unit + (index + 1) * GOLDEN_GAMMA;
         hash = (hash ^ hash >>> 30) * 0xBF58476D1CE4E5B9L;
         hash = (hash ^ hash >>> 27) * 0x94D049BB133111EBL;
         return hash ^ hash >>> 31;

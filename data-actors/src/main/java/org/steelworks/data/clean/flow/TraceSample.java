@@ -9,16 +9,16 @@ final class TraceSample {
     private final long[] heap;
 
     private int size;
-    private volatile long bound = Long.MAX_VALUE;
+    private volatile long maxCandidateHash = Long.MAX_VALUE;
 
-    /** @param documents the sample size, at least 1, or {@link PrepareSpec#ALL} */
+    /** @param documents the sample size, at least 1, or {@link PrepareSpec#TRACE_ALL} */
     TraceSample(int documents) {
-        heap = documents == PrepareSpec.ALL ? null : new long[documents];
+        heap = documents == PrepareSpec.TRACE_ALL ? null : new long[documents];
     }
 
     /** Whether the hash can still be in the sample. The answer is exact once all hashes have been offered. */
     boolean isCandidate(long hash) {
-        return hash <= bound;
+        return hash <= maxCandidateHash;
     }
 
     /** Offers a hash, and returns whether it is among the smallest so far. */
@@ -34,31 +34,31 @@ final class TraceSample {
             return false;
         }
         if (size == heap.length) {
-            bound = heap[0];
+            maxCandidateHash = heap[0];
         }
         return true;
     }
 
     private void siftUp(long hash) {
-        int at = size++;
-        while (at > 0 && heap[(at - 1) / 2] < hash) {
-            heap[at] = heap[(at - 1) / 2];
-            at = (at - 1) / 2;
+        int index = size++;
+        while (index > 0 && heap[(index - 1) / 2] < hash) {
+            heap[index] = heap[(index - 1) / 2];
+            index = (index - 1) / 2;
         }
-        heap[at] = hash;
+        heap[index] = hash;
     }
 
     /** Replaces the largest hash and restores the heap order. */
     private void siftDown(long hash) {
-        int at = 0;
-        for (int child = 1; child < size; child = 2 * at + 1) {
+        int index = 0;
+        for (int child = 1; child < size; child = 2 * index + 1) {
             child += child + 1 < size && heap[child + 1] > heap[child] ? 1 : 0;
             if (heap[child] <= hash) {
                 break;
             }
-            heap[at] = heap[child];
-            at = child;
+            heap[index] = heap[child];
+            index = child;
         }
-        heap[at] = hash;
+        heap[index] = hash;
     }
 }

@@ -38,7 +38,7 @@ final class UnitLines {
      *
      * @param duplicateBytes accumulates the bytes of dropped text per deduplicator name
      */
-    void documents(Unit unit, OutputStream out, Map<String, Long> duplicateBytes) throws IOException {
+    void writeDocuments(Unit unit, OutputStream out, Map<String, Long> duplicateBytes) throws IOException {
         if (duplicates.mayHaveDuplicates(unit)) {
             copyWithoutDuplicates(unit, out, duplicateBytes);
         } else {
@@ -52,26 +52,26 @@ final class UnitLines {
         byte[] bytes = new byte[COPY_BYTES];
         try (InputStream in = Files.newInputStream(folder.part(unit.number(), UnitFolder.Part.DOCUMENTS))) {
             long document = 0;
-            boolean lineBegins = true;
+            boolean atLineStart = true;
             boolean keep = false;
             long lineBytes = 0;
             for (int read = in.read(bytes); read >= 0; read = in.read(bytes)) {
                 int from = 0;
                 for (int i = 0; i < read; i++) {
-                    if (lineBegins) {
-                        boolean next = duplicates.deduplicatorNumber(unit, document++) == 0;
-                        if (keep && !next) {
+                    if (atLineStart) {
+                        boolean keepNext = duplicates.deduplicatorNumber(unit, document++) == 0;
+                        if (keep && !keepNext) {
                             out.write(bytes, from, i - from);
                         }
-                        from = keep && next ? from : i;
-                        keep = next;
+                        from = keep && keepNext ? from : i;
+                        keep = keepNext;
                     }
-                    lineBegins = bytes[i] == '\n';
+                    atLineStart = bytes[i] == '\n';
                     if (!keep) {
                         lineBytes++;
-                        if (lineBegins) {
+                        if (atLineStart) {
                             String deduplicator = duplicates.droppedBy(unit, document - 1);
-                            duplicateBytes.merge(deduplicator, lineBytes - DocumentText.FRAME_BYTES, Long::sum);
+                            duplicateBytes.merge(deduplicator, lineBytes - DocumentText.JSON_OVERHEAD_BYTES, Long::sum);
                             lineBytes = 0;
                         }
                     }
@@ -84,7 +84,7 @@ final class UnitLines {
     }
 
     /** Writes the quarantined records of all units. */
-    void quarantine(OutputStream out) throws IOException {
+    void writeQuarantine(OutputStream out) throws IOException {
         UnitStarts starts = UnitStarts.of(plan, tallies, UnitTally::lines);
         for (Unit unit : plan.units()) {
             long offset = starts.of(unit);
@@ -94,22 +94,22 @@ final class UnitLines {
             }
             try (BufferedReader lines = reader(unit, UnitFolder.Part.QUARANTINE)) {
                 for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                    write(shifted(LineJson.read(line), Quarantine.LINE, offset), out);
+                    write(withOffset(LineJson.read(line), Quarantine.LINE, offset), out);
                 }
             }
         }
     }
 
     /** Writes the traces of all documents, or of the sampled ones if sampling is enabled. */
-    void traces(OutputStream out) throws IOException {
+    void writeTraces(OutputStream out) throws IOException {
         UnitStarts starts = UnitStarts.of(plan, tallies, UnitTally::records);
-        boolean all = plan.spec().tracesAll();
-        TraceSample sample = all ? null : sample();
+        boolean traceAll = plan.spec().tracesAll();
+        TraceSample sample = traceAll ? null : sample();
         for (Unit unit : plan.units()) {
-            if (all && starts.of(unit) == 0 && !duplicates.mayHaveDuplicates(unit)) {
+            if (traceAll && starts.of(unit) == 0 && !duplicates.mayHaveDuplicates(unit)) {
                 Files.copy(folder.part(unit.number(), UnitFolder.Part.TRACE), out);
             } else {
-                traces(unit, starts.of(unit), sample, out);
+                writeTraces(unit, starts.of(unit), sample, out);
             }
         }
     }
@@ -128,17 +128,17 @@ final class UnitLines {
         return sample;
     }
 
-    private void traces(Unit unit, long offset, TraceSample sample, OutputStream out) throws IOException {
+    private void writeTraces(Unit unit, long offset, TraceSample sample, OutputStream out) throws IOException {
         TraceHash hash = TraceHash.of(plan, unit);
         try (BufferedReader lines = reader(unit, UnitFolder.Part.TRACE);
-                DuplicateTraces dropped = duplicates.mayHaveDuplicates(unit) ? new DuplicateTraces(unit) : null) {
+                DuplicateTraces duplicateMarker = duplicates.mayHaveDuplicates(unit) ? new DuplicateTraces(unit) : null) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 ObjectNode trace = LineJson.read(line);
                 if (sample == null || sample.isCandidate(hash.of(index(trace)))) {
-                    if (dropped != null) {
-                        dropped.apply(trace);
+                    if (duplicateMarker != null) {
+                        duplicateMarker.apply(trace);
                     }
-                    write(shifted(trace, BatchCleaner.INDEX, offset), out);
+                    write(withOffset(trace, BatchCleaner.INDEX, offset), out);
                 }
             }
         }
@@ -148,7 +148,7 @@ final class UnitLines {
         return trace.get(BatchCleaner.INDEX).longValue();
     }
 
-    private static String shifted(ObjectNode line, String key, long offset) {
+    private static String withOffset(ObjectNode line, String key, long offset) {
         line.put(key, line.get(key).longValue() + offset);
         return line.toString();
     }
@@ -164,13 +164,13 @@ final class UnitLines {
     /** Marks the trace entries of duplicates as dropped. Entries must arrive in index order. */
     private final class DuplicateTraces implements AutoCloseable {
         private final Unit unit;
-        private final Signatures.Reader kept;
+        private final Signatures.Reader signatures;
         private long document = -1;
         private long index = -1;
 
         DuplicateTraces(Unit unit) throws IOException {
             this.unit = unit;
-            kept = duplicates.signatures(unit);
+            signatures = duplicates.signatures(unit);
         }
 
         void apply(ObjectNode trace) throws IOException {
@@ -178,18 +178,18 @@ final class UnitLines {
                 return;
             }
             while (index < index(trace)) {
-                index = kept.nextIndex();
+                index = signatures.nextIndex();
                 document++;
             }
             String deduplicator = duplicates.droppedBy(unit, document);
             if (deduplicator != null) {
-                BatchCleaner.drop(trace, deduplicator);
+                BatchCleaner.markDropped(trace, deduplicator);
             }
         }
 
         @Override
         public void close() throws IOException {
-            kept.close();
+            signatures.close();
         }
     }
 }

@@ -88,23 +88,23 @@ final class UnitOutput {
                     switch (parts[i]) {
                         case DOCUMENTS -> bytes(batch.documents());
                         case QUARANTINE -> bytes(batch.quarantine());
-                        case TRACE -> bytes(traced(batch.traces()));
+                        case TRACE -> bytes(sampledTraces(batch.traces()));
                         case SIGNATURES -> batch.signatures();
                         case EVIDENCE -> NOTHING;
                     });
         }
-        evidence = evidence.plus(batch.evidence(), recipe);
+        evidence = evidence.merge(batch.evidence(), recipe);
         tally = tally.plus(batch.tally());
     }
 
-    private String traced(List<CleanedBatch.TraceLine> lines) {
-        StringBuilder traced = new StringBuilder();
+    private String sampledTraces(List<CleanedBatch.TraceLine> lines) {
+        StringBuilder sampledTraces = new StringBuilder();
         for (CleanedBatch.TraceLine line : lines) {
             if (sample.offer(line.hash())) {
-                traced.append(line.line());
+                sampledTraces.append(line.line());
             }
         }
-        return traced.toString();
+        return sampledTraces.toString();
     }
 
     private static byte[] bytes(String lines) {

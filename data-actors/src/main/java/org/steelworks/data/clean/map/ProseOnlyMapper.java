@@ -12,10 +12,10 @@ import org.steelworks.text.Verbatim;
  */
 public final class ProseOnlyMapper implements Mapper {
     /** Starts a placeholder. Unicode reserves this noncharacter for internal use. */
-    private static final char MARK = 0xFDD0;
+    private static final char PLACEHOLDER_MARKER = 0xFDD0;
 
     /** The zero digit of a placeholder's index, which follows the marker as two private-use characters. */
-    private static final char ZERO = 0xE000;
+    private static final char DIGIT_ZERO = 0xE000;
 
     private static final int BASE = 6400;
 
@@ -36,15 +36,15 @@ public final class ProseOnlyMapper implements Mapper {
         if (mapped.equals(text)) {
             return text;
         }
-        BitSet hidden = hidden(text);
-        if (hidden.isEmpty()) {
+        BitSet protectedChars = protectedChars(text);
+        if (protectedChars.isEmpty()) {
             return mapped;
         }
-        for (int at = text.indexOf(MARK); at >= 0; at = text.indexOf(MARK, at + 1)) {
-            hidden.set(at);
+        for (int index = text.indexOf(PLACEHOLDER_MARKER); index >= 0; index = text.indexOf(PLACEHOLDER_MARKER, index + 1)) {
+            protectedChars.set(index);
         }
         List<String> parts = new ArrayList<>();
-        String restored = restore(mapper.map(hide(text, hidden, parts)), parts);
+        String restored = restore(mapper.map(insertPlaceholders(text, protectedChars, parts)), parts);
         return restored.equals(text) ? text : restored;
     }
 
@@ -52,25 +52,25 @@ public final class ProseOnlyMapper implements Mapper {
      * Returns the character positions to replace with placeholders. Unicode repair must still fix line endings and
      * encoding inside code, so it only has the ampersands of HTML entities masked.
      */
-    private BitSet hidden(String text) {
+    private BitSet protectedChars(String text) {
         BitSet verbatim = Verbatim.of(text);
         if (!(mapper instanceof FixUnicodeMapper)) {
             return verbatim;
         }
         BitSet ampersands = new BitSet();
-        for (int at = text.indexOf('&'); at >= 0; at = text.indexOf('&', at + 1)) {
-            ampersands.set(at, verbatim.get(at));
+        for (int index = text.indexOf('&'); index >= 0; index = text.indexOf('&', index + 1)) {
+            ampersands.set(index, verbatim.get(index));
         }
         return ampersands;
     }
 
-    private static String hide(String text, BitSet hidden, List<String> parts) {
+    private static String insertPlaceholders(String text, BitSet protectedChars, List<String> parts) {
         StringBuilder out = new StringBuilder(text.length());
         int copied = 0;
-        for (int from = hidden.nextSetBit(0); from >= 0; from = hidden.nextSetBit(copied)) {
-            out.append(text, copied, from).append(MARK);
-            out.append((char) (ZERO + parts.size() / BASE)).append((char) (ZERO + parts.size() % BASE));
-            copied = hidden.nextClearBit(from);
+        for (int from = protectedChars.nextSetBit(0); from >= 0; from = protectedChars.nextSetBit(copied)) {
+            out.append(text, copied, from).append(PLACEHOLDER_MARKER);
+            out.append((char) (DIGIT_ZERO + parts.size() / BASE)).append((char) (DIGIT_ZERO + parts.size() % BASE));
+            copied = protectedChars.nextClearBit(from);
             parts.add(text.substring(from, copied));
         }
         return out.append(text, copied, text.length()).toString();
@@ -83,13 +83,13 @@ public final class ProseOnlyMapper implements Mapper {
     private static String restore(String text, List<String> parts) {
         StringBuilder out = new StringBuilder(text.length());
         int copied = 0;
-        int restored = -1;
-        for (int at = text.indexOf(MARK); at >= 0 && at + 2 < text.length(); at = text.indexOf(MARK, at + 1)) {
-            int part = (text.charAt(at + 1) - ZERO) * BASE + text.charAt(at + 2) - ZERO;
-            if (at >= copied && part > restored && part < parts.size()) {
-                out.append(text, copied, at).append(parts.get(part));
-                copied = at + 3;
-                restored = part;
+        int lastRestoredPart = -1;
+        for (int index = text.indexOf(PLACEHOLDER_MARKER); index >= 0 && index + 2 < text.length(); index = text.indexOf(PLACEHOLDER_MARKER, index + 1)) {
+            int part = (text.charAt(index + 1) - DIGIT_ZERO) * BASE + text.charAt(index + 2) - DIGIT_ZERO;
+            if (index >= copied && part > lastRestoredPart && part < parts.size()) {
+                out.append(text, copied, index).append(parts.get(part));
+                copied = index + 3;
+                lastRestoredPart = part;
             }
         }
         return out.append(text, copied, text.length()).toString();

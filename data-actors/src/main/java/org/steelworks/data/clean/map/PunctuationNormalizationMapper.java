@@ -9,15 +9,15 @@ import org.steelworks.text.CharBuilder;
 public final class PunctuationNormalizationMapper implements Mapper {
     public static final String NAME = "punctuation_normalization_mapper";
 
-    /** Marks entries of {@link #SINGLE} whose replacement has several characters. */
-    private static final char SEVERAL = 0xFFFF;
+    /** Marks entries of {@link #CHAR_REPLACEMENTS} whose replacement has several characters. */
+    private static final char MULTI_CHAR_MARKER = 0xFFFF;
 
-    private static final char[] SINGLE = new char[0x10000];
-    private static final Map<Character, String> LONGER = new HashMap<>();
+    private static final char[] CHAR_REPLACEMENTS = new char[0x10000];
+    private static final Map<Character, String> STRING_REPLACEMENTS = new HashMap<>();
 
     static {
-        for (int c = 0; c < SINGLE.length; c++) {
-            SINGLE[c] = (char) c;
+        for (int c = 0; c < CHAR_REPLACEMENTS.length; c++) {
+            CHAR_REPLACEMENTS[c] = (char) c;
         }
         add(",", "\uFF0C\u3001");
         add(".", "\u3002");
@@ -45,8 +45,8 @@ public final class PunctuationNormalizationMapper implements Mapper {
     private static void add(String replacement, String characters) {
         for (int i = 0; i < characters.length(); i++) {
             char c = characters.charAt(i);
-            SINGLE[c] = replacement.length() == 1 ? replacement.charAt(0) : SEVERAL;
-            LONGER.put(c, replacement);
+            CHAR_REPLACEMENTS[c] = replacement.length() == 1 ? replacement.charAt(0) : MULTI_CHAR_MARKER;
+            STRING_REPLACEMENTS.put(c, replacement);
         }
     }
 
@@ -58,19 +58,19 @@ public final class PunctuationNormalizationMapper implements Mapper {
     @Override
     public String map(String text) {
         char[] chars = text.toCharArray();
-        int same = 0;
-        while (same < chars.length && SINGLE[chars[same]] == chars[same]) {
-            same++;
+        int unchangedPrefixLength = 0;
+        while (unchangedPrefixLength < chars.length && CHAR_REPLACEMENTS[chars[unchangedPrefixLength]] == chars[unchangedPrefixLength]) {
+            unchangedPrefixLength++;
         }
-        if (same == chars.length) {
+        if (unchangedPrefixLength == chars.length) {
             return text;
         }
         CharBuilder out = new CharBuilder(chars.length + 16);
-        out.append(chars, 0, same);
-        for (int i = same; i < chars.length; i++) {
-            char replacement = SINGLE[chars[i]];
-            if (replacement == SEVERAL && chars[i] != SEVERAL) {
-                out.append(LONGER.get(chars[i]));
+        out.append(chars, 0, unchangedPrefixLength);
+        for (int i = unchangedPrefixLength; i < chars.length; i++) {
+            char replacement = CHAR_REPLACEMENTS[chars[i]];
+            if (replacement == MULTI_CHAR_MARKER && chars[i] != MULTI_CHAR_MARKER) {
+                out.append(STRING_REPLACEMENTS.get(chars[i]));
             } else {
                 out.append(replacement);
             }

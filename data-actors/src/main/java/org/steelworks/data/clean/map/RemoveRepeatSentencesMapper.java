@@ -19,7 +19,7 @@ public final class RemoveRepeatSentencesMapper implements Mapper {
     private final boolean ignoreSpecialCharacters;
     private final long minLength;
     private final boolean careful;
-    private final boolean completeOnly;
+    private final boolean completeSentencesOnly;
 
     /** Creates a mapper that matches Data-Juicer. */
     public RemoveRepeatSentencesMapper(boolean lowercase, boolean ignoreSpecialCharacters, long minLength) {
@@ -31,15 +31,15 @@ public final class RemoveRepeatSentencesMapper implements Mapper {
      * @param ignoreSpecialCharacters whether to consider only ASCII letters and digits, U+4E00 to U+9FA5, space, tab
      *     and line feed. In careful mode, this affects only the length.
      * @param minLength sentences with fewer code points than this, excluding ignored ones, are always kept
-     * @param completeOnly whether to always keep text without final punctuation, such as a command or a heading
+     * @param completeSentencesOnly whether to always keep text without final punctuation, such as a command or a heading
      */
     public RemoveRepeatSentencesMapper(
-            boolean lowercase, boolean ignoreSpecialCharacters, long minLength, boolean careful, boolean completeOnly) {
+            boolean lowercase, boolean ignoreSpecialCharacters, long minLength, boolean careful, boolean completeSentencesOnly) {
         this.lowercase = lowercase;
         this.ignoreSpecialCharacters = ignoreSpecialCharacters;
         this.minLength = minLength;
         this.careful = careful;
-        this.completeOnly = completeOnly;
+        this.completeSentencesOnly = completeSentencesOnly;
     }
 
     @Override
@@ -56,7 +56,7 @@ public final class RemoveRepeatSentencesMapper implements Mapper {
     private final class Pass implements SentenceSplitter.Sink {
         private final char[] text;
         private final char[] out;
-        private final Numbering seen;
+        private final Numbering sentenceIds;
         /** The current sentence's comparison key. */
         private char[] key;
 
@@ -66,7 +66,7 @@ public final class RemoveRepeatSentencesMapper implements Mapper {
             this.text = text;
             out = new char[text.length];
             key = new char[text.length];
-            seen = new Numbering(text.length);
+            sentenceIds = new Numbering(text.length);
         }
 
         String run(String input) {
@@ -74,9 +74,9 @@ public final class RemoveRepeatSentencesMapper implements Mapper {
             for (int i = 0; i <= text.length; i++) {
                 if (i == text.length || text[i] == '\n') {
                     if (i > start && careful) {
-                        SentenceEnds.each(text, start, i, this);
+                        SentenceEnds.forEachSentence(text, start, i, this);
                     } else if (i > start) {
-                        SentenceSplitter.each(text, start, i, this);
+                        SentenceSplitter.forEachSentence(text, start, i, this);
                     }
                     if (i < text.length) {
                         out[length++] = '\n';
@@ -104,7 +104,7 @@ public final class RemoveRepeatSentencesMapper implements Mapper {
             while (end > start && PythonCharacters.isSpace(characters[end - 1])) {
                 end--;
             }
-            if (completeOnly && !SentenceEnds.isComplete(characters, start, end)) {
+            if (completeSentencesOnly && !SentenceEnds.isComplete(characters, start, end)) {
                 return true;
             }
             char[] sentence = characters;
@@ -119,8 +119,8 @@ public final class RemoveRepeatSentencesMapper implements Mapper {
             if (Character.codePointCount(key, 0, count) < minLength) {
                 return true;
             }
-            int before = seen.size();
-            return (careful ? seen.of(sentence, start, end) : seen.of(key, 0, count)) == before;
+            int nextNewId = sentenceIds.size();
+            return (careful ? sentenceIds.intern(sentence, start, end) : sentenceIds.intern(key, 0, count)) == nextNewId;
         }
 
         /** Fills the key and returns its length. */

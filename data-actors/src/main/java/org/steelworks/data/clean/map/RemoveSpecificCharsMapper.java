@@ -12,9 +12,9 @@ public final class RemoveSpecificCharsMapper implements Mapper {
     public static final String NAME = "remove_specific_chars_mapper";
 
     /** Characters that Data-Juicer's regex would interpret as syntax. */
-    private static final String SYNTAX = "\\]^";
+    private static final String REGEX_METACHARACTERS = "\\]^";
 
-    private final CodePointSet removed;
+    private final CodePointSet charsToRemove;
 
     /**
      * @param characters strings of characters to delete, possibly none
@@ -24,13 +24,13 @@ public final class RemoveSpecificCharsMapper implements Mapper {
     public RemoveSpecificCharsMapper(List<String> characters, boolean keepPipe) {
         for (String part : characters) {
             boolean range = part.indexOf('-') >= 0 && part.codePointCount(0, part.length()) > 1;
-            if (range || part.chars().anyMatch(c -> SYNTAX.indexOf(c) >= 0)) {
+            if (range || part.chars().anyMatch(c -> REGEX_METACHARACTERS.indexOf(c) >= 0)) {
                 throw new IllegalArgumentException("chars_to_remove has \"" + part
                         + "\", which Data-Juicer does not take literally; write single characters without "
-                        + String.join(" ", SYNTAX.split("")) + " and ranges");
+                        + String.join(" ", REGEX_METACHARACTERS.split("")) + " and ranges");
             }
         }
-        removed = CodePointSet.ofCharacters(String.join(characters.size() > 1 && !keepPipe ? "|" : "", characters));
+        charsToRemove = CodePointSet.ofCharacters(String.join(characters.size() > 1 && !keepPipe ? "|" : "", characters));
     }
 
     @Override
@@ -40,6 +40,6 @@ public final class RemoveSpecificCharsMapper implements Mapper {
 
     @Override
     public String map(String text) {
-        return removed.deleteFrom(text);
+        return charsToRemove.deleteFrom(text);
     }
 }

@@ -17,20 +17,20 @@ final class Arguments {
     private final Map<String, Object> values = new HashMap<>();
 
     private final ModelFolders folders;
-    private final Consumer<Path> models;
+    private final Consumer<Path> onModelUsed;
 
     /**
      * @param folders the search path for model files
-     * @param models receives every model file that is used
+     * @param onModelUsed receives every model file that is used
      */
     Arguments(
             List<OperatorParameter> parameters,
-            Map<String, Object> given,
+            Map<String, Object> explicitValues,
             ModelFolders folders,
-            Consumer<Path> models) {
+            Consumer<Path> onModelUsed) {
         this.folders = folders;
-        this.models = models;
-        parameters.forEach(p -> values.put(p.name(), given.getOrDefault(p.name(), p.defaultValue())));
+        this.onModelUsed = onModelUsed;
+        parameters.forEach(p -> values.put(p.name(), explicitValues.getOrDefault(p.name(), p.defaultValue())));
     }
 
     long getLong(String name) {
@@ -46,17 +46,17 @@ final class Arguments {
      *
      * @param description describes the file in error messages
      */
-    Path model(String description, String parameter, String... names) {
+    Path findModelFile(String description, String parameter, String... names) {
         if (!parameter.endsWith(MODEL_SUFFIX)) {
             throw new IllegalStateException(
                     "the parameter " + parameter + " names a file and must end in " + MODEL_SUFFIX);
         }
         Path file = folders.find(description, parameter, getStringOrEmpty(parameter), names);
-        models.accept(file);
+        onModelUsed.accept(file);
         return file;
     }
 
-    String text(String name) {
+    String getString(String name) {
         return (String) values.get(name);
     }
 
@@ -70,7 +70,7 @@ final class Arguments {
         return value == null ? "" : (String) value;
     }
 
-    List<String> texts(String name) {
+    List<String> getListOrCharacters(String name) {
         Object value = values.get(name);
         return value instanceof List<?> list
                 ? list.stream().map(String.class::cast).toList()

@@ -25,32 +25,32 @@ final class LanguageIdModels {
                                 "",
                                 "fastText model, .bin or .ftz, relative to the recipe's folder; else lid.176.bin or "
                                         + "lid.176.ftz in models beside the recipe or in Data-Juicer's cache.")),
-                LanguageIdModels::filter);
+                LanguageIdModels::createFilter);
     }
 
-    private static LanguageIdScoreFilter filter(Arguments arguments) {
-        Path file = arguments.model(
+    private static LanguageIdScoreFilter createFilter(Arguments arguments) {
+        Path file = arguments.findModelFile(
                 "a fastText language identification model", "fasttext_model", "lid.176.bin", "lid.176.ftz");
-        LabelModel model = ModelFiles.labels(file);
-        List<String> wanted = arguments.names("lang");
-        for (String language : wanted) {
+        LabelModel model = ModelFiles.loadFastText(file);
+        List<String> languagesToKeep = arguments.names("lang");
+        for (String language : languagesToKeep) {
             checkKnown(language, model.labels(), file);
         }
         return new LanguageIdScoreFilter(
                 line -> model.predict(line)
-                        .map(found -> new Language(found.label(), found.probability()))
+                        .map(prediction -> new Language(prediction.label(), prediction.probability()))
                         .orElse(new Language("", 0)),
-                wanted,
+                languagesToKeep,
                 arguments.getDouble("min_score"));
     }
 
-    private static void checkKnown(String language, List<String> known, Path file) {
-        if (!known.contains(language)) {
+    private static void checkKnown(String language, List<String> labels, Path file) {
+        if (!labels.contains(language)) {
             throw new IllegalArgumentException("lang \"" + language + "\" is not a label of " + file
-                    + ", so nothing would be kept by it; nearest is \"" + NearestName.atAnyDistance(language, known)
-                    + "\", it has " + known.size() + ": "
-                    + String.join(", ", known.subList(0, Math.min(MAX_LISTED_LABELS, known.size())))
-                    + (known.size() > MAX_LISTED_LABELS ? ", ..." : ""));
+                    + ", so nothing would be kept by it; nearest is \"" + NearestName.atAnyDistance(language, labels)
+                    + "\", it has " + labels.size() + ": "
+                    + String.join(", ", labels.subList(0, Math.min(MAX_LISTED_LABELS, labels.size())))
+                    + (labels.size() > MAX_LISTED_LABELS ? ", ..." : ""));
         }
     }
 }

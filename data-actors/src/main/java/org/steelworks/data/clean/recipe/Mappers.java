@@ -99,15 +99,15 @@ final class Mappers {
                                         "keep_pipe",
                                         false,
                                         "Whether the ASCII pipe stays, which Data-Juicer deletes along with two or more characters.")),
-                        a -> new RemoveSpecificCharsMapper(a.texts("chars_to_remove"), a.getBoolean("keep_pipe"))));
+                        a -> new RemoveSpecificCharsMapper(a.getListOrCharacters("chars_to_remove"), a.getBoolean("keep_pipe"))));
     }
 
-    private static OperatorParameter careful(String meaning) {
-        return OperatorParameter.flag(CAREFUL, false, meaning);
+    private static OperatorParameter careful(String description) {
+        return OperatorParameter.flag(CAREFUL, false, description);
     }
 
     private static Operator chineseConvert(Arguments arguments) {
-        String mode = arguments.text("mode");
+        String mode = arguments.getString("mode");
         if (!mode.equals("t2s")) {
             throw new IllegalArgumentException("mode " + mode + " is not available; write mode: t2s, the only direction"
                     + " whose dictionaries come with this program");
@@ -116,10 +116,10 @@ final class Mappers {
     }
 
     private static Operator fixUnicode(Arguments arguments) {
-        String form = arguments.text("normalization");
-        for (UnicodeRepair.Form known : UnicodeRepair.Form.values()) {
-            if (known.name().equals(form.toUpperCase(Locale.ROOT))) {
-                return new FixUnicodeMapper(known, arguments.getBoolean(CAREFUL));
+        String form = arguments.getString("normalization");
+        for (UnicodeRepair.Form candidate : UnicodeRepair.Form.values()) {
+            if (candidate.name().equals(form.toUpperCase(Locale.ROOT))) {
+                return new FixUnicodeMapper(candidate, arguments.getBoolean(CAREFUL));
             }
         }
         throw new IllegalArgumentException(
@@ -127,7 +127,7 @@ final class Mappers {
     }
 
     private static String replacement(Arguments arguments) {
-        String replacement = arguments.text("repl");
+        String replacement = arguments.getString("repl");
         if (replacement.indexOf('\\') >= 0) {
             throw new IllegalArgumentException("repl \"" + replacement
                     + "\" has a backslash, which Data-Juicer takes for a group reference and this program does not"

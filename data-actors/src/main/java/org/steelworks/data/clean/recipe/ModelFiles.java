@@ -21,7 +21,7 @@ final class ModelFiles {
 
     /** Returns the {@code lang} parameter, after checking that it is safe to use in a file name. */
     static String language(Arguments arguments) {
-        String lang = arguments.text("lang");
+        String lang = arguments.getString("lang");
         if (!LANGUAGE.matcher(lang).matches()) {
             throw new IllegalArgumentException(
                     "lang \"" + lang + "\" is not a language code; write one such as zh or en");
@@ -29,7 +29,7 @@ final class ModelFiles {
         return lang;
     }
 
-    static SentencePieces pieces(Path file) {
+    static SentencePieces loadSentencePiece(Path file) {
         try {
             // The file is read into memory. Published models are about a megabyte.
             if (Files.size(file) > MAX_SENTENCEPIECE_BYTES) {
@@ -44,7 +44,7 @@ final class ModelFiles {
         }
     }
 
-    static LanguageModel ngrams(Path file) {
+    static LanguageModel loadKenLm(Path file) {
         try {
             return LanguageModel.open(file, modelMemoryBudget());
         } catch (IOException e) {
@@ -52,7 +52,7 @@ final class ModelFiles {
         }
     }
 
-    static LabelModel labels(Path file) {
+    static LabelModel loadFastText(Path file) {
         try {
             return LabelModel.open(file, modelMemoryBudget());
         } catch (IOException e) {

@@ -39,9 +39,9 @@ public final class OperatorEntry {
      * tables.
      */
     OperatorEntry withProseOnly() {
-        List<OperatorParameter> more = new ArrayList<>(parameters);
-        more.add(OperatorParameter.flag(PROSE_ONLY, false, "Whether code, formulas and tables are left out."));
-        return new OperatorEntry(name, more, arguments -> {
+        List<OperatorParameter> extendedParameters = new ArrayList<>(parameters);
+        extendedParameters.add(OperatorParameter.flag(PROSE_ONLY, false, "Whether code, formulas and tables are left out."));
+        return new OperatorEntry(name, extendedParameters, arguments -> {
             Operator operator = factory.apply(arguments);
             if (!arguments.getBoolean(PROSE_ONLY)) {
                 return operator;
@@ -56,10 +56,10 @@ public final class OperatorEntry {
      * Creates the operator.
      *
      * @param folder the base for relative paths
-     * @param models receives every model file that the operator uses
+     * @param onModelUsed receives every model file that the operator uses
      * @throws IllegalArgumentException if a value is not supported
      */
-    Operator create(Map<String, Object> values, Path folder, Consumer<Path> models) {
-        return factory.apply(new Arguments(parameters, values, new ModelFolders(folder, System.getenv()), models));
+    Operator create(Map<String, Object> values, Path folder, Consumer<Path> onModelUsed) {
+        return factory.apply(new Arguments(parameters, values, new ModelFolders(folder, System.getenv()), onModelUsed));
     }
 }

@@ -95,11 +95,11 @@ public final class OperatorRecipeReader {
                                     + String.join(", ", names));
                 }
             }
-            List<Operator> rest = recipe.operators().stream()
+            List<Operator> remaining = recipe.operators().stream()
                     .filter(operator -> !skipped.contains(operator.name()))
                     .toList();
             return new RecipeFile(
-                    new OperatorRecipe(recipe.name(), rest, recipe.models()),
+                    new OperatorRecipe(recipe.name(), remaining, recipe.models()),
                     unusedKeys,
                     RecipeDigest.of(digest + new TreeSet<>(skipped), List.of()));
         }
@@ -122,7 +122,7 @@ public final class OperatorRecipeReader {
                     + NearestName.atAnyDistance(name, BUNDLED) + ", all are " + String.join(", ", BUNDLED));
         }
         String file = name + ".yaml";
-        return read(file, TextTables.text("/recipes/" + file));
+        return read(file, TextTables.readResource("/recipes/" + file));
     }
 
     /**
@@ -232,7 +232,7 @@ public final class OperatorRecipeReader {
         if (kind == null) {
             TreeSet<String> known = new TreeSet<>(SETTINGS.keySet());
             known.add(PROCESS);
-            throw unknown(file, entry, "key", known);
+            throw unknownNameError(file, entry, "key", known);
         }
         checkKind(file, entry, kind);
         if (entry.key().equals(TEXT_KEYS) && !isTextKey(entry.value())) {
@@ -268,19 +268,19 @@ public final class OperatorRecipeReader {
 
     private Operator operator(String file, YamlValue item, ModelStamps models) {
         if (!(item instanceof YamlValue.Fields mapping) || mapping.fields().size() != 1) {
-            String found = item instanceof YamlValue.Fields several
-                    ? several.fields().size() + " keys; indent parameters deeper than the operator"
+            String found = item instanceof YamlValue.Fields fields
+                    ? fields.fields().size() + " keys; indent parameters deeper than the operator"
                     : describe(item);
             throw new OperatorRecipeException(
                     file, item.line(), "expected one operator such as \"- clean_email_mapper:\", found " + found);
         }
-        Entry named = entries(item).get(0);
-        OperatorEntry known =
-                registry.find(named.key()).orElseThrow(() -> unknown(file, named, "operator", registry.names()));
+        Entry yamlEntry = entries(item).get(0);
+        OperatorEntry definition =
+                registry.find(yamlEntry.key()).orElseThrow(() -> unknownNameError(file, yamlEntry, "operator", registry.names()));
         try {
-            return known.create(arguments(file, known, named.value()), folder(file), models::add);
+            return definition.create(arguments(file, definition, yamlEntry.value()), folder(file), models::add);
         } catch (IllegalArgumentException e) {
-            throw new OperatorRecipeException(file, named.line(), named.key() + ": " + e.getMessage());
+            throw new OperatorRecipeException(file, yamlEntry.line(), yamlEntry.key() + ": " + e.getMessage());
         }
     }
 
@@ -290,9 +290,9 @@ public final class OperatorRecipeReader {
     }
 
     private static Map<String, Object> arguments(String file, OperatorEntry operator, YamlValue node) {
-        Map<String, Object> given = new HashMap<>();
+        Map<String, Object> explicitValues = new HashMap<>();
         if (node instanceof YamlValue.Scalar scalar && scalar.value() == null) {
-            return given;
+            return explicitValues;
         }
         if (!(node instanceof YamlValue.Fields)) {
             throw new OperatorRecipeException(
@@ -304,9 +304,9 @@ public final class OperatorRecipeReader {
                     .findFirst()
                     .orElseThrow(() -> unknownParameter(file, operator, entry));
             checkKind(file, entry, parameter.kind());
-            given.put(entry.key(), value(entry.value()));
+            explicitValues.put(entry.key(), value(entry.value()));
         }
-        return given;
+        return explicitValues;
     }
 
     private static Object value(YamlValue node) {
@@ -339,10 +339,10 @@ public final class OperatorRecipeReader {
             return new OperatorRecipeException(
                     file, entry.line(), operator.name() + " has no parameters; remove \"" + entry.key() + "\"");
         }
-        return unknown(file, entry, "parameter of " + operator.name(), names);
+        return unknownNameError(file, entry, "parameter of " + operator.name(), names);
     }
 
-    private static OperatorRecipeException unknown(String file, Entry entry, String what, Collection<String> known) {
+    private static OperatorRecipeException unknownNameError(String file, Entry entry, String what, Collection<String> known) {
         return new OperatorRecipeException(
                 file,
                 entry.line(),

@@ -39,7 +39,7 @@ public final class OperatorRegistry {
      * The operators that accept {@code prose_only}, because they would otherwise damage or drop code, formulas and
      * tables.
      */
-    private static final Set<String> FOR_PROSE = Set.of(
+    private static final Set<String> SUPPORTS_PROSE_ONLY = Set.of(
             CleanEmailMapper.NAME,
             CleanHtmlMapper.NAME,
             CleanIpMapper.NAME,
@@ -62,7 +62,7 @@ public final class OperatorRegistry {
     public static OperatorRegistry standard() {
         return new OperatorRegistry(Stream.of(Mappers.entries(), filters(), WordModels.entries(), deduplicators())
                 .flatMap(List::stream)
-                .map(entry -> FOR_PROSE.contains(entry.name()) ? entry.withProseOnly() : entry)
+                .map(entry -> SUPPORTS_PROSE_ONLY.contains(entry.name()) ? entry.withProseOnly() : entry)
                 .toList());
     }
 
@@ -99,11 +99,11 @@ public final class OperatorRegistry {
                         OperatorRegistry::alphanumeric),
                 new OperatorEntry(
                         AverageLineLengthFilter.NAME,
-                        lengths(),
+                        lengthParameters(),
                         a -> new AverageLineLengthFilter(a.getLong("min_len"), a.getLong("max_len"))),
                 new OperatorEntry(
                         MaximumLineLengthFilter.NAME,
-                        lengths(),
+                        lengthParameters(),
                         a -> new MaximumLineLengthFilter(a.getLong("min_len"), a.getLong("max_len"))),
                 new OperatorEntry(
                         SpecialCharactersFilter.NAME,
@@ -114,10 +114,10 @@ public final class OperatorRegistry {
     }
 
     private static List<OperatorEntry> deduplicators() {
-        OperatorParameter tokens = OperatorParameter.text(
+        OperatorParameter tokenization = OperatorParameter.text(
                 "tokenization", "space", "Tokenization: space, punctuation (between marks) or character.");
         OperatorParameter lowercase = OperatorParameter.flag("lowercase", true, "Whether case is ignored.");
-        OperatorParameter ignored = OperatorParameter.nullableText(
+        OperatorParameter ignorePattern = OperatorParameter.nullableText(
                 "ignore_pattern", "Regular expression for text to ignore; null for none.");
         return List.of(
                 new OperatorEntry(
@@ -132,10 +132,10 @@ public final class OperatorRegistry {
                 new OperatorEntry(
                         SimHashDeduplicator.NAME,
                         List.of(
-                                tokens,
+                                tokenization,
                                 OperatorParameter.integer("window_size", 6, "Tokens per shingle, at least 1."),
                                 lowercase,
-                                ignored,
+                                ignorePattern,
                                 OperatorParameter.integer(
                                         "num_blocks", 6, "Blocks of the hash in the search, above hamming_distance."),
                                 OperatorParameter.integer(
@@ -145,7 +145,7 @@ public final class OperatorRegistry {
                                         false,
                                         "Whether the last shingle counts, as in Data-Juicer since April 2025.")),
                         a -> new SimHashDeduplicator(
-                                a.text("tokenization"),
+                                a.getString("tokenization"),
                                 a.getInt("window_size"),
                                 a.getBoolean("last_shingle"),
                                 new TextNormalizer(a.getBoolean("lowercase"), a.getStringOrEmpty("ignore_pattern")),
@@ -160,7 +160,7 @@ public final class OperatorRegistry {
                                                 + "tokenizer_model."),
                                 OperatorParameter.integer("window_size", 5, "Tokens per shingle, at least 1."),
                                 lowercase,
-                                ignored,
+                                ignorePattern,
                                 OperatorParameter.integer(
                                         "num_permutations", 256, "MinHash values per document, at least 1."),
                                 OperatorParameter.number(
@@ -183,7 +183,7 @@ public final class OperatorRegistry {
                         a -> new JaccardDeduplicator(a.getDouble("jaccard_threshold"))));
     }
 
-    private static List<OperatorParameter> lengths() {
+    private static List<OperatorParameter> lengthParameters() {
         return List.of(
                 OperatorParameter.integer("min_len", 10, "Minimum number of characters."),
                 OperatorParameter.integer("max_len", Long.MAX_VALUE, "Maximum number of characters."));
@@ -200,8 +200,8 @@ public final class OperatorRegistry {
     private static Operator minHash(Arguments arguments) {
         int permutations = arguments.getInt("num_permutations");
         return new MinHashDeduplicator(
-                arguments.text("tokenization"),
-                pieces(arguments),
+                arguments.getString("tokenization"),
+                sentencePieceSplitter(arguments),
                 arguments.getInt("window_size"),
                 new TextNormalizer(arguments.getBoolean("lowercase"), arguments.getStringOrEmpty("ignore_pattern")),
                 arguments.isNull("num_bands") || arguments.isNull("num_rows_per_band")
@@ -210,16 +210,16 @@ public final class OperatorRegistry {
                                 permutations, arguments.getInt("num_bands"), arguments.getInt("num_rows_per_band")));
     }
 
-    private static WordSplitter pieces(Arguments arguments) {
-        boolean wanted = arguments.text("tokenization").equals(MinHashDeduplicator.PIECES);
-        if (wanted && arguments.getStringOrEmpty("tokenizer_model").isEmpty()) {
+    private static WordSplitter sentencePieceSplitter(Arguments arguments) {
+        boolean usesSentencePiece = arguments.getString("tokenization").equals(MinHashDeduplicator.SENTENCEPIECE);
+        if (usesSentencePiece && arguments.getStringOrEmpty("tokenizer_model").isEmpty()) {
             throw new IllegalArgumentException(
                     "tokenization sentencepiece needs a SentencePiece model; name its file with tokenizer_model "
                             + "(relative to the recipe's folder)");
         }
         return arguments.getStringOrEmpty("tokenizer_model").isEmpty()
                 ? null
-                : ModelFiles.pieces(arguments.model("a SentencePiece model", "tokenizer_model"))::each;
+                : ModelFiles.loadSentencePiece(arguments.findModelFile("a SentencePiece model", "tokenizer_model"))::forEachPiece;
     }
 
     private static Operator characterRepetition(Arguments arguments) {

@@ -17,7 +17,7 @@ final class PerplexityModels {
                         OperatorParameter.text("lang", "en", "Language, by which the model files are named."),
                         OperatorParameter.number("min_ppl", 0.0, "Minimum perplexity."),
                         OperatorParameter.number("max_ppl", 1500.0, "Maximum perplexity."),
-                        WordModels.PIECES,
+                        WordModels.SP_MODEL,
                         OperatorParameter.text(
                                 "kenlm_model",
                                 "",
@@ -26,12 +26,12 @@ final class PerplexityModels {
     }
 
     private static PerplexityFilter filter(Arguments arguments) {
-        SentencePieces pieces = WordModels.pieces(arguments);
+        SentencePieces pieces = WordModels.loadSentencePiece(arguments);
         String lang = ModelFiles.language(arguments);
         Path model =
-                arguments.model("a KenLM model of language " + lang, "kenlm_model", lang + ".arpa.bin", lang + ".arpa");
+                arguments.findModelFile("a KenLM model of language " + lang, "kenlm_model", lang + ".arpa.bin", lang + ".arpa");
         return new PerplexityFilter(
-                new TextPerplexity(pieces, ModelFiles.ngrams(model)),
+                new TextPerplexity(pieces, ModelFiles.loadKenLm(model)),
                 arguments.getDouble("min_ppl"),
                 arguments.getDouble("max_ppl"));
     }

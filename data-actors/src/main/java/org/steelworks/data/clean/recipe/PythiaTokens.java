@@ -37,14 +37,14 @@ final class PythiaTokens {
         static final Tokenizer TOKENIZER = load();
 
         private static Tokenizer load() {
-            try (InputStream packed = PythiaTokens.class.getResourceAsStream(RESOURCE)) {
-                if (packed == null) {
+            try (InputStream gzipped = PythiaTokens.class.getResourceAsStream(RESOURCE)) {
+                if (gzipped == null) {
                     throw new IllegalStateException("resource " + RESOURCE + " is not on the class path: build again");
                 }
                 Path folder = Files.createTempDirectory("pythia-tokenizer-");
                 Path file = folder.resolve("tokenizer.json");
                 try {
-                    Files.copy(new GZIPInputStream(packed), file);
+                    Files.copy(new GZIPInputStream(gzipped), file);
                     return Tokenizer.open(folder);
                 } finally {
                     Files.deleteIfExists(file);

@@ -20,16 +20,16 @@ public final class TextTables {
 
     /** OpenCC's traditional to simplified conversion. */
     public static ChineseConversion traditionalToSimplified() {
-        return new ChineseConversion(firstValues(PHRASES), firstValues(CHARACTERS));
+        return new ChineseConversion(readDictionary(PHRASES), readDictionary(CHARACTERS));
     }
 
     /**
      * Parses an OpenCC dictionary. Each line holds a key, a tab and space-separated values. Like OpenCC, this uses only
      * the first value.
      */
-    private static Map<String, String> firstValues(String resource) {
+    private static Map<String, String> readDictionary(String resource) {
         Map<String, String> table = new HashMap<>();
-        String[] lines = text(resource).split("\n");
+        String[] lines = readResource(resource).split("\n");
         for (int i = 0; i < lines.length; i++) {
             int tab = lines[i].indexOf('\t');
             if (tab < 1 || tab + 1 == lines[i].length()) {
@@ -44,7 +44,7 @@ public final class TextTables {
     }
 
     /** The whole resource as UTF-8 text. */
-    static String text(String resource) {
+    static String readResource(String resource) {
         try (InputStream in = TextTables.class.getResourceAsStream(resource)) {
             if (in == null) {
                 throw new IllegalStateException("resource " + resource + " is not on the class path: build again");

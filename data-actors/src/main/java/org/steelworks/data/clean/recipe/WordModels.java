@@ -7,7 +7,7 @@ import org.steelworks.text.piece.SentencePieces;
 
 /** Creates the word-based filters, which can optionally split words with a SentencePiece model. */
 final class WordModels {
-    static final OperatorParameter PIECES = OperatorParameter.text(
+    static final OperatorParameter SP_MODEL = OperatorParameter.text(
             "sp_model",
             "",
             "SentencePiece model, relative to the recipe's folder; else <lang>.sp.model in models beside "
@@ -29,7 +29,7 @@ final class WordModels {
                         List.of(
                                 LANGUAGE,
                                 TOKENIZATION,
-                                PIECES,
+                                SP_MODEL,
                                 OperatorParameter.integer("min_num", 10, "Minimum number of words."),
                                 OperatorParameter.integer("max_num", Long.MAX_VALUE, "Maximum number of words.")),
                         WordModels::wordsNum),
@@ -38,7 +38,7 @@ final class WordModels {
                         List.of(
                                 LANGUAGE,
                                 TOKENIZATION,
-                                PIECES,
+                                SP_MODEL,
                                 OperatorParameter.integer("rep_len", 10, "Length of an n-gram in words, from 1."),
                                 OperatorParameter.number("min_ratio", 0.0, "Minimum ratio."),
                                 OperatorParameter.number("max_ratio", 0.5, "Maximum ratio.")),
@@ -49,7 +49,7 @@ final class WordModels {
         long min = arguments.getLong("min_num");
         long max = arguments.getLong("max_num");
         return hasModel(arguments)
-                ? new WordsNumFilter(pieces(arguments)::each, min, max)
+                ? new WordsNumFilter(loadSentencePiece(arguments)::forEachPiece, min, max)
                 : new WordsNumFilter(min, max);
     }
 
@@ -58,22 +58,22 @@ final class WordModels {
         double min = arguments.getDouble("min_ratio");
         double max = arguments.getDouble("max_ratio");
         return hasModel(arguments)
-                ? new WordRepetitionFilter(pieces(arguments)::each, length, min, max)
+                ? new WordRepetitionFilter(loadSentencePiece(arguments)::forEachPiece, length, min, max)
                 : new WordRepetitionFilter(length, min, max);
     }
 
     private static boolean hasModel(Arguments arguments) {
-        if (!arguments.getBoolean("tokenization") && !arguments.text("sp_model").isEmpty()) {
-            throw new IllegalArgumentException("sp_model \"" + arguments.text("sp_model")
+        if (!arguments.getBoolean("tokenization") && !arguments.getString("sp_model").isEmpty()) {
+            throw new IllegalArgumentException("sp_model \"" + arguments.getString("sp_model")
                     + "\" has no effect on whitespace-separated words; write tokenization: true, or leave it out");
         }
         return arguments.getBoolean("tokenization");
     }
 
     /** The SentencePiece model of the operator's language. */
-    static SentencePieces pieces(Arguments arguments) {
+    static SentencePieces loadSentencePiece(Arguments arguments) {
         String lang = ModelFiles.language(arguments);
-        return ModelFiles.pieces(
-                arguments.model("a SentencePiece model of language " + lang, "sp_model", lang + ".sp.model"));
+        return ModelFiles.loadSentencePiece(
+                arguments.findModelFile("a SentencePiece model of language " + lang, "sp_model", lang + ".sp.model"));
     }
 }

@@ -9,12 +9,12 @@ import org.steelworks.data.read.record.RawRecord;
  * Copies question-answer pairs unchanged, for Ruozhiba and WebInstruct.
  *
  * @param question the key of the question
- * @param answer the key of the answer
+ * @param answerKey the key of the answer
  */
-record AnswerReader(String question, String answer) implements RawReader {
+record AnswerReader(String question, String answerKey) implements RawReader {
     @Override
     public RawRecord read(JsonNode record) throws MalformedRecord {
         return ExampleLine.instruction(
-                Conversation.requiredText(record, question), Conversation.requiredText(record, answer));
+                Conversation.requiredText(record, question), Conversation.requiredText(record, answerKey));
     }
 }

@@ -13,13 +13,13 @@ final class BookPromptReader implements RawReader {
 
     @Override
     public RawRecord read(JsonNode record) throws MalformedRecord {
-        ChoiceQuestion question = ChoiceQuestion.labelled(record);
+        ChoiceQuestion question = ChoiceQuestion.parseLabelled(record);
         if (question.options().size() != ChoiceQuestion.OPTION_COUNT) {
             return new RawRecord.Skipped("not four options");
         }
         return ExampleLine.prompt(
                 "openbookqa",
-                INSTRUCTION + question.question() + "\n" + question.lines(),
+                INSTRUCTION + question.question() + "\n" + question.formattedOptions(),
                 question.letter(),
                 question.options());
     }

@@ -17,13 +17,13 @@ record ChoiceQuestion(String question, List<String> options, int answer) {
     static final int OPTION_COUNT = 4;
 
     /** Parses OpenBookQA and ARC, in their table or upstream JSON layout. The answer is given by its label. */
-    static ChoiceQuestion labelled(JsonNode record) throws MalformedRecord {
-        String stem = record.has("question_stem") ? "question_stem" : "question";
-        JsonNode questionNode = Fields.required(record, stem);
+    static ChoiceQuestion parseLabelled(JsonNode record) throws MalformedRecord {
+        String stemKey = record.has("question_stem") ? "question_stem" : "question";
+        JsonNode questionNode = Fields.required(record, stemKey);
         JsonNode choices = Fields.required(questionNode.isObject() ? questionNode : record, "choices");
         String question = questionNode.isObject()
                 ? Conversation.requiredText(questionNode, "stem")
-                : Conversation.requiredText(record, stem);
+                : Conversation.requiredText(record, stemKey);
         List<String> labels = new ArrayList<>();
         List<String> options = new ArrayList<>();
         if (choices.isArray()) {
@@ -44,11 +44,11 @@ record ChoiceQuestion(String question, List<String> options, int answer) {
     }
 
     /** Parses LogiQA, in its tabular layout or that of LogiQA 2.0. The answer is a 0-based index. */
-    static ChoiceQuestion numbered(JsonNode record) throws MalformedRecord {
-        boolean secondEdition = record.has("text");
-        String context = Conversation.requiredText(record, secondEdition ? "text" : "context");
-        String query = Conversation.requiredText(record, secondEdition ? "question" : "query");
-        String key = secondEdition ? "answer" : "correct_option";
+    static ChoiceQuestion parseLogiQa(JsonNode record) throws MalformedRecord {
+        boolean isVersion2 = record.has("text");
+        String context = Conversation.requiredText(record, isVersion2 ? "text" : "context");
+        String query = Conversation.requiredText(record, isVersion2 ? "question" : "query");
+        String key = isVersion2 ? "answer" : "correct_option";
         List<String> options = texts(record, "options");
         JsonNode answer = Fields.required(record, key);
         if (!answer.isIntegralNumber() || answer.asInt(-1) < 0 || answer.asInt() >= options.size()) {
@@ -69,12 +69,12 @@ record ChoiceQuestion(String question, List<String> options, int answer) {
     }
 
     /** Formats options A to D, one per line. */
-    String lines() {
-        StringBuilder lines = new StringBuilder();
+    String formattedOptions() {
+        StringBuilder formattedOptions = new StringBuilder();
         for (int i = 0; i < Math.min(OPTION_COUNT, options.size()); i++) {
-            lines.append(letter(i)).append(". ").append(options.get(i)).append('\n');
+            formattedOptions.append(letter(i)).append(". ").append(options.get(i)).append('\n');
         }
-        return lines.toString();
+        return formattedOptions.toString();
     }
 
     private static String letter(int index) {

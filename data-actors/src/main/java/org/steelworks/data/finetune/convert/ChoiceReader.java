@@ -18,12 +18,12 @@ record ChoiceReader(Source question, ReadingRules rules) implements RawReader {
 
     /** Parses a question in one dataset's layout. */
     interface Source {
-        ChoiceQuestion of(JsonNode record) throws MalformedRecord;
+        ChoiceQuestion parse(JsonNode record) throws MalformedRecord;
     }
 
     @Override
     public RawRecord read(JsonNode record) throws MalformedRecord {
-        ChoiceQuestion parsed = question.of(record);
+        ChoiceQuestion parsed = question.parse(record);
         if (rules == ReadingRules.COMPAT && failsInSteelLlm(record, parsed)) {
             return new RawRecord.NoText();
         }
@@ -31,7 +31,7 @@ record ChoiceReader(Source question, ReadingRules rules) implements RawReader {
             return new RawRecord.Skipped("the answer is behind option D");
         }
         return ExampleLine.instruction(
-                INSTRUCTION + parsed.question() + "\n" + parsed.lines(),
+                INSTRUCTION + parsed.question() + "\n" + parsed.formattedOptions(),
                 parsed.letter() + ". " + parsed.options().get(parsed.answer()));
     }
 

@@ -12,7 +12,7 @@ final class CodeFeedbackReader implements RawReader {
     @Override
     public RawRecord read(JsonNode record) throws MalformedRecord {
         ArrayNode turns = JsonNodeFactory.instance.arrayNode();
-        for (JsonNode message : Conversation.of(record, "messages", "role", "content")) {
+        for (JsonNode message : Conversation.requiredTurns(record, "messages", "role", "content")) {
             String role = message.path("role").textValue();
             turns.addObject()
                     .put("from", speaker(role))

@@ -11,18 +11,18 @@ final class Conversation {
     /**
      * Returns the list of turns under a key.
      *
-     * @param speaker the key of a turn's role
-     * @param text the key of a turn's content
+     * @param roleKey the key of a turn's role
+     * @param contentKey the key of a turn's content
      * @throws MalformedRecord if the list is empty or a turn lacks either key
      */
-    static JsonNode of(JsonNode record, String key, String speaker, String text) throws MalformedRecord {
+    static JsonNode requiredTurns(JsonNode record, String key, String roleKey, String contentKey) throws MalformedRecord {
         JsonNode turns = Fields.list(record, key);
         if (turns.isEmpty()) {
             throw new MalformedRecord("key \"" + key + "\" is empty, expected turns");
         }
         for (JsonNode turn : turns) {
-            requiredText(turn, speaker);
-            requiredText(turn, text);
+            requiredText(turn, roleKey);
+            requiredText(turn, contentKey);
         }
         return turns;
     }

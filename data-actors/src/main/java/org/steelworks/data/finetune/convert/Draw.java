@@ -20,13 +20,13 @@ enum Draw {
     OWN_SPLITS;
 
     private static final int SAMPLE_SEED = 666;
-    private static final double SHARE = 70 / 340.0;
-    private static final int PAIRS = 13_600;
+    private static final double ENGLISH_FRACTION = 70 / 340.0;
+    private static final int ENGLISH_PAIR_COUNT = 13_600;
 
     private static final int SHUFFLE_SEED = 42;
-    private static final int TRAIN = 8_000;
-    private static final int TEST = 1_000;
-    private static final int INSPECTION = 50;
+    private static final int TRAIN_SIZE = 8_000;
+    private static final int TEST_SIZE = 1_000;
+    private static final int INSPECTION_SIZE = 50;
 
     /**
      * A range of consecutive examples from one split.
@@ -48,12 +48,12 @@ enum Draw {
     record Part(String ending, String split, int first, int[] examples) {}
 
     /** Distributes the examples over the output files. */
-    List<Part> parts(List<SplitRange> ranges) {
+    List<Part> outputFiles(List<SplitRange> ranges) {
         int total = ranges.isEmpty() ? 0 : ranges.get(ranges.size() - 1).to();
         return switch (this) {
             case ALL -> List.of(new Part("", "", 0, range(0, total)));
-            case ENGLISH_SHARE -> List.of(sample(total, (int) (total * SHARE)));
-            case ENGLISH_PAIRS -> List.of(sample(total, Math.min(total, PAIRS)));
+            case ENGLISH_SHARE -> List.of(sample(total, (int) (total * ENGLISH_FRACTION)));
+            case ENGLISH_PAIRS -> List.of(sample(total, Math.min(total, ENGLISH_PAIR_COUNT)));
             case SHUFFLED_SPLITS -> shuffled(total);
             case OWN_SPLITS ->
                 ranges.stream()
@@ -73,9 +73,9 @@ enum Draw {
         new PythonRandom(SHUFFLE_SEED).shuffle(indexes);
         int[] order = indexes.stream().mapToInt(Integer::intValue).toArray();
         return List.of(
-                new Part("_train", "train", 0, slice(order, 0, TRAIN)),
-                new Part("_test", "test", 0, slice(order, TRAIN, TEST)),
-                new Part("_test_50", "", 0, slice(order, TRAIN + TEST, INSPECTION)));
+                new Part("_train", "train", 0, slice(order, 0, TRAIN_SIZE)),
+                new Part("_test", "test", 0, slice(order, TRAIN_SIZE, TEST_SIZE)),
+                new Part("_test_50", "", 0, slice(order, TRAIN_SIZE + TEST_SIZE, INSPECTION_SIZE)));
     }
 
     /** Returns up to {@code count} elements. */

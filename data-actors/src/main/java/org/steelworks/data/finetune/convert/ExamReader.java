@@ -24,22 +24,22 @@ record ExamReader(boolean reasoning) implements RawReader {
     public RawRecord read(JsonNode record) throws MalformedRecord {
         String question = ExamQuestion.of(record).text();
         String answer = Fields.text(record, "std_ans");
-        String detail = Fields.text(record, "answer_detail");
-        boolean explained =
-                reasoning && !answer.isEmpty() && detail.codePointCount(0, detail.length()) >= MIN_EXPLANATION_CHARS;
-        String output = explained ? reasons(detail) + "答案为" + answer : answer + "。" + detail;
+        String explanation = Fields.text(record, "answer_detail");
+        boolean includeExplanation =
+                reasoning && !answer.isEmpty() && explanation.codePointCount(0, explanation.length()) >= MIN_EXPLANATION_CHARS;
+        String output = includeExplanation ? stripConclusion(explanation) + "答案为" + answer : answer + "。" + explanation;
         if (output.contains(OMITTED)) {
             return new RawRecord.Skipped("the answer says " + OMITTED + ", omitted");
         }
         return ExampleLine.instruction(
-                explained
+                includeExplanation
                         ? "以下是一道" + Fields.text(record, "q_type") + ":\n" + question + "请先给出解释再给出答案。\n"
                         : "以下是一道单选题:\n" + question + "请给出答案。\n",
                 output);
     }
 
-    private static String reasons(String detail) {
-        int end = detail.indexOf(THEREFORE);
-        return end < 0 ? detail : detail.substring(0, end);
+    private static String stripConclusion(String explanation) {
+        int end = explanation.indexOf(THEREFORE);
+        return end < 0 ? explanation : explanation.substring(0, end);
     }
 }

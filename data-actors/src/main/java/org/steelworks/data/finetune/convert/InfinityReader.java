@@ -24,10 +24,10 @@ final class InfinityReader implements RawReader {
         if (!Fields.text(record, "langdetect").equals("zh-cn")) {
             return new RawRecord.Skipped("another language than zh-cn");
         }
-        JsonNode turns = Conversation.of(record, "conversations", "from", "value");
-        StringBuilder all = new StringBuilder();
-        turns.forEach(turn -> all.append(turn.path("value").textValue()));
-        return tokenCounter.applyAsInt(all.toString()) < TOKEN_LIMIT
+        JsonNode turns = Conversation.requiredTurns(record, "conversations", "from", "value");
+        StringBuilder fullText = new StringBuilder();
+        turns.forEach(turn -> fullText.append(turn.path("value").textValue()));
+        return tokenCounter.applyAsInt(fullText.toString()) < TOKEN_LIMIT
                 ? ExampleLine.conversation(turns)
                 : new RawRecord.Skipped(TOKEN_LIMIT + " tokens or more");
     }

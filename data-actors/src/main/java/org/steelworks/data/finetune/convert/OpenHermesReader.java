@@ -9,6 +9,6 @@ import org.steelworks.data.read.record.RawRecord;
 final class OpenHermesReader implements RawReader {
     @Override
     public RawRecord read(JsonNode record) throws MalformedRecord {
-        return ExampleLine.conversation(Conversation.of(record, "conversations", "from", "value"));
+        return ExampleLine.conversation(Conversation.requiredTurns(record, "conversations", "from", "value"));
     }
 }

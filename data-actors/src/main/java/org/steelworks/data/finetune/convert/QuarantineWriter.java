@@ -22,26 +22,26 @@ final class QuarantineWriter implements Closeable {
     /** Causes beyond this number are written to the file but not summarized. */
     private static final int MAX_CAUSES = 100;
 
-    private final String set;
+    private final String dataset;
     private final BufferedWriter out;
     private final Map<String, TuningReport.Cause> causes = new LinkedHashMap<>();
     private long count;
 
-    QuarantineWriter(String set, Path file) throws IOException {
-        this.set = set;
+    QuarantineWriter(String dataset, Path file) throws IOException {
+        this.dataset = dataset;
         this.out = Files.newBufferedWriter(file, StandardCharsets.UTF_8);
     }
 
     void add(Reject reject) throws IOException {
         count++;
-        out.write(Quarantine.line(set, reject));
+        out.write(Quarantine.line(dataset, reject));
         out.write('\n');
-        String kind = NUMBERS.matcher(reject.reason()).replaceAll("0");
-        if (causes.size() < MAX_CAUSES || causes.containsKey(kind)) {
+        String causeKey = NUMBERS.matcher(reject.reason()).replaceAll("0");
+        if (causes.size() < MAX_CAUSES || causes.containsKey(causeKey)) {
             causes.merge(
-                    kind,
+                    causeKey,
                     new TuningReport.Cause(reject.reason(), 1, reject.source(), reject.line()),
-                    (first, again) -> first.incremented());
+                    (first, duplicate) -> first.incremented());
         }
     }
 

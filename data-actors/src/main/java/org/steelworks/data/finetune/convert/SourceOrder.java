@@ -7,11 +7,11 @@ import java.util.regex.Pattern;
 /**
  * The order in which Steel-LLM reads a dataset's files, based on case-insensitive subset and split names.
  *
- * @param parts the subsets, as they appear in folder or file names, or empty if there are none
+ * @param subsets the subsets, as they appear in folder or file names, or empty if there are none
  * @param splits the splits to read. If empty, all files are read.
  * @param excludedFolder a folder to exclude because it holds the same rows in another form, or empty
  */
-record SourceOrder(List<String> parts, List<String> splits, String excludedFolder) {
+record SourceOrder(List<String> subsets, List<String> splits, String excludedFolder) {
     /** All files, by name. */
     static final SourceOrder BY_NAME = new SourceOrder(List.of(), List.of(), "");
 
@@ -23,18 +23,18 @@ record SourceOrder(List<String> parts, List<String> splits, String excludedFolde
 
     /** Whether a file found in a folder belongs to one of the splits to read. */
     boolean includes(Path file) {
-        return splits.isEmpty() || (!named(file).isEmpty() && !folder(file).equalsIgnoreCase(excludedFolder));
+        return splits.isEmpty() || (!detectedSplit(file).isEmpty() && !folder(file).equalsIgnoreCase(excludedFolder));
     }
 
     /** Returns a file's split, which defaults to the first. Empty if the dataset has no splits. */
     String split(Path file) {
-        String named = named(file);
-        return named.isEmpty() && !splits.isEmpty() ? splits.get(0) : named;
+        String detectedSplit = detectedSplit(file);
+        return detectedSplit.isEmpty() && !splits.isEmpty() ? splits.get(0) : detectedSplit;
     }
 
     /** Returns the sort key. Files of equal rank keep their order. */
     int rank(Path file) {
-        return part(file) * (splits.size() + 1) + Math.max(0, splits.indexOf(split(file)));
+        return subsetIndex(file) * (splits.size() + 1) + Math.max(0, splits.indexOf(split(file)));
     }
 
     private static String folder(Path file) {
@@ -42,13 +42,13 @@ record SourceOrder(List<String> parts, List<String> splits, String excludedFolde
         return folder == null ? "" : folder.toString();
     }
 
-    private String named(Path file) {
+    private String detectedSplit(Path file) {
         for (String split : splits) {
             String name = split.equals(VALIDATION) ? "(validation|dev)" : split;
-            boolean named = Pattern.compile("(?i)(\\A|-)" + name + "(-\\d+-of-\\d+)?(_complete)?\\.")
+            boolean matchesFileName = Pattern.compile("(?i)(\\A|-)" + name + "(-\\d+-of-\\d+)?(_complete)?\\.")
                     .matcher(file.getFileName().toString())
                     .find();
-            if (named || folder(file).equalsIgnoreCase(split)) {
+            if (matchesFileName || folder(file).equalsIgnoreCase(split)) {
                 return split;
             }
         }
@@ -56,19 +56,19 @@ record SourceOrder(List<String> parts, List<String> splits, String excludedFolde
     }
 
     /** Returns the index of the subset named by the innermost matching path component. */
-    private int part(Path file) {
+    private int subsetIndex(Path file) {
         Path path = file.toAbsolutePath();
         for (int i = 0; i < MAX_DEPTH && path != null && path.getFileName() != null; i++) {
             String name = path.getFileName().toString();
-            for (int part = 0; part < parts.size(); part++) {
-                if (Pattern.compile("(?i)(\\A|-)" + parts.get(part) + "(\\z|-)")
+            for (int subsetIndex = 0; subsetIndex < subsets.size(); subsetIndex++) {
+                if (Pattern.compile("(?i)(\\A|-)" + subsets.get(subsetIndex) + "(\\z|-)")
                         .matcher(name)
                         .find()) {
-                    return part;
+                    return subsetIndex;
                 }
             }
             path = path.getParent();
         }
-        return parts.size();
+        return subsets.size();
     }
 }

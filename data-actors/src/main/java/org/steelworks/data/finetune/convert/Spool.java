@@ -20,7 +20,7 @@ import java.util.Arrays;
 final class Spool implements Closeable {
     private final FileChannel file;
     private final OutputStream out;
-    private long[] ends = new long[1 << 10];
+    private long[] endOffsets = new long[1 << 10];
     private int size;
 
     Spool(Path path) throws IOException {
@@ -37,10 +37,10 @@ final class Spool implements Closeable {
     void add(String line) throws IOException {
         byte[] bytes = line.getBytes(StandardCharsets.UTF_8);
         out.write(bytes);
-        if (size == ends.length) {
-            ends = Arrays.copyOf(ends, Math.multiplyExact(size, 2));
+        if (size == endOffsets.length) {
+            endOffsets = Arrays.copyOf(endOffsets, Math.multiplyExact(size, 2));
         }
-        ends[size] = start(size) + bytes.length;
+        endOffsets[size] = startOffset(size) + bytes.length;
         size++;
     }
 
@@ -54,17 +54,17 @@ final class Spool implements Closeable {
     }
 
     String line(int index) throws IOException {
-        ByteBuffer bytes = ByteBuffer.allocate((int) (ends[index] - start(index)));
+        ByteBuffer bytes = ByteBuffer.allocate((int) (endOffsets[index] - startOffset(index)));
         while (bytes.hasRemaining()) {
-            if (file.read(bytes, start(index) + bytes.position()) < 0) {
+            if (file.read(bytes, startOffset(index) + bytes.position()) < 0) {
                 throw new EOFException("the file of collected examples ends before example " + index);
             }
         }
         return new String(bytes.array(), StandardCharsets.UTF_8);
     }
 
-    private long start(int index) {
-        return index == 0 ? 0 : ends[index - 1];
+    private long startOffset(int index) {
+        return index == 0 ? 0 : endOffsets[index - 1];
     }
 
     @Override

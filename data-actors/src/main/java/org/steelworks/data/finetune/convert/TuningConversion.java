@@ -82,54 +82,54 @@ public final class TuningConversion {
         TuningFiles files = TuningFiles.of(request.set(), request.in());
         Path out = Files.createDirectories(request.out());
         files.requireOutside(out);
-        String name = request.set().file();
+        String name = request.set().filePrefix();
         RawParser parser =
                 new RecordParser(request.set().reader(request.rules(), tokenCounter), ReadingRules.CORRECTED);
         Path quarantine = out.resolve(name + ".quarantine.jsonl");
-        Path quarantined = out.resolve(name + ".quarantine.aside");
+        Path tempQuarantineFile = out.resolve(name + ".quarantine.aside");
         try (Spool spool = new Spool(out.resolve(name + ".spool"));
-                QuarantineWriter rejects = new QuarantineWriter(name, quarantined)) {
+                QuarantineWriter rejects = new QuarantineWriter(name, tempQuarantineFile)) {
             TuningConversion conversion = new TuningConversion(request, parser, listener, spool, rejects);
             conversion.read(files);
             rejects.flush();
             if (rejects.count() > 0) {
-                new DurableStore().publish(quarantined, quarantine);
+                new DurableStore().publish(tempQuarantineFile, quarantine);
             } else {
                 Files.deleteIfExists(quarantine);
             }
             return conversion.writeOutputs(files.notes());
         } finally {
-            Files.deleteIfExists(quarantined);
+            Files.deleteIfExists(tempQuarantineFile);
         }
     }
 
     private void read(TuningFiles files) throws IOException {
-        long done = 0;
+        long bytesDone = 0;
         for (TuningFiles.Source source : files.sources()) {
             int from = spool.size();
-            read(source, done, files.bytes());
-            done += source.bytes();
-            int before = read.size() - 1;
-            if (before >= 0 && read.get(before).name().equals(source.split())) {
-                from = read.remove(before).from();
+            read(source, bytesDone, files.bytes());
+            bytesDone += source.bytes();
+            int lastIndex = read.size() - 1;
+            if (lastIndex >= 0 && read.get(lastIndex).name().equals(source.split())) {
+                from = read.remove(lastIndex).from();
             }
             read.add(new Draw.SplitRange(source.split(), from, spool.size()));
         }
         spool.flush();
     }
 
-    private void read(TuningFiles.Source source, long done, long total) throws IOException {
+    private void read(TuningFiles.Source source, long bytesDone, long bytesTotal) throws IOException {
         Container container = Container.of(
                 source.name(), source.path(), RawFormat.RECORDS, request.encoding(), ReadingRules.CORRECTED);
-        ReadOptions whole = ReadOptions.whole(PrepareSpec.DEFAULT_MAX_LINE_BYTES, ReadingRules.CORRECTED)
+        ReadOptions options = ReadOptions.whole(PrepareSpec.DEFAULT_MAX_LINE_BYTES, ReadingRules.CORRECTED)
                 .withEncoding(request.encoding());
         OpenRecords open = OpenRecords.open(
-                source.path(), source.name(), container, request.set().columns(), whole);
+                source.path(), source.name(), container, request.set().columns(), options);
         try (RecordSource lines = open.records()) {
             for (RawLine line = lines.next(); line != null; line = lines.next()) {
                 addRecord(source, line);
                 if (++records % PROGRESS_INTERVAL == 0) {
-                    listener.progress(done + open.bytesRead().getAsLong(), total, records, spool.size());
+                    listener.progress(bytesDone + open.bytesRead().getAsLong(), bytesTotal, records, spool.size());
                 }
             }
         }
@@ -142,8 +142,8 @@ public final class TuningConversion {
             spool.add(lastExample);
         } else if (record instanceof RawRecord.Skipped skippedRecord) {
             skipped.merge(skippedRecord.reason(), 1L, Long::sum);
-        } else if (record instanceof RawRecord.Malformed bad) {
-            rejects.add(new Reject(source.name(), line.number(), bad.reason(), RecordParser.excerpt(line)));
+        } else if (record instanceof RawRecord.Malformed malformed) {
+            rejects.add(new Reject(source.name(), line.number(), malformed.reason(), RecordParser.excerpt(line)));
         } else if (lastExample != null) {
             spool.add(lastExample);
         }
@@ -154,8 +154,8 @@ public final class TuningConversion {
             throw noExamplesFailure();
         }
         List<TuningReport.OutputFile> files = new ArrayList<>();
-        for (Draw.Part part : request.set().sampling(request.rules()).parts(read)) {
-            String name = request.set().file() + part.ending() + ".jsonl";
+        for (Draw.Part part : request.set().sampling(request.rules()).outputFiles(read)) {
+            String name = request.set().filePrefix() + part.ending() + ".jsonl";
             write(part, name);
             files.add(new TuningReport.OutputFile(name, part.examples().length));
         }

@@ -26,18 +26,18 @@ record TuningFiles(List<Source> sources, List<String> notes) {
     record Source(Path path, String name, long bytes, String split) {}
 
     /** @throws PrepareFailure if no file is found */
-    static TuningFiles of(TuningSet set, List<Path> in) throws IOException {
-        SourceOrder order = set.order();
+    static TuningFiles of(TuningSet dataset, List<Path> in) throws IOException {
+        SourceOrder order = dataset.order();
         SkippedFiles skipped = new SkippedFiles();
         List<Source> sources = new ArrayList<>();
         for (Path root : in) {
             boolean isFolder = Files.isDirectory(root);
-            for (Path path : FolderFiles.of(root, set.names(), skipped)) {
+            for (Path path : FolderFiles.of(root, dataset.fileNameRule(), skipped)) {
                 long bytes = Files.size(path);
                 if (bytes == 0) {
                     skipped.add(path, "it is empty");
                 } else if (isFolder && !order.includes(path)) {
-                    skipped.add(path, "it is none of the splits that " + set.key() + " is made of");
+                    skipped.add(path, "it is none of the splits that " + dataset.key() + " is made of");
                 } else {
                     Path name = isFolder ? root.relativize(path) : path.getFileName();
                     sources.add(new Source(path, name.toString().replace('\\', '/'), bytes, order.split(path)));
@@ -48,8 +48,8 @@ record TuningFiles(List<Source> sources, List<String> notes) {
         if (sources.isEmpty()) {
             throw new PrepareFailure(
                     "nothing to read in " + in + (notes.isEmpty() ? "" : " (" + String.join("; ", notes) + ")")
-                            + "; give the files of " + set.key() + ", or a folder with files that "
-                            + set.names().describe());
+                            + "; give the files of " + dataset.key() + ", or a folder with files that "
+                            + dataset.fileNameRule().describe());
         }
         sources.sort(Comparator.comparingInt(source -> order.rank(source.path())));
         return new TuningFiles(List.copyOf(sources), notes);

@@ -37,13 +37,13 @@ public enum TuningSet {
     private static final String SOCRATIC = "socratic";
 
     private final String key;
-    private final String file;
+    private final String filePrefix;
     private final Draw sampling;
     private final List<String> columns;
 
-    TuningSet(String key, String file, Draw sampling, String... columns) {
+    TuningSet(String key, String filePrefix, Draw sampling, String... columns) {
         this.key = key;
-        this.file = file;
+        this.filePrefix = filePrefix;
         this.sampling = sampling;
         this.columns = List.of(columns);
     }
@@ -77,13 +77,13 @@ public enum TuningSet {
     }
 
     /** Whether examples are filtered by token count. */
-    public boolean countsTokens() {
+    public boolean filtersByTokenCount() {
         return this == INFINITY;
     }
 
     /** The prefix of the output file names. */
-    String file() {
-        return file;
+    String filePrefix() {
+        return filePrefix;
     }
 
     /** The columns to read from a table. */
@@ -96,7 +96,7 @@ public enum TuningSet {
         return this == WEBINSTRUCT && rules == ReadingRules.COMPAT ? Draw.ALL : sampling;
     }
 
-    /** @param tokenCounter counts a text's tokens. Called only if {@link #countsTokens} is true. */
+    /** @param tokenCounter counts a text's tokens. Called only if {@link #filtersByTokenCount} is true. */
     RawReader reader(ReadingRules rules, ToIntFunction<String> tokenCounter) {
         return switch (this) {
             case INFINITY -> new InfinityReader(tokenCounter);
@@ -106,8 +106,8 @@ public enum TuningSet {
             case CODE_FEEDBACK -> new CodeFeedbackReader();
             case OPENHERMES -> new OpenHermesReader();
             case WEBINSTRUCT -> new AnswerReader("question", "answer");
-            case OPENBOOKQA, ARC -> new ChoiceReader(ChoiceQuestion::labelled, rules);
-            case LOGIQA -> new ChoiceReader(ChoiceQuestion::numbered, rules);
+            case OPENBOOKQA, ARC -> new ChoiceReader(ChoiceQuestion::parseLabelled, rules);
+            case LOGIQA -> new ChoiceReader(ChoiceQuestion::parseLogiQa, rules);
             case ULTRAFEEDBACK_ZH, ULTRAFEEDBACK_EN -> new UltraFeedbackReader();
             case GSM8K -> new GsmReader(false);
             case LIMO -> new LimoReader();
@@ -118,7 +118,7 @@ public enum TuningSet {
     }
 
     /** Selects the dataset's files in a folder. */
-    NameRule names() {
+    NameRule fileNameRule() {
         // LogiQA is published as JSON lines in .txt files.
         return NameRule.of(this == LOGIQA ? RawFormat.AUTO : RawFormat.RECORDS, ReadingRules.CORRECTED);
     }

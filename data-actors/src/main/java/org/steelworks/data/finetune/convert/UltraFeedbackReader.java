@@ -24,7 +24,7 @@ final class UltraFeedbackReader implements RawReader {
     }
 
     private static String answer(JsonNode record, String key, String prompt) throws MalformedRecord {
-        JsonNode messages = Conversation.of(record, key, "role", "content");
+        JsonNode messages = Conversation.requiredTurns(record, key, "role", "content");
         if (messages.size() < 2) {
             throw new MalformedRecord("key \"" + key + "\" has one message, expected the prompt and an answer");
         }

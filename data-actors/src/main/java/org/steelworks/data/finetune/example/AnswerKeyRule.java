@@ -15,15 +15,15 @@ public interface AnswerKeyRule {
     AnswerKeyRule NONE = row -> "";
 
     /** Explains why the reward cannot use the reference answer, or returns an empty string if it can. */
-    String problem(JsonNode row);
+    String validationError(JsonNode row);
 
     /** The paths of the fields that the reward reads. */
-    default List<String> inputs(JsonNode row) {
+    default List<String> inputFields(JsonNode row) {
         return row.properties().stream().map(Map.Entry::getKey).toList();
     }
 
     /** Converts a valid row to the form that the run stores. */
-    default ObjectNode stored(ObjectNode row) {
+    default ObjectNode toStoredForm(ObjectNode row) {
         return row;
     }
 }

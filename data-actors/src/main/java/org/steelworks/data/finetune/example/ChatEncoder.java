@@ -14,10 +14,10 @@ interface ChatEncoder {
      * An encoded conversation.
      *
      * @param samples the training samples. There is one unless the conversation had to be split
-     * @param writes tests whether a field of the conversation, given by its use and text, was rendered into a sample
+     * @param isRendered tests whether a field of the conversation, given by its use and text, was rendered into a sample
      * @param omitsText whether the template dropped some message text from all samples
      */
-    record Encoded(List<List<EncodedTurn>> samples, BiPredicate<Use, String> writes, boolean omitsText) {
+    record Encoded(List<List<EncodedTurn>> samples, BiPredicate<Use, String> isRendered, boolean omitsText) {
         /** Returns the token count of the longest sample. */
         int length() {
             return samples.stream().mapToInt(EncodedTurn::length).max().orElse(0);
@@ -27,26 +27,26 @@ interface ChatEncoder {
     /**
      * Encodes a conversation that ends with an assistant turn.
      *
-     * @param trained one flag per turn in {@link #answers}, true if that turn is included in the loss. Extra flags are
+     * @param lossFlags one flag per turn in {@link #answerIndexes}, true if that turn is included in the loss. Extra flags are
      *     ignored
      * @param singleSample whether the result must be one sample, even if the template rewrites earlier turns
-     * @param limit a token limit. Once a sample exceeds it, the remaining samples are skipped except the last
+     * @param maxTokens a token limit. Once a sample exceeds it, the remaining samples are skipped except the last
      */
-    Encoded conversation(Talk talk, List<Boolean> trained, boolean singleSample, int limit);
+    Encoded encodeConversation(Talk dialog, List<Boolean> lossFlags, boolean singleSample, int maxTokens);
 
     /** Encodes a conversation followed by the generation prompt, as one sample without a target. */
-    Encoded prompt(Talk talk);
+    Encoded encodePrompt(Talk dialog);
 
     /** Returns the indexes of the assistant messages that come after the first user turn. */
-    static List<Integer> answers(List<ChatMessage> messages) {
-        List<Integer> answers = new ArrayList<>();
+    static List<Integer> answerIndexes(List<ChatMessage> messages) {
+        List<Integer> answerIndexes = new ArrayList<>();
         boolean seenQuestion = false;
         for (int index = 0; index < messages.size(); index++) {
             seenQuestion |= ExampleReader.isQuestion(messages.get(index));
             if (seenQuestion && ExampleReader.isAnswer(messages.get(index))) {
-                answers.add(index);
+                answerIndexes.add(index);
             }
         }
-        return answers;
+        return answerIndexes;
     }
 }

@@ -30,7 +30,7 @@ final class ChatEncoders {
      * Matches the usual special-token syntax. Excludes the role headers of Zephyr and TinyLlama, which look the same
      * but are plain text.
      */
-    private static final Pattern SPECIAL = Pattern.compile("(?!<\\|(?:system|user|assistant)\\|>\n)<\\|[^|<>\\s]+\\|>");
+    private static final Pattern SPECIAL_TOKEN = Pattern.compile("(?!<\\|(?:system|user|assistant)\\|>\n)<\\|[^|<>\\s]+\\|>");
 
     private static final Talk PROBE_CONVERSATION = new Talk(
             List.of(new ChatMessage("user", "One?"), new ChatMessage("assistant", "Two.")), null, Talk.Form.ROLES);
@@ -44,33 +44,33 @@ final class ChatEncoders {
         ChatTemplateText text = request.template();
         try {
             ModelTemplate template = ModelTemplate.of(text.text(), text.tokens());
-            Optional<ChatTemplate> known =
+            Optional<ChatTemplate> chatMlTemplate =
                     name.startsWith(ExamplesSpec.QWEN) ? ChatMlRule.decide(template) : Optional.empty();
-            if (known.isEmpty()) {
-                return templateCoder(tokenizer, text, template, parseSpecialTokens, false);
+            if (chatMlTemplate.isEmpty()) {
+                return templateEncoder(tokenizer, text, template, parseSpecialTokens, false);
             }
-            ChatEncoder pieces = chatMl(tokenizer, name, known.get(), parseSpecialTokens);
+            ChatEncoder segmentEncoder = chatMlEncoder(tokenizer, name, chatMlTemplate.get(), parseSpecialTokens);
             // Check that encoding segment by segment matches encoding the full text. SentencePiece prepends a space to
             // each segment.
-            int[] whole = tokenizer.encode(known.get().render(PROBE_CONVERSATION.messages()));
-            List<EncodedTurn> turns = pieces.conversation(PROBE_CONVERSATION, List.of(true), false, Integer.MAX_VALUE)
+            int[] fullTextIds = tokenizer.encode(chatMlTemplate.get().render(PROBE_CONVERSATION.messages()));
+            List<EncodedTurn> turns = segmentEncoder.encodeConversation(PROBE_CONVERSATION, List.of(true), false, Integer.MAX_VALUE)
                     .samples()
                     .get(0);
-            return name.equals("qwen-2024") || Arrays.equals(EncodedTurn.joined(turns), whole)
-                    ? pieces
-                    : templateCoder(tokenizer, text, template, parseSpecialTokens, true);
+            return name.equals("qwen-2024") || Arrays.equals(EncodedTurn.concatenate(turns), fullTextIds)
+                    ? segmentEncoder
+                    : templateEncoder(tokenizer, text, template, parseSpecialTokens, true);
         } catch (UnknownConstruct e) {
             throw new InvalidTokenizer(text.where() + ": this chat template cannot be run, for " + e.getMessage()
                     + ", which is not known; set data.template to plain");
         }
     }
 
-    private static ChatEncoder chatMl(Tokenizer tokenizer, String name, ChatTemplate format, boolean parseSpecialTokens)
+    private static ChatEncoder chatMlEncoder(Tokenizer tokenizer, String name, ChatTemplate format, boolean parseSpecialTokens)
             throws InvalidTokenizer {
         for (String token : List.of(ChatTemplate.START, ChatTemplate.END)) {
-            require(tokenizer, token, "data.template " + name);
+            requireToken(tokenizer, token, "data.template " + name);
         }
-        Set<String> special = new HashSet<>(tokenizer.special().byText().keySet());
+        Set<String> special = new HashSet<>(tokenizer.specialTokens().byText().keySet());
         special.addAll(List.of(ChatTemplate.START, ChatTemplate.END));
         return new ChatMlEncoder(
                 tokenizer,
@@ -79,7 +79,7 @@ final class ChatEncoders {
                 !name.equals("qwen-2024"));
     }
 
-    private static ChatEncoder templateCoder(
+    private static ChatEncoder templateEncoder(
             Tokenizer tokenizer,
             ChatTemplateText text,
             ModelTemplate template,
@@ -89,10 +89,10 @@ final class ChatEncoders {
         ChatRenderer renderer = tokenizer.renderer(template);
         try {
             Matcher specialTokens =
-                    SPECIAL.matcher(template.write(PROBE_CONVERSATION.messages(), true, ModelTemplate.FIXED_DATE)
+                    SPECIAL_TOKEN.matcher(template.render(PROBE_CONVERSATION.messages(), true, ModelTemplate.FIXED_DATE)
                             .toString());
             while (specialTokens.find()) {
-                require(tokenizer, specialTokens.group(), text.where());
+                requireToken(tokenizer, specialTokens.group(), text.where());
             }
         } catch (RefusedConversation e) {
             throw new InvalidTokenizer(text.where() + ": this chat template rejects a question with its answer ("
@@ -106,7 +106,7 @@ final class ChatEncoders {
         return new TemplateEncoder(tokenizer, renderer, parseSpecialTokens, isQwen);
     }
 
-    private static void require(Tokenizer tokenizer, String token, String requiredBy) throws InvalidTokenizer {
+    private static void requireToken(Tokenizer tokenizer, String token, String requiredBy) throws InvalidTokenizer {
         if (tokenizer.encode(token).length != 1) {
             throw new InvalidTokenizer(tokenizer + " has no token " + token + ", which " + requiredBy
                     + " needs; name a tokenizer that has it with model.tokenizer, or set data.template to plain");

@@ -16,73 +16,73 @@ import org.steelworks.text.tokens.Tokenizer;
  */
 final class ChatMlEncoder implements ChatEncoder {
 
-    private final MessageText texts;
+    private final MessageText textEncoder;
     private final String system;
     private final boolean trainOnNewline;
-    private final int[] start;
-    private final int[] end;
-    private final int[] newline;
+    private final int[] startIds;
+    private final int[] endIds;
+    private final int[] newlineIds;
     private final int[] assistantHeader;
 
     /**
      * @param system the default system message, or null
      * @param trainOnNewline whether the line feed after an answer's end token is part of the target
      */
-    ChatMlEncoder(Tokenizer tokenizer, MessageText texts, String system, boolean trainOnNewline) {
-        this.texts = texts;
+    ChatMlEncoder(Tokenizer tokenizer, MessageText textEncoder, String system, boolean trainOnNewline) {
+        this.textEncoder = textEncoder;
         this.system = system;
         this.trainOnNewline = trainOnNewline;
-        this.start = tokenizer.encode(ChatTemplate.START);
-        this.end = tokenizer.encode(ChatTemplate.END);
-        this.newline = tokenizer.encode("\n");
+        this.startIds = tokenizer.encode(ChatTemplate.START);
+        this.endIds = tokenizer.encode(ChatTemplate.END);
+        this.newlineIds = tokenizer.encode("\n");
         this.assistantHeader = tokenizer.encode("assistant\n");
     }
 
     @Override
-    public Encoded conversation(Talk talk, List<Boolean> trained, boolean whole, int limit) {
+    public Encoded encodeConversation(Talk dialog, List<Boolean> lossFlags, boolean singleSample, int maxTokens) {
         List<EncodedTurn> turns = new ArrayList<>();
         TokenList source = new TokenList();
         boolean seenQuestion = false;
-        for (ChatMessage message : withSystem(talk)) {
+        for (ChatMessage message : withSystem(dialog)) {
             seenQuestion |= ExampleReader.isQuestion(message);
             if (!seenQuestion || !ExampleReader.isAnswer(message)) {
-                read(source, message);
+                appendMessage(source, message);
                 continue;
             }
-            int[] prompt = source.add(start).add(assistantHeader).drain();
-            TokenList target = source.add(texts.ids(message.text())).add(end);
+            int[] prompt = source.add(startIds).add(assistantHeader).drain();
+            TokenList target = source.add(textEncoder.encode(message.text())).add(endIds);
             if (trainOnNewline) {
-                target.add(newline);
+                target.add(newlineIds);
             }
-            turns.add(new EncodedTurn(prompt, target.drain(), trained.get(turns.size())));
+            turns.add(new EncodedTurn(prompt, target.drain(), lossFlags.get(turns.size())));
             if (!trainOnNewline) {
-                source.add(newline);
+                source.add(newlineIds);
             }
         }
-        int[] rest = source.drain();
-        if (rest.length > 0) {
-            turns.add(new EncodedTurn(rest, new int[0]));
+        int[] trailingIds = source.drain();
+        if (trailingIds.length > 0) {
+            turns.add(new EncodedTurn(trailingIds, new int[0]));
         }
-        return coded(turns);
+        return toEncoded(turns);
     }
 
-    private static Encoded coded(List<EncodedTurn> turns) {
+    private static Encoded toEncoded(List<EncodedTurn> turns) {
         return new Encoded(List.of(turns), (use, text) -> use != Use.CALL_ID && use != Use.TOOL_NAME, false);
     }
 
     @Override
-    public Encoded prompt(Talk talk) {
+    public Encoded encodePrompt(Talk dialog) {
         TokenList ids = new TokenList();
-        withSystem(talk).forEach(message -> read(ids, message));
-        return coded(List.of(new EncodedTurn(ids.add(start).add(assistantHeader).drain(), new int[0])));
+        withSystem(dialog).forEach(message -> appendMessage(ids, message));
+        return toEncoded(List.of(new EncodedTurn(ids.add(startIds).add(assistantHeader).drain(), new int[0])));
     }
 
-    private void read(TokenList ids, ChatMessage message) {
-        ids.add(start).add(texts.ids(message.role() + "\n" + message.text()));
-        ids.add(end).add(newline);
+    private void appendMessage(TokenList ids, ChatMessage message) {
+        ids.add(startIds).add(textEncoder.encode(message.role() + "\n" + message.text()));
+        ids.add(endIds).add(newlineIds);
     }
 
-    private List<ChatMessage> withSystem(Talk talk) {
-        return new ChatTemplate(system).withSystem(talk.withInlineReasoning().messages(), talk.tools());
+    private List<ChatMessage> withSystem(Talk dialog) {
+        return new ChatTemplate(system).withSystem(dialog.withInlineReasoning().messages(), dialog.tools());
     }
 }

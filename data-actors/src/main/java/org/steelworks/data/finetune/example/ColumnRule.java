@@ -17,7 +17,7 @@ final class ColumnRule {
             + "|row|split|meta|metadata|timestamp|(created|updated)(_at)?|license|序号|编号");
 
     /** Column names that are metadata in a table of documents. In other tables they may be a prompt or an answer. */
-    private static final Pattern ABOUT_DOCUMENT =
+    private static final Pattern DOCUMENT_METADATA =
             Pattern.compile("title|source|author|date|lang|language|file|filename|path|标题|来源|作者");
 
     private static final Pattern DOCUMENT = Pattern.compile("text|content|body|document|文本|正文|内容");
@@ -34,13 +34,13 @@ final class ColumnRule {
     /**
      * The minimum fraction of non-empty cells in a usable column. A sparser column would make too many rows invalid.
      */
-    private static final double MIN_FILLED = 0.95;
+    private static final double MIN_NON_EMPTY_FRACTION = 0.95;
 
     /** The first column is taken as the prompt if its mean length is at least this multiple of every other column's. */
     private static final double MIN_LENGTH_RATIO = 2;
 
-    private record Column(String name, double meanLength, long distinct, boolean nested, boolean counts) {
-        boolean is(Pattern names) {
+    private record Column(String name, double meanLength, long distinctValues, boolean nested, boolean isRowIndex) {
+        boolean nameMatches(Pattern names) {
             return names.matcher(NormalizedKeys.normalize(name)).matches();
         }
     }
@@ -58,7 +58,7 @@ final class ColumnRule {
 
     /** Whether the rows have a passage or answer options in columns of their own. */
     static boolean hasContext(List<JsonNode> rows) {
-        return columns(rows).stream().anyMatch(column -> column.is(CONTEXT));
+        return columns(rows).stream().anyMatch(column -> column.nameMatches(CONTEXT));
     }
 
     /**
@@ -67,8 +67,8 @@ final class ColumnRule {
      * @param answer the answer column specified by the user, or null
      */
     static Roles of(List<JsonNode> rows, String answer) {
-        List<Column> all = columns(rows);
-        List<Column> columns = informative(all);
+        List<Column> allColumns = columns(rows);
+        List<Column> columns = informativeColumns(allColumns);
         if (answer != null) {
             List<Column> others = columns.stream()
                     .filter(column -> !NormalizedKeys.normalize(column.name()).equals(NormalizedKeys.normalize(answer)))
@@ -76,49 +76,49 @@ final class ColumnRule {
             return new Roles(others.isEmpty() ? null : template(others), answer);
         }
         List<Column> content =
-                columns.stream().filter(column -> !column.is(ABOUT_DOCUMENT)).toList();
-        if (content.size() == 1 && content.get(0).is(DOCUMENT)) {
+                columns.stream().filter(column -> !column.nameMatches(DOCUMENT_METADATA)).toList();
+        if (content.size() == 1 && content.get(0).nameMatches(DOCUMENT)) {
             return new Roles(content.get(0).name(), null);
         }
         if (columns.size() < 2) {
             return new Roles(columns.isEmpty() ? null : columns.get(0).name(), null);
         }
-        List<Column> named =
-                columns.stream().filter(column -> column.is(ANSWER)).toList();
-        if (!named.isEmpty() && named.size() < columns.size()) {
+        List<Column> answerColumns =
+                columns.stream().filter(column -> column.nameMatches(ANSWER)).toList();
+        if (!answerColumns.isEmpty() && answerColumns.size() < columns.size()) {
             // Keep all answer-like columns out of the prompt. Otherwise label would leak label_text.
             List<Column> prompt =
-                    columns.stream().filter(column -> !named.contains(column)).toList();
-            Column longest = Collections.max(named, Comparator.comparingDouble(Column::meanLength));
+                    columns.stream().filter(column -> !answerColumns.contains(column)).toList();
+            Column longest = Collections.max(answerColumns, Comparator.comparingDouble(Column::meanLength));
             return new Roles(template(prompt), template(List.of(longest)));
         }
-        return byContent(columns, rows.size());
+        return inferFromContent(columns, rows.size());
     }
 
-    private static Roles byContent(List<Column> columns, int rows) {
+    private static Roles inferFromContent(List<Column> columns, int rows) {
         Column first = columns.get(0);
         List<Column> rest = columns.subList(1, columns.size());
         if (rest.stream().allMatch(column -> MIN_LENGTH_RATIO * column.meanLength() <= first.meanLength())) {
             return new Roles(template(List.of(first)), template(rest));
         }
         Column last = columns.get(columns.size() - 1);
-        if (columns.size() == 2 && isClass(first, rows) && !isClass(last, rows)) {
+        if (columns.size() == 2 && isCategorical(first, rows) && !isCategorical(last, rows)) {
             return new Roles(template(rest), template(List.of(first)));
         }
         return new Roles(template(columns.subList(0, columns.size() - 1)), template(List.of(last)));
     }
 
-    private static boolean isClass(Column column, int rows) {
-        return 3 * column.distinct() <= rows;
+    private static boolean isCategorical(Column column, int rows) {
+        return 3 * column.distinctValues() <= rows;
     }
 
-    private static List<Column> informative(List<Column> all) {
-        List<Column> columns = all.stream()
-                .filter(column -> !column.is(METADATA) && !column.counts())
+    private static List<Column> informativeColumns(List<Column> allColumns) {
+        List<Column> columns = allColumns.stream()
+                .filter(column -> !column.nameMatches(METADATA) && !column.isRowIndex())
                 .toList();
         // Keep a constant answer column, so that validation can report it later.
         List<Column> varying = columns.stream()
-                .filter(column -> column.distinct() > 1 || column.is(ANSWER))
+                .filter(column -> column.distinctValues() > 1 || column.nameMatches(ANSWER))
                 .toList();
         return varying.size() >= 2 ? varying : columns;
     }
@@ -147,7 +147,7 @@ final class ColumnRule {
         List<Column> columns = new ArrayList<>();
         values.forEach((name, cells) -> {
             // one empty cell does not disqualify a column of a small table
-            if (!cells.isEmpty() && cells.size() >= Math.min(rows.size() - 1, MIN_FILLED * rows.size())) {
+            if (!cells.isEmpty() && cells.size() >= Math.min(rows.size() - 1, MIN_NON_EMPTY_FRACTION * rows.size())) {
                 List<String> texts = cells.stream().map(ColumnRule::text).toList();
                 columns.add(new Column(
                         name,

@@ -11,7 +11,7 @@ import org.steelworks.text.tokens.Tokenizer;
 /** Writes conversations as training rows, either one per row or packed. */
 final class ConversationSink implements RowSink {
     private final SetDestination destination;
-    private final int length;
+    private final int rowLength;
     private final RowFolder folder;
     private final RowPacker packer;
     private long examples;
@@ -23,14 +23,14 @@ final class ConversationSink implements RowSink {
      */
     ConversationSink(SetDestination destination, int maxTokens, boolean packed) throws IOException {
         this.destination = destination;
-        this.length = length(maxTokens);
+        this.rowLength = rowLength(maxTokens);
         this.folder = new RowFolder(
-                destination.folder(), destination.tokenizer(), length, MarkedToken.padding(destination.pad()));
+                destination.folder(), destination.tokenizer(), rowLength, MarkedToken.padding(destination.padTokenId()));
         this.packer = packed ? new RowPacker(maxTokens) : null;
     }
 
     /** Returns the row length, which has one extra position because targets are shifted by one token. */
-    static int length(int maxTokens) {
+    static int rowLength(int maxTokens) {
         return maxTokens + 1;
     }
 
@@ -48,19 +48,19 @@ final class ConversationSink implements RowSink {
             write(new RowPacker.Row(tokens, List.of(source)));
             return;
         }
-        RowPacker.Row full = packer.add(tokens, source);
-        if (full != null) {
-            write(full);
+        RowPacker.Row fullRow = packer.add(tokens, source);
+        if (fullRow != null) {
+            write(fullRow);
         }
     }
 
     private void write(RowPacker.Row row) throws IOException {
-        folder.add(padded(row.tokens(), length, destination.pad()), row.sources());
+        folder.add(padded(row.tokens(), rowLength, destination.padTokenId()), row.sources());
     }
 
-    static int[] padded(int[] tokens, int length, int pad) {
-        int[] row = Arrays.copyOf(tokens, length);
-        Arrays.fill(row, tokens.length, length, MarkedToken.padding(pad));
+    static int[] padded(int[] tokens, int rowLength, int padTokenId) {
+        int[] row = Arrays.copyOf(tokens, rowLength);
+        Arrays.fill(row, tokens.length, rowLength, MarkedToken.padding(padTokenId));
         return row;
     }
 

@@ -12,50 +12,50 @@ final class CutRule {
     private CutRule() {}
 
     /** Returns a conversation's samples that fit, followed by the next one truncated. */
-    static List<List<EncodedTurn>> samples(List<List<EncodedTurn>> samples, int length, boolean lastFirst) {
-        long fitting = samples.stream()
-                .takeWhile(turns -> EncodedTurn.length(turns) <= length)
+    static List<List<EncodedTurn>> samples(List<List<EncodedTurn>> samples, int maxTokens, boolean preferLaterTurns) {
+        long fittingCount = samples.stream()
+                .takeWhile(turns -> EncodedTurn.length(turns) <= maxTokens)
                 .count();
         return samples.stream()
-                .limit(fitting + 1)
-                .map(turns -> cut(turns, length, lastFirst))
+                .limit(fittingCount + 1)
+                .map(turns -> cut(turns, maxTokens, preferLaterTurns))
                 .toList();
     }
 
     /**
      * Truncates the turns to a token budget.
      *
-     * @param length the token budget
-     * @param lastFirst whether later turns have priority over earlier ones
+     * @param maxTokens the token budget
+     * @param preferLaterTurns whether later turns have priority over earlier ones
      */
-    static List<EncodedTurn> cut(List<EncodedTurn> turns, int length, boolean lastFirst) {
+    static List<EncodedTurn> cut(List<EncodedTurn> turns, int maxTokens, boolean preferLaterTurns) {
         List<EncodedTurn> kept = new ArrayList<>();
-        int budget = length;
+        int budget = maxTokens;
         for (int i = 0; i < turns.size() && budget > 0; i++) {
-            EncodedTurn cut = cut(turns.get(lastFirst ? turns.size() - 1 - i : i), budget);
-            kept.add(lastFirst ? 0 : i, cut);
-            budget -= cut.length();
+            EncodedTurn truncated = cut(turns.get(preferLaterTurns ? turns.size() - 1 - i : i), budget);
+            kept.add(preferLaterTurns ? 0 : i, truncated);
+            budget -= truncated.length();
         }
         return kept;
     }
 
     private static EncodedTurn cut(EncodedTurn turn, int budget) {
-        int target = target(turn.source().length, turn.target().length, budget);
+        int target = target(turn.promptIds().length, turn.targetIds().length, budget);
         return new EncodedTurn(
-                prefix(turn.source(), source(turn.source().length, target, budget)),
-                prefix(turn.target(), target),
-                turn.trained());
+                prefix(turn.promptIds(), source(turn.promptIds().length, target, budget)),
+                prefix(turn.targetIds(), target),
+                turn.includedInLoss());
     }
 
     /**
      * Truncates a preference pair so that both sides keep the same prompt, whose length depends on the longer answer.
      */
-    static List<EncodedTurn> pair(EncodedTurn chosen, EncodedTurn rejected, int budget) {
-        int target = target(chosen.source().length, Math.max(chosen.target().length, rejected.target().length), budget);
-        int[] source = prefix(chosen.source(), source(chosen.source().length, target, budget));
+    static List<EncodedTurn> truncatePair(EncodedTurn chosen, EncodedTurn rejected, int budget) {
+        int target = target(chosen.promptIds().length, Math.max(chosen.targetIds().length, rejected.targetIds().length), budget);
+        int[] source = prefix(chosen.promptIds(), source(chosen.promptIds().length, target, budget));
         return List.of(
-                new EncodedTurn(source, prefix(chosen.target(), target)),
-                new EncodedTurn(source, prefix(rejected.target(), target)));
+                new EncodedTurn(source, prefix(chosen.targetIds(), target)),
+                new EncodedTurn(source, prefix(rejected.targetIds(), target)));
     }
 
     /** Returns the number of answer tokens to keep. */

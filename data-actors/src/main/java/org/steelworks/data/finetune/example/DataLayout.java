@@ -57,37 +57,37 @@ public record DataLayout(List<Path> paths, Content content, Map<FieldRole, Strin
     /**
      * Detects the layout from a sample of the files' rows.
      *
-     * @param named the columns specified by the user
-     * @param rewarded whether the rows are prompts for a reward function, which need no answer
+     * @param userColumns the columns specified by the user
+     * @param usesReward whether the rows are prompts for a reward function, which need no answer
      */
-    public static DataLayout of(List<Path> paths, Map<FieldRole, String> named, boolean rewarded) throws IOException {
-        ExamplesSpec spec = new DataLayout(paths, Content.QUESTIONS, named).spec();
+    public static DataLayout of(List<Path> paths, Map<FieldRole, String> userColumns, boolean usesReward) throws IOException {
+        ExamplesSpec spec = new DataLayout(paths, Content.QUESTIONS, userColumns).spec();
         List<RawLine> lines = sample(spec);
         List<JsonNode> rows = lines.stream()
                 .map(line -> JsonRow.of(line, ReadingRules.CORRECTED).object())
                 .filter(Objects::nonNull)
                 .toList();
-        Optional<Content> known = known(spec, lines, rewarded ? RunKind.GRPO : RunKind.SFT);
-        boolean incomplete =
-                named.isEmpty() && known.equals(Optional.of(Content.QUESTIONS)) && ColumnRule.hasContext(rows);
-        if (known.isPresent() && !incomplete) {
-            return new DataLayout(paths, known.get(), named);
+        Optional<Content> standardContent = standardContent(spec, lines, usesReward ? RunKind.GRPO : RunKind.SFT);
+        boolean omitsContextColumns =
+                userColumns.isEmpty() && standardContent.equals(Optional.of(Content.QUESTIONS)) && ColumnRule.hasContext(rows);
+        if (standardContent.isPresent() && !omitsContextColumns) {
+            return new DataLayout(paths, standardContent.get(), userColumns);
         }
-        if (named.isEmpty() && !isTables(spec)) {
+        if (userColumns.isEmpty() && !allTabular(spec)) {
             return new DataLayout(paths, Content.DOCUMENTS, Map.of());
         }
-        ColumnRule.Roles roles = ColumnRule.of(rows, named.get(FieldRole.ANSWER));
-        if (roles.prompt() == null || isFaulty(rows, roles, named)) {
+        ColumnRule.Roles roles = ColumnRule.of(rows, userColumns.get(FieldRole.ANSWER));
+        if (roles.prompt() == null || isMalformedExamples(rows, roles, userColumns)) {
             // Treat the rows as questions, so that the row reader reports the error.
-            return new DataLayout(paths, Content.QUESTIONS, named);
+            return new DataLayout(paths, Content.QUESTIONS, userColumns);
         }
         Map<FieldRole, String> fields = new EnumMap<>(FieldRole.class);
         fields.put(FieldRole.PROMPT, roles.prompt());
         if (roles.answer() != null) {
             fields.put(FieldRole.ANSWER, roles.answer());
         }
-        fields.putAll(named);
-        boolean documents = roles.answer() == null && named.isEmpty() && !rewarded;
+        fields.putAll(userColumns);
+        boolean documents = roles.answer() == null && userColumns.isEmpty() && !usesReward;
         return new DataLayout(paths, documents ? Content.DOCUMENTS : Content.QUESTIONS, fields);
     }
 
@@ -95,11 +95,11 @@ public record DataLayout(List<Path> paths, Content content, Map<FieldRole, Strin
      * Returns whether the rows are questions without answers or malformed conversations, which must not be treated as
      * documents.
      */
-    private static boolean isFaulty(List<JsonNode> rows, ColumnRule.Roles roles, Map<FieldRole, String> named) {
-        boolean isQuestionColumn = Turns.QUESTIONS.contains(NormalizedKeys.normalize(roles.prompt()));
-        return named.isEmpty()
+    private static boolean isMalformedExamples(List<JsonNode> rows, ColumnRule.Roles roles, Map<FieldRole, String> userColumns) {
+        boolean isQuestionColumn = Turns.QUESTION_FIELDS.contains(NormalizedKeys.normalize(roles.prompt()));
+        return userColumns.isEmpty()
                 && ((roles.answer() == null && isQuestionColumn)
-                        || NormalizedKeys.of(rows.get(0)).hasAny(Turns.LISTS));
+                        || NormalizedKeys.of(rows.get(0)).hasAny(Turns.MESSAGE_LIST_FIELDS));
     }
 
     /** Returns an {@link ExamplesSpec} that reads these files as training data. */
@@ -127,10 +127,10 @@ public record DataLayout(List<Path> paths, Content content, Map<FieldRole, Strin
      *
      * @return the number of rows and files that have no text
      */
-    public long forEachDocument(Consumer<String> texts) throws IOException {
+    public long forEachDocument(Consumer<String> consumer) throws IOException {
         if (fields.isEmpty()) {
             DocumentTexts documents = DocumentTexts.in(paths);
-            documents.forEach(texts, (bytes, total) -> {});
+            documents.forEach(consumer, (bytes, total) -> {});
             return documents.rejected();
         }
         AtomicLong withoutText = new AtomicLong();
@@ -144,7 +144,7 @@ public record DataLayout(List<Path> paths, Content content, Map<FieldRole, Strin
                 if (text.isBlank()) {
                     withoutText.incrementAndGet();
                 } else {
-                    texts.accept(text);
+                    consumer.accept(text);
                 }
             });
         }
@@ -152,20 +152,20 @@ public record DataLayout(List<Path> paths, Content content, Map<FieldRole, Strin
     }
 
     /** Returns the most common kind of row, or empty unless more than half of the rows are in a standard format. */
-    private static Optional<Content> known(ExamplesSpec spec, List<RawLine> lines, RunKind kind) {
+    private static Optional<Content> standardContent(ExamplesSpec spec, List<RawLine> lines, RunKind kind) {
         Map<Content, Integer> counts = new EnumMap<>(Content.class);
-        RowReader pairs = new RowReader(spec, RunKind.DPO, AnswerKeyRule.NONE);
-        RowReader others = new RowReader(spec, kind, AnswerKeyRule.NONE);
+        RowReader pairReader = new RowReader(spec, RunKind.DPO, AnswerKeyRule.NONE);
+        RowReader exampleReader = new RowReader(spec, kind, AnswerKeyRule.NONE);
         for (RawLine line : lines) {
-            ExampleSplit.example(pairs, line)
+            ExampleSplit.example(pairReader, line)
                     .filter(pair -> kind == RunKind.SFT && !spec.fields().containsKey(FieldRole.ANSWER))
-                    .or(() -> ExampleSplit.example(others, line))
+                    .or(() -> ExampleSplit.example(exampleReader, line))
                     .ifPresent(example -> counts.merge(content(example), 1, Integer::sum));
         }
         int valid = counts.values().stream().mapToInt(Integer::intValue).sum();
         return counts.entrySet().stream()
                 .max(Map.Entry.comparingByValue())
-                .filter(commonest -> 2 * valid > lines.size())
+                .filter(mostCommon -> 2 * valid > lines.size())
                 .map(Map.Entry::getKey);
     }
 
@@ -177,7 +177,7 @@ public record DataLayout(List<Path> paths, Content content, Map<FieldRole, Strin
         };
     }
 
-    private static boolean isTables(ExamplesSpec spec) throws IOException {
+    private static boolean allTabular(ExamplesSpec spec) throws IOException {
         List<Path> files = files(spec);
         return !files.isEmpty() && files.stream().allMatch(DataLayout::isTable);
     }

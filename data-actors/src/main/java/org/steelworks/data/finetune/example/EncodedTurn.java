@@ -5,18 +5,18 @@ import java.util.List;
 /**
  * One turn of a conversation as token IDs: the prompt, followed by the answer.
  *
- * @param target the answer, which may be empty
- * @param trained false if the row excludes the target from the loss
+ * @param targetIds the answer, which may be empty
+ * @param includedInLoss false if the row excludes the target from the loss
  */
-record EncodedTurn(int[] source, int[] target, boolean trained) {
-    EncodedTurn(int[] source, int[] target) {
-        this(source, target, true);
+record EncodedTurn(int[] promptIds, int[] targetIds, boolean includedInLoss) {
+    EncodedTurn(int[] promptIds, int[] targetIds) {
+        this(promptIds, targetIds, true);
     }
 
     /** Concatenates the token IDs of all turns. */
-    static int[] joined(List<EncodedTurn> turns) {
+    static int[] concatenate(List<EncodedTurn> turns) {
         TokenList ids = new TokenList();
-        turns.forEach(turn -> ids.add(turn.source()).add(turn.target()));
+        turns.forEach(turn -> ids.add(turn.promptIds()).add(turn.targetIds()));
         return ids.drain();
     }
 
@@ -29,6 +29,6 @@ record EncodedTurn(int[] source, int[] target, boolean trained) {
     }
 
     int length() {
-        return source.length + target.length;
+        return promptIds.length + targetIds.length;
     }
 }

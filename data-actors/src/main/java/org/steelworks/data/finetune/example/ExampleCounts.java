@@ -49,24 +49,24 @@ public record ExampleCounts(
     }
 
     /** The number of invalid rows. */
-    public long bad() {
+    public long invalidCount() {
         return setAside.values().stream().mapToLong(Long::longValue).sum();
     }
 
     /** The counts as lines of text. */
     public List<String> lines() {
         List<String> lines = new ArrayList<>();
-        formats.forEach((format, count) -> lines.add(InputReport.visible(format) + ": " + number(count)));
-        lines.add(number(used) + " of " + number(rows) + (rows == 1 ? " row" : " rows") + " used; tokens: median "
-                + number(lengths.median()) + ", 95 % up to " + number(lengths.most()) + ", longest "
-                + number(lengths.longest()));
-        notes.forEach((note, count) -> lines.add(number(count) + " used: " + note));
-        leftOut.forEach((cause, count) -> lines.add(number(count) + " left out: " + cause));
-        setAside.forEach((cause, count) -> lines.add(number(count) + " no examples: " + cause));
+        formats.forEach((format, count) -> lines.add(InputReport.escapeControlCharacters(format) + ": " + formatCount(count)));
+        lines.add(formatCount(used) + " of " + formatCount(rows) + (rows == 1 ? " row" : " rows") + " used; tokens: median "
+                + formatCount(lengths.median()) + ", 95 % up to " + formatCount(lengths.most()) + ", longest "
+                + formatCount(lengths.longest()));
+        notes.forEach((note, count) -> lines.add(formatCount(count) + " used: " + note));
+        leftOut.forEach((cause, count) -> lines.add(formatCount(count) + " left out: " + cause));
+        setAside.forEach((cause, count) -> lines.add(formatCount(count) + " no examples: " + cause));
         return lines;
     }
 
-    private static String number(long count) {
+    private static String formatCount(long count) {
         return String.format(Locale.ROOT, "%,d", count);
     }
 }

@@ -34,41 +34,41 @@ final class ExampleEncoder {
     /** Limits the row data passed to a reward, because all samples of a run are padded to the longest. */
     static final int MAX_ROW_BYTES = 1 << 14;
 
-    static final String UNREADABLE_KEY = "answer key that the reward cannot read";
+    static final String INVALID_REFERENCE_ANSWER = "answer key that the reward cannot read";
 
-    static final String UNLEARNABLE = "answer that cannot be derived from the chat template";
+    static final String UNSPLITTABLE_TURN = "answer that cannot be derived from the chat template";
 
     private final RowReader reader;
     private final Tokenizer tokenizer;
-    private final ChatEncoder chat;
+    private final ChatEncoder chatEncoder;
     private final AnswerKeyRule answers;
-    private final Learn learn;
+    private final Learn lossScope;
     private final int maxTokens;
-    private final TooLong tooLong;
+    private final TooLong overlengthPolicy;
     private final boolean needsAnswer;
 
     /** A valid example with its location and field usage, which every outcome includes. */
     private record Row(RawLine line, Example example, List<FieldUse> uses) {
-        Outcome leftOut(Outcome.Cause cause, int length) {
+        Outcome skipped(Outcome.Cause cause, int length) {
             return new Outcome.Skipped(line.number(), example.format(), cause, length, uses);
         }
 
         Outcome used(List<List<int[]>> samples, String fields, int length, List<Outcome.Note> notes) {
             return new Outcome.Used(
-                    line.number(), example.format(), samples, fields, question(example.talk()), length, notes, uses);
+                    line.number(), example.format(), samples, fields, questionHash(example.conversation()), length, notes, uses);
         }
     }
 
-    /** @param learn which parts of a conversation contribute to the loss */
-    ExampleEncoder(RowsRequest request, Tokenizer tokenizer, ChatEncoder chat, Learn learn) {
+    /** @param lossScope which parts of a conversation contribute to the loss */
+    ExampleEncoder(RowsRequest request, Tokenizer tokenizer, ChatEncoder chatEncoder, Learn lossScope) {
         RunKind kind = request.objective().kind();
-        this.reader = new RowReader(request.examples(), kind, request.answers());
+        this.reader = new RowReader(request.examples(), kind, request.referenceAnswerRule());
         this.tokenizer = tokenizer;
-        this.chat = chat;
-        this.answers = request.answers();
-        this.learn = learn;
+        this.chatEncoder = chatEncoder;
+        this.answers = request.referenceAnswerRule();
+        this.lossScope = lossScope;
         this.maxTokens = kind == RunKind.GRPO ? request.objective().grpo().promptTokens() : request.sequenceLength();
-        this.tooLong = request.examples().tooLong();
+        this.overlengthPolicy = request.examples().tooLong();
         this.needsAnswer =
                 kind == RunKind.GRPO && request.objective().grpo().command().isEmpty();
     }
@@ -79,7 +79,7 @@ final class ExampleEncoder {
         } catch (UnlearnableAnswer e) {
             return new Outcome.Invalid(
                     line.number(),
-                    UNLEARNABLE,
+                    UNSPLITTABLE_TURN,
                     "",
                     "the chat template does not show what the model must generate, because " + e.getMessage()
                             + "; correct the template, or set data.template to plain",
@@ -97,90 +97,90 @@ final class ExampleEncoder {
     }
 
     private Outcome outcome(RawLine line, Example example, RowValue value) {
-        Function<BiPredicate<Use, String>, Row> row = writes -> new Row(
+        Function<BiPredicate<Use, String>, Row> row = isRendered -> new Row(
                 line,
                 example,
-                value.uses((use, text) -> use == Use.LOSS ? learn != Learn.ALL : writes.test(use, text)));
+                value.uses((use, text) -> use == Use.LOSS ? lossScope != Learn.ALL : isRendered.test(use, text)));
         if (example.undesirable()) {
-            return row.apply((use, text) -> true).leftOut(Outcome.Cause.UNDESIRABLE, 0);
+            return row.apply((use, text) -> true).skipped(Outcome.Cause.UNDESIRABLE, 0);
         }
         if (example instanceof Example.Answers answered) {
-            List<Boolean> trained = answered.trained();
-            if (learn == Learn.LAST_ANSWER ? !trained.get(trained.size() - 1) : !trained.contains(true)) {
-                return row.apply((use, text) -> true).leftOut(Outcome.Cause.NOT_FLAGGED, 0);
+            List<Boolean> lossFlags = answered.lossFlags();
+            if (lossScope == Learn.LAST_ANSWER ? !lossFlags.get(lossFlags.size() - 1) : !lossFlags.contains(true)) {
+                return row.apply((use, text) -> true).skipped(Outcome.Cause.NOT_FLAGGED, 0);
             }
-            Encoded coded = encode(answered.talk(), trained);
-            return conversation(row.apply(coded.writes()), answered, coded);
+            Encoded encoded = encode(answered.conversation(), lossFlags);
+            return conversationOutcome(row.apply(encoded.isRendered()), answered, encoded);
         }
         if (example instanceof Example.Pair pair) {
-            Encoded chosen = lastAnswer(with(pair.talk(), pair.chosen()));
-            Encoded rejected = lastAnswer(with(pair.talk(), pair.rejected()));
-            BiPredicate<Use, String> writes = (use, text) -> use == Use.CALL_ID
-                    ? chosen.writes().or(rejected.writes()).test(use, text)
-                    : chosen.writes().and(rejected.writes()).test(use, text);
-            return pair(row.apply(writes), pair, List.of(side(chosen), side(rejected)));
+            Encoded chosen = encodeWithLossOnLastAnswer(withAnswer(pair.conversation(), pair.chosen()));
+            Encoded rejected = encodeWithLossOnLastAnswer(withAnswer(pair.conversation(), pair.rejected()));
+            BiPredicate<Use, String> isRendered = (use, text) -> use == Use.CALL_ID
+                    ? chosen.isRendered().or(rejected.isRendered()).test(use, text)
+                    : chosen.isRendered().and(rejected.isRendered()).test(use, text);
+            return pair(row.apply(isRendered), pair, List.of(toSingleTurn(chosen), toSingleTurn(rejected)));
         }
-        Encoded coded = chat.prompt(example.talk());
+        Encoded encoded = chatEncoder.encodePrompt(example.conversation());
         return prompt(
-                row.apply(coded.writes()),
+                row.apply(encoded.isRendered()),
                 (Example.Prompt) example,
-                EncodedTurn.joined(coded.samples().get(0)));
+                EncodedTurn.concatenate(encoded.samples().get(0)));
     }
 
-    private Encoded encode(Talk talk, List<Boolean> trained) {
-        return learn == Learn.LAST_ANSWER
-                ? lastAnswer(talk)
-                : chat.conversation(talk, trained, learn == Learn.ALL, maxTokens);
+    private Encoded encode(Talk dialog, List<Boolean> lossFlags) {
+        return lossScope == Learn.LAST_ANSWER
+                ? encodeWithLossOnLastAnswer(dialog)
+                : chatEncoder.encodeConversation(dialog, lossFlags, lossScope == Learn.ALL, maxTokens);
     }
 
-    private Encoded lastAnswer(Talk talk) {
-        List<Boolean> trained = new ArrayList<>(
-                Collections.nCopies(ChatEncoder.answers(talk.messages()).size(), false));
-        if (trained.isEmpty()) {
+    private Encoded encodeWithLossOnLastAnswer(Talk dialog) {
+        List<Boolean> lossFlags = new ArrayList<>(
+                Collections.nCopies(ChatEncoder.answerIndexes(dialog.messages()).size(), false));
+        if (lossFlags.isEmpty()) {
             throw new RefusedConversation("no question comes before the answer");
         }
-        trained.set(trained.size() - 1, true);
-        return chat.conversation(talk, trained, true, maxTokens);
+        lossFlags.set(lossFlags.size() - 1, true);
+        return chatEncoder.encodeConversation(dialog, lossFlags, true, maxTokens);
     }
 
-    private Outcome conversation(Row row, Example.Answers example, Encoded coded) {
-        List<List<EncodedTurn>> samples = coded.samples();
-        int length = coded.length();
+    private Outcome conversationOutcome(Row row, Example.Answers example, Encoded encoded) {
+        List<List<EncodedTurn>> samples = encoded.samples();
+        int length = encoded.length();
         List<Outcome.Note> notes = notes(example);
-        if (coded.omitsText()) {
+        if (encoded.omitsText()) {
             notes.add(Outcome.Note.OMITTED);
         }
         if (length > maxTokens) {
-            samples = switch (tooLong) {
+            samples = switch (overlengthPolicy) {
                 case DROP -> List.of();
                 case CUT -> cut(example);
-                case LLAMA_FACTORY -> CutRule.samples(samples, maxTokens, learn == Learn.LAST_ANSWER);
+                case LLAMA_FACTORY -> CutRule.samples(samples, maxTokens, lossScope == Learn.LAST_ANSWER);
             };
             notes.add(Outcome.Note.CUT);
         }
         if (samples.isEmpty()) {
-            return row.leftOut(Outcome.Cause.TOO_LONG, length);
+            return row.skipped(Outcome.Cause.TOO_LONG, length);
         }
         List<List<int[]>> rows = samples.stream()
-                .map(this::markedTurns)
+                .map(this::turnsWithLossMask)
                 .filter(tokens -> countLossTokens(tokens) > 0)
                 .map(tokens -> List.of(tokens))
                 .toList();
         if (rows.size() > 1) {
             notes.add(Outcome.Note.SPLIT);
         }
-        return rows.isEmpty() ? row.leftOut(Outcome.Cause.NOTHING_LEARNT, length) : row.used(rows, null, length, notes);
+        return rows.isEmpty() ? row.skipped(Outcome.Cause.NOTHING_LEARNT, length) : row.used(rows, null, length, notes);
     }
 
     private static List<Outcome.Note> notes(Example.Answers example) {
         List<Outcome.Note> notes = new ArrayList<>();
-        if (example.unasked() > 0) {
+        if (example.leadingAnswers() > 0) {
             notes.add(Outcome.Note.UNASKED);
         }
-        if (example.unanswered() > 0) {
+        if (example.droppedTrailingMessages() > 0) {
             notes.add(Outcome.Note.UNANSWERED);
         }
-        if (example.trained().contains(false)) {
+        if (example.lossFlags().contains(false)) {
             notes.add(Outcome.Note.UNFLAGGED);
         }
         return notes;
@@ -188,32 +188,32 @@ final class ExampleEncoder {
 
     /** Truncates the example. Returns no samples if it cannot be made to fit. */
     private List<List<EncodedTurn>> cut(Example.Answers example) {
-        Talk talk = example.talk();
-        Function<List<ChatMessage>, Encoded> encoder = messages -> encode(talk.with(messages), example.trained());
+        Talk dialog = example.conversation();
+        Function<List<ChatMessage>, Encoded> encoder = messages -> encode(dialog.withMessages(messages), example.lossFlags());
         TextCut cut = new TextCut(
                 tokenizer, maxTokens, messages -> encoder.apply(messages).length());
-        return (learn == Learn.LAST_ANSWER ? cut.keepingEnd(talk.messages()) : cut.keepingStart(talk.messages()))
+        return (lossScope == Learn.LAST_ANSWER ? cut.truncateLeft(dialog.messages()) : cut.truncateRight(dialog.messages()))
                 .map(encoder)
                 .map(Encoded::samples)
                 .orElse(List.of());
     }
 
-    private int[] markedTurns(List<EncodedTurn> turns) {
+    private int[] turnsWithLossMask(List<EncodedTurn> turns) {
         int[] tokens = new int[EncodedTurn.length(turns)];
-        int at = 0;
+        int position = 0;
         for (EncodedTurn turn : turns) {
-            at = mark(tokens, at, turn.source(), learn == Learn.ALL);
-            at = mark(tokens, at, turn.target(), turn.trained());
+            position = appendWithLossMask(tokens, position, turn.promptIds(), lossScope == Learn.ALL);
+            position = appendWithLossMask(tokens, position, turn.targetIds(), turn.includedInLoss());
         }
         return tokens;
     }
 
-    private static int mark(int[] tokens, int from, int[] ids, boolean hasLoss) {
-        int at = from;
+    private static int appendWithLossMask(int[] tokens, int from, int[] ids, boolean hasLoss) {
+        int position = from;
         for (int id : ids) {
-            tokens[at++] = hasLoss ? MarkedToken.target(id) : MarkedToken.read(id);
+            tokens[position++] = hasLoss ? MarkedToken.target(id) : MarkedToken.context(id);
         }
-        return at;
+        return position;
     }
 
     /** Counts the tokens with a loss. The first token is excluded, since nothing predicts it. */
@@ -225,36 +225,36 @@ final class ExampleEncoder {
         return count;
     }
 
-    private Outcome pair(Row row, Example.Pair pair, List<EncodedTurn> uncut) {
+    private Outcome pair(Row row, Example.Pair pair, List<EncodedTurn> untruncated) {
         if (pair.chosen()
                 .withInlineReasoning()
                 .text()
                 .equals(pair.rejected().withInlineReasoning().text())) {
-            return row.leftOut(Outcome.Cause.EQUAL_ANSWERS, 0);
+            return row.skipped(Outcome.Cause.EQUAL_ANSWERS, 0);
         }
         List<ChatMessage> all =
-                with(with(pair.talk(), pair.chosen()), pair.rejected()).messages();
-        List<EncodedTurn> sides = uncut;
+                withAnswer(withAnswer(pair.conversation(), pair.chosen()), pair.rejected()).messages();
+        List<EncodedTurn> sides = untruncated;
         int length = maxLength(sides);
         if (length > maxTokens) {
-            TextCut cut = new TextCut(tokenizer, maxTokens, messages -> maxLength(sides(pair.talk(), messages)));
-            sides = switch (tooLong) {
+            TextCut truncator = new TextCut(tokenizer, maxTokens, messages -> maxLength(sides(pair.conversation(), messages)));
+            sides = switch (overlengthPolicy) {
                 case DROP -> List.of();
                 case CUT ->
-                    cut.keepingEnd(all).map(kept -> sides(pair.talk(), kept)).orElse(List.of());
-                case LLAMA_FACTORY -> CutRule.pair(sides.get(0), sides.get(1), maxTokens);
+                    truncator.truncateLeft(all).map(kept -> sides(pair.conversation(), kept)).orElse(List.of());
+                case LLAMA_FACTORY -> CutRule.truncatePair(sides.get(0), sides.get(1), maxTokens);
             };
         }
         if (sides.isEmpty()) {
-            return row.leftOut(Outcome.Cause.TOO_LONG, length);
+            return row.skipped(Outcome.Cause.TOO_LONG, length);
         }
-        int[] chosenTokens = marked(sides.get(0));
-        int[] rejectedTokens = marked(sides.get(1));
+        int[] chosenTokens = withLossMask(sides.get(0));
+        int[] rejectedTokens = withLossMask(sides.get(1));
         if (countLossTokens(chosenTokens) == 0 || countLossTokens(rejectedTokens) == 0) {
-            return row.leftOut(Outcome.Cause.NOTHING_LEARNT, length);
+            return row.skipped(Outcome.Cause.NOTHING_LEARNT, length);
         }
         return Arrays.equals(chosenTokens, rejectedTokens)
-                ? row.leftOut(Outcome.Cause.EQUAL_ANSWERS, length)
+                ? row.skipped(Outcome.Cause.EQUAL_ANSWERS, length)
                 : row.used(
                         List.of(List.of(chosenTokens, rejectedTokens)),
                         null,
@@ -267,11 +267,11 @@ final class ExampleEncoder {
      *
      * @param messages the prompt messages, followed by the chosen answer and the rejected answer
      */
-    private List<EncodedTurn> sides(Talk talk, List<ChatMessage> messages) {
-        int answers = messages.size() - 2;
-        Talk prompt = talk.with(messages.subList(0, answers));
-        return messages.subList(answers, answers + 2).stream()
-                .map(answer -> side(lastAnswer(with(prompt, answer))))
+    private List<EncodedTurn> sides(Talk dialog, List<ChatMessage> messages) {
+        int chosenIndex = messages.size() - 2;
+        Talk prompt = dialog.withMessages(messages.subList(0, chosenIndex));
+        return messages.subList(chosenIndex, chosenIndex + 2).stream()
+                .map(answer -> toSingleTurn(encodeWithLossOnLastAnswer(withAnswer(prompt, answer))))
                 .toList();
     }
 
@@ -279,66 +279,66 @@ final class ExampleEncoder {
         return Math.max(sides.get(0).length(), sides.get(1).length());
     }
 
-    private static Talk with(Talk talk, ChatMessage answer) {
-        List<ChatMessage> messages = new ArrayList<>(talk.messages());
+    private static Talk withAnswer(Talk dialog, ChatMessage answer) {
+        List<ChatMessage> messages = new ArrayList<>(dialog.messages());
         messages.add(answer);
-        return talk.with(messages);
+        return dialog.withMessages(messages);
     }
 
     /**
      * Converts an encoded conversation to a single turn, whose target is the last answer and whose prompt is everything
      * before it.
      */
-    private static EncodedTurn side(Encoded answered) {
+    private static EncodedTurn toSingleTurn(Encoded answered) {
         List<EncodedTurn> turns = answered.samples().get(0);
         int last = turns.size() - 1;
-        while (turns.get(last).target().length == 0) {
+        while (turns.get(last).targetIds().length == 0) {
             last--;
         }
         TokenList source = new TokenList();
         for (EncodedTurn turn : turns.subList(0, last)) {
-            source.add(turn.source()).add(turn.target());
+            source.add(turn.promptIds()).add(turn.targetIds());
         }
         return new EncodedTurn(
-                source.add(turns.get(last).source()).drain(), turns.get(last).target());
+                source.add(turns.get(last).promptIds()).drain(), turns.get(last).targetIds());
     }
 
-    private static int[] marked(EncodedTurn turn) {
+    private static int[] withLossMask(EncodedTurn turn) {
         int[] tokens = new int[turn.length()];
-        mark(tokens, mark(tokens, 0, turn.source(), false), turn.target(), true);
+        appendWithLossMask(tokens, appendWithLossMask(tokens, 0, turn.promptIds(), false), turn.targetIds(), true);
         return tokens;
     }
 
     private Outcome prompt(Row row, Example.Prompt prompt, int[] tokens) {
         ObjectNode fields = prompt.fields();
-        JsonNode key = fields.path("answer");
+        JsonNode referenceAnswer = fields.path("answer");
         if (needsAnswer
-                && !key.isContainerNode()
-                && (key.isNull() || key.asText().isBlank())) {
+                && !referenceAnswer.isContainerNode()
+                && (referenceAnswer.isNull() || referenceAnswer.asText().isBlank())) {
             throw new InvalidConversation(
                     InvalidConversation.Cause.NO_ANSWER,
                     "answer",
                     "is missing",
                     "the right answer, which the reward compares with; data.fields.answer names another field");
         }
-        String problem = answers.problem(fields);
+        String problem = answers.validationError(fields);
         if (!problem.isEmpty()) {
             return new Outcome.Invalid(
-                    row.line().number(), UNREADABLE_KEY, "answer", problem, "", RecordParser.excerpt(row.line()));
+                    row.line().number(), INVALID_REFERENCE_ANSWER, "answer", problem, "", RecordParser.excerpt(row.line()));
         }
 
-        String json = answers.stored(fields).toString();
+        String json = answers.toStoredForm(fields).toString();
         if (tokens.length > maxTokens) {
-            return row.leftOut(Outcome.Cause.LONG_PROMPT, tokens.length);
+            return row.skipped(Outcome.Cause.LONG_PROMPT, tokens.length);
         }
         return json.getBytes(StandardCharsets.UTF_8).length > MAX_ROW_BYTES
-                ? row.leftOut(Outcome.Cause.LONG_ROW, tokens.length)
+                ? row.skipped(Outcome.Cause.LONG_ROW, tokens.length)
                 : row.used(List.of(List.of(tokens)), json, tokens.length, List.of());
     }
 
     /** Hashes the first user turn, so that conversations with the same first turn fall in the same split. */
-    static long question(Talk talk) {
-        return talk.messages().stream()
+    static long questionHash(Talk dialog) {
+        return dialog.messages().stream()
                 .filter(ExampleReader::isQuestion)
                 .findFirst()
                 .map(message -> QuestionHash.of(message.text()))

@@ -25,11 +25,11 @@ import org.steelworks.data.read.sheet.TableLayout;
 record ExampleFiles(ExamplesSpec.Source source, List<Path> paths, List<String> notes) {
     /** Resolves each path of {@code data.train} to a file, or to the train split of a folder. */
     static List<ExampleFiles> train(ExamplesSpec spec) throws IOException {
-        List<ExampleFiles> all = new ArrayList<>();
+        List<ExampleFiles> resolved = new ArrayList<>();
         for (ExamplesSpec.Source source : spec.train()) {
-            all.add(of(source, folder -> folder.forTraining(usesValidationSplits(spec))));
+            resolved.add(of(source, folder -> folder.forTraining(usesValidationSplits(spec))));
         }
-        return all;
+        return resolved;
     }
 
     /**
@@ -37,19 +37,19 @@ record ExampleFiles(ExamplesSpec.Source source, List<Path> paths, List<String> n
      * training folders.
      */
     static List<ExampleFiles> validation(ExamplesSpec spec) throws IOException {
-        List<ExampleFiles> all = new ArrayList<>();
+        List<ExampleFiles> resolved = new ArrayList<>();
         for (ExamplesSpec.Source source : spec.validation()) {
-            all.add(of(source, DatasetFolder::forValidation));
+            resolved.add(of(source, DatasetFolder::forValidation));
         }
         for (ExamplesSpec.Source source : usesValidationSplits(spec) ? spec.train() : List.<ExamplesSpec.Source>of()) {
             Path path = Path.of(source.path());
             DatasetFolder folder = Files.isDirectory(path) ? DatasetFolder.of(path, new SkippedFiles()) : null;
             if (folder != null && folder.hasValidation()) {
                 String note = path + ": its validation split is used for validation, not for training";
-                all.add(new ExampleFiles(source, folder.of(Split.VALIDATION), List.of(note)));
+                resolved.add(new ExampleFiles(source, folder.of(Split.VALIDATION), List.of(note)));
             }
         }
-        return all;
+        return resolved;
     }
 
     /**
@@ -76,7 +76,7 @@ record ExampleFiles(ExamplesSpec.Source source, List<Path> paths, List<String> n
     }
 
     /** @throws NoSuchFileException if there is no file */
-    private static ExampleFiles of(ExamplesSpec.Source source, Function<DatasetFolder, List<Path>> choice)
+    private static ExampleFiles of(ExamplesSpec.Source source, Function<DatasetFolder, List<Path>> splitSelector)
             throws IOException {
         Path path = Path.of(source.path());
         if (Files.isRegularFile(path)) {
@@ -87,11 +87,11 @@ record ExampleFiles(ExamplesSpec.Source source, List<Path> paths, List<String> n
         }
         SkippedFiles skipped = new SkippedFiles();
         DatasetFolder folder = DatasetFolder.of(path, skipped);
-        List<Path> files = choice.apply(folder);
+        List<Path> files = splitSelector.apply(folder);
         if (files.isEmpty()) {
-            boolean heldOut = !folder.of(Split.TEST).isEmpty() || folder.hasValidation();
+            boolean hasHeldOutSplit = !folder.of(Split.TEST).isEmpty() || folder.hasValidation();
             throw new NoSuchFileException(path
-                    + (heldOut
+                    + (hasHeldOutSplit
                             ? ": the folder has no train split; name a file to train on it"
                             : ": no file there ends in .jsonl, .json, .parquet, .arrow, .xlsx, .csv or .tsv (compressed or"
                                     + " not); name the folder that holds the examples")

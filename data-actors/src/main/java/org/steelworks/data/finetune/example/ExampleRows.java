@@ -21,14 +21,14 @@ public final class ExampleRows {
     private final RowsRequest request;
     private final Tokenizer tokenizer;
     private final Path out;
-    private final RowScorer reference;
+    private final RowScorer referenceScorer;
     private final RowsProgress progress;
 
     /**
      * Whether all training files are concatenated into one dataset. Otherwise they form a mixture, which is interleaved
      * or sampled randomly.
      */
-    private final boolean joined;
+    private final boolean concatenateSources;
 
     /** Sources that yielded no usable example. */
     private final List<ExamplesSpec.Source> emptySources = new ArrayList<>();
@@ -44,15 +44,15 @@ public final class ExampleRows {
             DataSpec.Order order,
             Tokenizer tokenizer,
             Path out,
-            RowScorer reference,
+            RowScorer referenceScorer,
             RowsProgress progress) {
         this.request = request;
         this.tokenizer = tokenizer;
         this.out = out;
-        this.reference = reference;
+        this.referenceScorer = referenceScorer;
         this.progress = progress;
-        this.joined = order != DataSpec.Order.PERMUTED
-                && ExamplesSpec.Source.concatenated(request.examples().train());
+        this.concatenateSources = order != DataSpec.Order.PERMUTED
+                && ExamplesSpec.Source.isConcatenated(request.examples().train());
     }
 
     /**
@@ -60,14 +60,14 @@ public final class ExampleRows {
      *
      * @param order the order in which the run reads the rows
      * @param out an existing output folder
-     * @param reference scores preference pairs with the reference model. Null for other objectives.
+     * @param referenceScorer scores preference pairs with the reference model. Null for other objectives.
      * @throws IOException if the data is unusable. The message names the file, row and remedy.
      */
     public static RowsReport write(
-            RowsRequest request, DataSpec.Order order, Path out, RowScorer reference, RowsProgress progress)
+            RowsRequest request, DataSpec.Order order, Path out, RowScorer referenceScorer, RowsProgress progress)
             throws IOException {
         return write(
-                request, order, out, reference, progress, Runtime.getRuntime().availableProcessors());
+                request, order, out, referenceScorer, progress, Runtime.getRuntime().availableProcessors());
     }
 
     /** Counts the training rows, valid or not, up to a limit. */
@@ -80,7 +80,7 @@ public final class ExampleRows {
     }
 
     /** Counts the rows, valid or not, in each path of {@code data.train}. */
-    public static List<Long> countEach(ExamplesSpec spec) throws IOException {
+    public static List<Long> countPerSource(ExamplesSpec spec) throws IOException {
         List<Long> rows = new ArrayList<>();
         for (ExampleFiles files : ExampleFiles.train(spec)) {
             rows.add(files.rows(spec, Long.MAX_VALUE));
@@ -102,12 +102,12 @@ public final class ExampleRows {
             RowsRequest request,
             DataSpec.Order order,
             Path out,
-            RowScorer reference,
+            RowScorer referenceScorer,
             RowsProgress progress,
             int threads)
             throws IOException {
         try (Tokenizer tokenizer = Tokenizer.open(request.tokenizer())) {
-            ExampleRows rows = new ExampleRows(request, order, tokenizer, out, reference, progress);
+            ExampleRows rows = new ExampleRows(request, order, tokenizer, out, referenceScorer, progress);
             try {
                 return rows.write(threads);
             } finally {
@@ -126,7 +126,7 @@ public final class ExampleRows {
         try (InvalidRowsFile rejects = new InvalidRowsFile(out)) {
             for (int i = 0; i < spec.train().size(); i++) {
                 ExamplesSpec.Source source = spec.train().get(i);
-                RowSink train = joined && i > 0 ? parts.get(0).sink() : sink(source, true, i);
+                RowSink train = concatenateSources && i > 0 ? parts.get(0).sink() : sink(source, true, i);
                 RowSink heldOut = spec.validationShare() > 0 ? sink(source, false, i) : train;
                 read(stream, trainFiles.get(i), rejects, train, heldOut);
             }
@@ -136,16 +136,16 @@ public final class ExampleRows {
                 read(stream, validationFiles.get(i), rejects, sink, sink);
             }
             ExampleCounts counts = tally.counts();
-            String unknown = RefusalRule.unknownColumn(spec.fields(), counts.input());
-            if (!unknown.isEmpty()) {
-                throw new IOException(unknown);
+            String unknownColumnError = RefusalRule.unknownColumnError(spec.fields(), counts.input());
+            if (!unknownColumnError.isEmpty()) {
+                throw new IOException(unknownColumnError);
             }
-            String problem = new RefusalRule(spec.maxBad(), counts, rejects.first()).problem();
+            String problem = new RefusalRule(spec.maxBad(), counts, rejects.firstError()).rejectionReason();
             if (!problem.isEmpty()) {
                 throw new IOException(problem + ". All are in " + rejects.file() + "; repair them"
                         + (counts.used() == 0 ? "" : ", or raise data.max_bad"));
             }
-            checkSplitsNotEmpty(counts, rejects.first());
+            checkSplitsNotEmpty(counts, rejects.firstError());
             return new RowsReport(sampleLength(), publish(true), publish(false), counts);
         }
     }
@@ -155,7 +155,7 @@ public final class ExampleRows {
         SetDestination destination = SetDestination.of(out, name, source.weight(), request.tokenizer(), tokenizer);
         RowSink sink =
                 switch (request.objective().kind()) {
-                    case DPO -> new PairSink(destination, request.sequenceLength(), reference);
+                    case DPO -> new PairSink(destination, request.sequenceLength(), referenceScorer);
                     case GRPO -> new PromptSink(destination);
                     default ->
                         new ConversationSink(
@@ -169,11 +169,11 @@ public final class ExampleRows {
 
     private void read(ExampleStream stream, ExampleFiles files, InvalidRowsFile rejects, RowSink train, RowSink heldOut)
             throws IOException {
-        double share = request.examples().validationShare();
-        long before = train.examples();
+        double validationFraction = request.examples().validationShare();
+        long examplesBefore = train.examples();
         stream.forEach(files, tally, progress, (file, outcome) -> {
             if (outcome instanceof Outcome.Used example) {
-                (QuestionHash.isHeldOut(example.question(), share) ? heldOut : train)
+                (QuestionHash.isHeldOut(example.question(), validationFraction) ? heldOut : train)
                         .add(example, new SourceFile.Source(name(files, file), example.line()));
             } else if (outcome instanceof Outcome.Invalid row) {
                 if (row.isFatal()) {
@@ -182,7 +182,7 @@ public final class ExampleRows {
                 rejects.add(file, row);
             }
         });
-        if (train.examples() == before) {
+        if (train.examples() == examplesBefore) {
             emptySources.add(files.source());
         }
     }
@@ -198,10 +198,10 @@ public final class ExampleRows {
     }
 
     /** Checks that every source yielded examples, and that a requested validation split is not empty. */
-    private void checkSplitsNotEmpty(ExampleCounts counts, String first) throws IOException {
+    private void checkSplitsNotEmpty(ExampleCounts counts, String firstInvalidRow) throws IOException {
         if (!emptySources.isEmpty()) {
             throw new IOException(emptySources.get(0).path() + ": no example is left of it. "
-                    + String.join("; ", counts.lines()) + (first.isEmpty() ? "" : ". The first bad row: " + first));
+                    + String.join("; ", counts.lines()) + (firstInvalidRow.isEmpty() ? "" : ". The first bad row: " + firstInvalidRow));
         }
         boolean isAnyHeldOut =
                 parts.stream().anyMatch(part -> !part.isTrain() && part.sink().examples() > 0);
@@ -212,13 +212,13 @@ public final class ExampleRows {
     }
 
     private int sampleLength() {
-        int row = ConversationSink.length(request.sequenceLength());
+        int rowLength = ConversationSink.rowLength(request.sequenceLength());
         return request.objective().kind() == RunKind.DPO
-                ? PairSample.length(row)
+                ? PairSample.length(rowLength)
                 : parts.stream()
-                        .mapToInt(part -> part.sink() instanceof PromptSink prompts ? prompts.maxSampleLength() : row)
+                        .mapToInt(part -> part.sink() instanceof PromptSink prompts ? prompts.maxSampleLength() : rowLength)
                         .max()
-                        .orElse(row);
+                        .orElse(rowLength);
     }
 
     private List<RowsReport.RowSet> publish(boolean isTrain) throws IOException {

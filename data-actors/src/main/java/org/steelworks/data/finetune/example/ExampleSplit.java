@@ -44,7 +44,7 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
     public static final String HELD_OUT = "held-out.jsonl";
 
     /** The maximum fraction of invalid rows. A higher fraction suggests that the format was misdetected. */
-    private static final double MAX_INVALID = 0.1;
+    private static final double MAX_INVALID_FRACTION = 0.1;
 
     /**
      * A conversation split before its last answer.
@@ -53,7 +53,7 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
      */
     public record Question(List<ChatMessage> prompt, String answer) {
         static Question of(Example example) {
-            List<ChatMessage> messages = example.talk().messages();
+            List<ChatMessage> messages = example.conversation().messages();
             if (example instanceof Example.Pair pair) {
                 return new Question(
                         messages, pair.chosen().withInlineReasoning().text());
@@ -82,14 +82,14 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
                 StandardOpenOption.READ,
                 StandardOpenOption.WRITE,
                 StandardOpenOption.DELETE_ON_CLOSE)) {
-            Collected all = new Collected(layout.spec(), kind, file);
-            all.read();
-            HoldOutRule.Splits sides = HoldOutRule.split(all.rows.values());
-            all.check(sides);
-            copy(file, sides.train(), folder.resolve(TRAIN));
-            copy(file, sides.heldOut(), folder.resolve(HELD_OUT));
+            Collected collector = new Collected(layout.spec(), kind, file);
+            collector.read();
+            HoldOutRule.Splits splits = HoldOutRule.split(collector.rows.values());
+            collector.check(splits);
+            copy(file, splits.train(), folder.resolve(TRAIN));
+            copy(file, splits.heldOut(), folder.resolve(HELD_OUT));
             return new ExampleSplit(
-                    all.report(), sides.train().size(), sides.heldOut().size());
+                    collector.report(), splits.train().size(), splits.heldOut().size());
         }
     }
 
@@ -100,7 +100,7 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
         for (ExampleFiles source : ExampleFiles.validation(spec)) {
             for (Path path : source.paths()) {
                 ExampleFiles.open(spec, path).forEach(line -> example(reader, line)
-                        .filter(example -> example.talk().tools() == null)
+                        .filter(example -> example.conversation().tools() == null)
                         .ifPresent(example -> questions.add(Question.of(example))));
             }
         }
@@ -119,8 +119,8 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
     private static void copy(FileChannel from, List<HoldOutRule.Row> rows, Path to) throws IOException {
         try (FileChannel out = FileChannel.open(to, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
             for (HoldOutRule.Row row : rows) {
-                for (long done = 0; done < row.bytes(); ) {
-                    done += from.transferTo(row.offset() + done, row.bytes() - done, out);
+                for (long bytesCopied = 0; bytesCopied < row.bytes(); ) {
+                    bytesCopied += from.transferTo(row.offset() + bytesCopied, row.bytes() - bytesCopied, out);
                 }
             }
         }
@@ -171,7 +171,7 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
             });
             tally.add(file.path().getFileName().toString(), file.path(), outcome);
             if (outcome instanceof Outcome.Invalid row && firstInvalid.isEmpty()) {
-                firstInvalid = InputReport.visible(InvalidRowsFile.describe(file, row));
+                firstInvalid = InputReport.escapeControlCharacters(InvalidRowsFile.describe(file, row));
             }
             for (Example example : usable) {
                 add(example, line);
@@ -185,14 +185,14 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
                     ? pair.rejected().withInlineReasoning().text()
                     : "";
             // Unlike QuestionHash, this hash is case-sensitive.
-            byte[] content = (String.join("\0", prompt, question.answer(), rejected) + context(example))
+            byte[] content = (String.join("\0", prompt, question.answer(), rejected) + toolsAndReasoning(example))
                     .getBytes(StandardCharsets.UTF_8);
             long contentHash = UUID.nameUUIDFromBytes(content).getLeastSignificantBits();
             if (rows.containsKey(contentHash)) {
                 duplicates++;
                 return;
             }
-            for (ChatMessage message : example.talk().messages()) {
+            for (ChatMessage message : example.conversation().messages()) {
                 if (answers.size() < 2 && ExampleReader.isAnswer(message)) {
                     answers.add(message.withInlineReasoning().text().strip());
                 }
@@ -206,7 +206,7 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
             rows.put(
                     contentHash,
                     new HoldOutRule.Row(
-                            ExampleEncoder.question(example.talk()),
+                            ExampleEncoder.questionHash(example.conversation()),
                             QuestionHash.of(prompt),
                             contentHash,
                             spool.position(),
@@ -217,27 +217,27 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
         }
 
         /** Returns the tools and reasoning, which also distinguish rows during deduplication. */
-        private static String context(Example example) {
-            return Objects.toString(example.talk().tools(), "")
-                    + example.talk().messages().stream()
+        private static String toolsAndReasoning(Example example) {
+            return Objects.toString(example.conversation().tools(), "")
+                    + example.conversation().messages().stream()
                             .map(ChatMessage::reasoning)
                             .collect(Collectors.joining());
         }
 
-        void check(HoldOutRule.Splits sides) {
+        void check(HoldOutRule.Splits splits) {
             ExampleCounts counts = tally.counts();
-            if (counts.bad() > MAX_INVALID * counts.rows()) {
-                throw new IllegalArgumentException(counts.bad() + " of " + counts.rows()
+            if (counts.invalidCount() > MAX_INVALID_FRACTION * counts.rows()) {
+                throw new IllegalArgumentException(counts.invalidCount() + " of " + counts.rows()
                         + " rows are not valid examples: fix them, or name the columns with --prompt and --answer."
                         + " The first: " + firstInvalid);
             }
-            String unknown = RefusalRule.unknownColumn(spec.fields(), counts.input());
-            if (!unknown.isEmpty()) {
-                throw new IllegalArgumentException(unknown.replace(FieldRole.SECTION, "--"));
+            String unknownColumnError = RefusalRule.unknownColumnError(spec.fields(), counts.input());
+            if (!unknownColumnError.isEmpty()) {
+                throw new IllegalArgumentException(unknownColumnError.replace(FieldRole.SECTION, "--"));
             }
-            if (sides.prompts() < HoldOutRule.MIN_EXAMPLES || sides.heldOut().isEmpty()) {
-                throw new IllegalArgumentException("the data has " + sides.prompts()
-                        + (sides.prompts() == 1 ? " example" : " examples")
+            if (splits.distinctPrompts() < HoldOutRule.MIN_EXAMPLES || splits.heldOut().isEmpty()) {
+                throw new IllegalArgumentException("the data has " + splits.distinctPrompts()
+                        + (splits.distinctPrompts() == 1 ? " example" : " examples")
                         + " with different prompts, which is too few"
                         + " to train on and to hold some out: give at least " + HoldOutRule.MIN_EXAMPLES
                         + ", and preferably 100 or more");
@@ -245,7 +245,7 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
             if (answers.size() == 1 && kind != RunKind.GRPO) {
                 String answer = answers.iterator().next();
                 throw new IllegalArgumentException("every example has the answer \""
-                        + InputReport.visible(answer.length() > 60 ? answer.substring(0, 60) + "…" : answer)
+                        + InputReport.escapeControlCharacters(answer.length() > 60 ? answer.substring(0, 60) + "…" : answer)
                         + "\", so the model would learn to say only that: add examples with other answers, or name the"
                         + " right column with --answer");
             }
@@ -261,8 +261,8 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
                 lines.add(String.format(Locale.ROOT, "%,d left out: duplicate of another row", duplicates));
             }
             counts.leftOut().forEach((cause, count) -> lines.add(count + " left out: " + cause));
-            if (counts.bad() > 0) {
-                lines.add("warning: " + counts.bad() + " left out: not a valid example. The first: " + firstInvalid);
+            if (counts.invalidCount() > 0) {
+                lines.add("warning: " + counts.invalidCount() + " left out: not a valid example. The first: " + firstInvalid);
             }
             return lines;
         }

@@ -20,18 +20,18 @@ final class ExampleStream {
     private static final int BATCH_BYTES = 1 << 19;
 
     private final ExamplesSpec spec;
-    private final Function<Learn, Function<RawLine, Outcome>> coders;
+    private final Function<Learn, Function<RawLine, Outcome>> encoderFactory;
     private final int threads;
 
     /** Receives each row's outcome on the calling thread. */
     interface Rows {
-        void row(RowFile file, Outcome outcome) throws IOException;
+        void accept(RowFile file, Outcome outcome) throws IOException;
     }
 
-    /** @param coders creates the thread-safe function that maps a row to its outcome */
-    ExampleStream(ExamplesSpec spec, Function<Learn, Function<RawLine, Outcome>> coders, int threads) {
+    /** @param encoderFactory creates the thread-safe function that maps a row to its outcome */
+    ExampleStream(ExamplesSpec spec, Function<Learn, Function<RawLine, Outcome>> encoderFactory, int threads) {
         this.spec = spec;
-        this.coders = coders;
+        this.encoderFactory = encoderFactory;
         this.threads = threads;
     }
 
@@ -42,35 +42,35 @@ final class ExampleStream {
                 request.examples(), learn -> new ExampleEncoder(request, tokenizer, chat, learn)::outcome, threads);
     }
 
-    /** @param tally counts each row before {@code rows} receives it, and gets the notes about what is skipped */
-    void forEach(ExampleFiles files, ExampleTally tally, Rows rows) throws IOException {
-        forEach(files, tally, RowsProgress.NONE, rows);
+    /** @param tally counts each row before {@code consumer} receives it, and gets the notes about what is skipped */
+    void forEach(ExampleFiles files, ExampleTally tally, Rows consumer) throws IOException {
+        forEach(files, tally, RowsProgress.NONE, consumer);
     }
 
-    void forEach(ExampleFiles files, ExampleTally tally, RowsProgress progress, Rows rows) throws IOException {
-        Function<RawLine, Outcome> coder = coders.apply(files.source().learn());
+    void forEach(ExampleFiles files, ExampleTally tally, RowsProgress progress, Rows consumer) throws IOException {
+        Function<RawLine, Outcome> encoder = encoderFactory.apply(files.source().learn());
         String name = Path.of(files.source().path()).getFileName().toString();
         files.notes().forEach(tally::note);
         try (OrderedTasks<List<Outcome>> tasks = new OrderedTasks<>("examples", threads)) {
             for (Path path : files.paths()) {
-                progress.opening(path);
+                progress.onFileStart(path);
                 RowFile file = ExampleFiles.open(spec, path);
-                Batches batches = new Batches(
-                        coder,
+                Batches batcher = new Batches(
+                        encoder,
                         tasks,
                         outcomes -> outcomes.forEach(outcome -> {
                             try {
                                 tally.add(name, path, outcome);
-                                rows.row(file, outcome);
-                                progress.rowDone();
+                                consumer.accept(file, outcome);
+                                progress.onRowDone();
                             } catch (IOException e) {
                                 throw new UncheckedIOException(e);
                             }
                         }));
-                if (file.forFirst(Long.MAX_VALUE, batches::add) == 0) {
+                if (file.forFirst(Long.MAX_VALUE, batcher::add) == 0) {
                     tally.note(path + " has no rows");
                 }
-                batches.end();
+                batcher.flush();
                 file.notes().forEach(note -> tally.note(path + ": " + note));
             }
         } catch (UncheckedIOException e) {
@@ -80,16 +80,16 @@ final class ExampleStream {
 
     /** Groups rows into batches that are large enough to hand to another thread. */
     private static final class Batches {
-        private final Function<RawLine, Outcome> coder;
+        private final Function<RawLine, Outcome> encoder;
         private final OrderedTasks<List<Outcome>> tasks;
-        private final Consumer<List<Outcome>> ready;
+        private final Consumer<List<Outcome>> onBatchDone;
         private List<RawLine> batch = new ArrayList<>();
         private long bytes;
 
-        Batches(Function<RawLine, Outcome> coder, OrderedTasks<List<Outcome>> tasks, Consumer<List<Outcome>> ready) {
-            this.coder = coder;
+        Batches(Function<RawLine, Outcome> encoder, OrderedTasks<List<Outcome>> tasks, Consumer<List<Outcome>> onBatchDone) {
+            this.encoder = encoder;
             this.tasks = tasks;
-            this.ready = ready;
+            this.onBatchDone = onBatchDone;
         }
 
         void add(RawLine line) {
@@ -100,16 +100,16 @@ final class ExampleStream {
             }
         }
 
-        void end() {
+        void flush() {
             submit();
-            tasks.flush(ready);
+            tasks.flush(onBatchDone);
         }
 
         private void submit() {
             List<RawLine> lines = batch;
             batch = new ArrayList<>();
             bytes = 0;
-            tasks.add(() -> lines.stream().map(coder).toList(), ready);
+            tasks.add(() -> lines.stream().map(encoder).toList(), onBatchDone);
         }
     }
 }

@@ -35,8 +35,8 @@ public record ExampleSurvey(InputReport input, long rows, boolean complete, long
      * @param onOpen receives each file before it is read
      */
     public static ExampleSurvey of(
-            ExamplesSpec spec, RunKind kind, AnswerKeyRule answers, Duration time, Consumer<Path> onOpen) {
-        RowReader reader = new RowReader(spec, kind, answers);
+            ExamplesSpec spec, RunKind kind, AnswerKeyRule answerRule, Duration timeBudget, Consumer<Path> onOpen) {
+        RowReader reader = new RowReader(spec, kind, answerRule);
         ExampleStream stream = new ExampleStream(spec, learn -> line -> outcome(reader, line), 1);
         ExampleTally tally = new ExampleTally();
         StringBuilder problem = new StringBuilder();
@@ -45,13 +45,13 @@ public record ExampleSurvey(InputReport input, long rows, boolean complete, long
             List<ExampleFiles> sources = new ArrayList<>(ExampleFiles.train(spec));
             sources.addAll(ExampleFiles.validation(spec));
             for (ExampleFiles files : sources) {
-                complete &= read(stream, files, tally, time.dividedBy(sources.size()), problem, onOpen);
+                complete &= read(stream, files, tally, timeBudget.dividedBy(sources.size()), problem, onOpen);
             }
         } catch (IOException e) {
             return new ExampleSurvey(tally.counts().input(), tally.counts().rows(), false, 0, e.getMessage());
         }
         ExampleCounts counts = tally.counts();
-        return new ExampleSurvey(counts.input(), counts.rows(), complete, counts.bad(), problem.toString());
+        return new ExampleSurvey(counts.input(), counts.rows(), complete, counts.invalidCount(), problem.toString());
     }
 
     /** Returns false if the time budget expired before all rows were read. */
@@ -59,11 +59,11 @@ public record ExampleSurvey(InputReport input, long rows, boolean complete, long
             ExampleStream stream,
             ExampleFiles files,
             ExampleTally tally,
-            Duration time,
+            Duration timeBudget,
             StringBuilder problem,
             Consumer<Path> onOpen)
             throws IOException {
-        long end = System.nanoTime() + time.toNanos();
+        long deadlineNs = System.nanoTime() + timeBudget.toNanos();
         AtomicLong rows = new AtomicLong();
         try {
             files.notes().forEach(tally::note);
@@ -73,7 +73,7 @@ public record ExampleSurvey(InputReport input, long rows, boolean complete, long
                     if (outcome instanceof Outcome.Invalid row && problem.isEmpty()) {
                         problem.append(InvalidRowsFile.describe(file, row));
                     }
-                    if (rows.incrementAndGet() >= MIN_ROWS && System.nanoTime() - end > 0) {
+                    if (rows.incrementAndGet() >= MIN_ROWS && System.nanoTime() - deadlineNs > 0) {
                         throw new TimeUp();
                     }
                 });

@@ -10,8 +10,8 @@ import org.steelworks.text.tokens.Tokenizer;
 public final class ExampleView {
     private final RowsRequest request;
     private final ExampleTally tally = new ExampleTally();
-    private String firstBad = "";
-    private String fatal = "";
+    private String firstInvalidRow = "";
+    private String fatalError = "";
 
     /**
      * An encoded sample. A split conversation gives several samples with the same line number.
@@ -47,37 +47,37 @@ public final class ExampleView {
         return tally.counts();
     }
 
-    private void read(ExampleStream stream, ExampleFiles files, double heldOutShare, Viewer viewer) throws IOException {
+    private void read(ExampleStream stream, ExampleFiles files, double validationFraction, Viewer viewer) throws IOException {
         stream.forEach(files, tally, (file, outcome) -> {
             if (outcome instanceof Outcome.Used example) {
-                boolean isTrain = !QuestionHash.isHeldOut(example.question(), heldOutShare);
+                boolean isTrain = !QuestionHash.isHeldOut(example.question(), validationFraction);
                 for (List<int[]> rows : example.samples()) {
                     viewer.example(new Sample(isTrain, file.path(), example.line(), rows, example.fields()));
                 }
             } else if (outcome instanceof Outcome.Invalid row) {
                 String description = InvalidRowsFile.describe(file, row);
-                firstBad = firstBad.isEmpty() ? description : firstBad;
-                fatal = fatal.isEmpty() && row.isFatal() ? description : fatal;
+                firstInvalidRow = firstInvalidRow.isEmpty() ? description : firstInvalidRow;
+                fatalError = fatalError.isEmpty() && row.isFatal() ? description : fatalError;
             }
         });
     }
 
     /** Describes the first invalid row, or returns an empty string if there is none. */
-    public String firstBad() {
-        return firstBad;
+    public String firstInvalidRow() {
+        return firstInvalidRow;
     }
 
     /** Returns why a run would reject the examples read so far, or an empty string if it would accept them. */
-    public String refusal() {
-        if (!fatal.isEmpty()) {
-            return fatal;
+    public String rejectionReason() {
+        if (!fatalError.isEmpty()) {
+            return fatalError;
         }
         ExampleCounts counts = tally.counts();
-        String unknown = RefusalRule.unknownColumn(request.examples().fields(), counts.input());
-        if (!unknown.isEmpty()) {
-            return unknown;
+        String unknownColumnError = RefusalRule.unknownColumnError(request.examples().fields(), counts.input());
+        if (!unknownColumnError.isEmpty()) {
+            return unknownColumnError;
         }
-        String problem = new RefusalRule(request.examples().maxBad(), counts, firstBad).problem();
+        String problem = new RefusalRule(request.examples().maxBad(), counts, firstInvalidRow).rejectionReason();
         return problem.isEmpty() && counts.used() == 0 ? "no example is left" : problem;
     }
 }

@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
 final class HoldOutRule {
     static final int MIN_EXAMPLES = 10;
 
-    private static final double SHARE = 0.15;
+    private static final double HELD_OUT_FRACTION = 0.15;
     private static final int MIN_HELD_OUT = 3;
 
     /** The maximum number of held-out prompts, which limits evaluation time. */
@@ -23,13 +23,13 @@ final class HoldOutRule {
      * An example's hashes and its byte range in a file.
      *
      * @param question the hash of the first question
-     * @param prompt the hash of all messages before the last answer
+     * @param promptHash the hash of all messages before the last answer
      * @param contentHash the hash of the whole example
      */
-    record Row(long question, long prompt, long contentHash, long offset, int bytes) {}
+    record Row(long question, long promptHash, long contentHash, long offset, int bytes) {}
 
     /** The shuffled training and held-out examples, and the number of distinct prompts. */
-    record Splits(List<Row> train, List<Row> heldOut, int prompts) {}
+    record Splits(List<Row> train, List<Row> heldOut, int distinctPrompts) {}
 
     private HoldOutRule() {}
 
@@ -38,17 +38,17 @@ final class HoldOutRule {
         Map<Long, List<Row>> groups = grouped(rows, Row::question);
         if (groups.size() < MIN_EXAMPLES) {
             // Too few distinct first questions: group by the full prompt, including the system prompt and later turns.
-            groups = grouped(rows, Row::prompt);
+            groups = grouped(rows, Row::promptHash);
         }
-        long wanted = Math.max(MIN_HELD_OUT, Math.min(MAX_HELD_OUT, Math.round(SHARE * groups.size())));
+        long targetGroups = Math.max(MIN_HELD_OUT, Math.min(MAX_HELD_OUT, Math.round(HELD_OUT_FRACTION * groups.size())));
         List<Row> train = new ArrayList<>();
         List<Row> heldOut = new ArrayList<>();
-        int taken = 0;
+        int heldOutGroups = 0;
         for (List<Row> group : groups.values()) {
             // Holding out a very frequent question would remove too much training data.
-            boolean holdOut = taken < wanted && group.size() <= Math.max(1, rows.size() / MIN_EXAMPLES);
+            boolean holdOut = heldOutGroups < targetGroups && group.size() <= Math.max(1, rows.size() / MIN_EXAMPLES);
             (holdOut ? heldOut : train).addAll(group);
-            taken += holdOut ? 1 : 0;
+            heldOutGroups += holdOut ? 1 : 0;
         }
         train.sort(Comparator.comparingLong(Row::contentHash));
         return new Splits(train, heldOut, groups.size());

@@ -21,15 +21,15 @@ final class InvalidRowsFile implements AutoCloseable {
 
     private final Path file;
     private BufferedWriter writer;
-    private String first = "";
+    private String firstError = "";
 
     InvalidRowsFile(Path folder) {
         this.file = folder.resolve(NAME);
     }
 
     void add(RowFile source, Outcome.Invalid row) {
-        if (first.isEmpty()) {
-            first = describe(source, row);
+        if (firstError.isEmpty()) {
+            firstError = describe(source, row);
         }
         ObjectNode json = JSON.createObjectNode().put("file", source.path().toString());
         json.put("line", row.line()).put("field", row.field()).put("cause", row.cause());
@@ -46,12 +46,12 @@ final class InvalidRowsFile implements AutoCloseable {
 
     /** Formats a row's location and problem. */
     static String describe(RowFile source, Outcome.Invalid row) {
-        return InputReport.visible(source.location(row.line()) + ": " + row.problem());
+        return InputReport.escapeControlCharacters(source.location(row.line()) + ": " + row.problem());
     }
 
     /** Describes the first invalid row, or returns an empty string if there is none. */
-    String first() {
-        return first;
+    String firstError() {
+        return firstError;
     }
 
     Path file() {

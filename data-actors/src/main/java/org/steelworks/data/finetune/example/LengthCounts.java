@@ -22,12 +22,12 @@ final class LengthCounts {
     }
 
     /** Returns the given quantile of the lengths, or 0 if there are no examples. */
-    int quantile(double share) {
-        long wanted = (long) Math.ceil(share * count);
-        long seen = 0;
+    int quantile(double fraction) {
+        long rank = (long) Math.ceil(fraction * count);
+        long cumulativeCount = 0;
         for (int length = 0; length <= maxLength; length++) {
-            seen += byLength[length];
-            if (seen >= wanted) {
+            cumulativeCount += byLength[length];
+            if (cumulativeCount >= rank) {
                 return length;
             }
         }

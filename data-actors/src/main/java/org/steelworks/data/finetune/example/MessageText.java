@@ -7,17 +7,17 @@ import org.steelworks.text.tokens.Tokenizer;
 /** Tokenizes message content. Thread-safe while the tokenizer is open. */
 final class MessageText {
     private final Tokenizer tokenizer;
-    private final SpecialTokenMatcher special;
+    private final SpecialTokenMatcher specialTokens;
     private final boolean parseSpecialTokens;
 
     /** @param parseSpecialTokens whether special tokens in a text are encoded as such, rather than as plain text */
-    MessageText(Tokenizer tokenizer, Collection<String> special, boolean parseSpecialTokens) {
+    MessageText(Tokenizer tokenizer, Collection<String> specialTokens, boolean parseSpecialTokens) {
         this.tokenizer = tokenizer;
-        this.special = new SpecialTokenMatcher(special);
+        this.specialTokens = new SpecialTokenMatcher(specialTokens);
         this.parseSpecialTokens = parseSpecialTokens;
     }
 
-    int[] ids(String text) {
-        return parseSpecialTokens || !special.occurIn(text) ? tokenizer.encode(text) : tokenizer.encodeLiterally(text);
+    int[] encode(String text) {
+        return parseSpecialTokens || !specialTokens.occurIn(text) ? tokenizer.encode(text) : tokenizer.encodeLiterally(text);
     }
 }

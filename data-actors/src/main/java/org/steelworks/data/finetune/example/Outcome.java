@@ -53,13 +53,13 @@ sealed interface Outcome {
      */
     record Invalid(long line, String cause, String field, String problem, String expected, String excerpt)
             implements Outcome {
-        Invalid(long line, InvalidConversation wrong, String excerpt) {
-            this(line, wrong.kind().description(), wrong.field(), wrong.getMessage(), wrong.expected(), excerpt);
+        Invalid(long line, InvalidConversation error, String excerpt) {
+            this(line, error.kind().description(), error.field(), error.getMessage(), error.expected(), excerpt);
         }
 
         /** Whether the fault is in the run's reward or template, so that skipping such rows would hide it. */
         boolean isFatal() {
-            return cause.equals(ExampleEncoder.UNREADABLE_KEY) || cause.equals(ExampleEncoder.UNLEARNABLE);
+            return cause.equals(ExampleEncoder.INVALID_REFERENCE_ANSWER) || cause.equals(ExampleEncoder.UNSPLITTABLE_TURN);
         }
     }
 

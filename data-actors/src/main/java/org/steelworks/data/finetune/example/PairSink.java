@@ -20,15 +20,15 @@ final class PairSink implements RowSink {
 
     private final SetDestination destination;
     private final int rowLength;
-    private final RowScorer reference;
+    private final RowScorer referenceModel;
     private final RowSpool spool;
     private long lossTokens;
 
     /** @param maxTokens the maximum number of tokens in a prompt plus one answer */
-    PairSink(SetDestination destination, int maxTokens, RowScorer reference) throws IOException {
+    PairSink(SetDestination destination, int maxTokens, RowScorer referenceModel) throws IOException {
         this.destination = destination;
-        this.rowLength = ConversationSink.length(maxTokens);
-        this.reference = reference;
+        this.rowLength = ConversationSink.rowLength(maxTokens);
+        this.referenceModel = referenceModel;
         this.spool = new RowSpool(destination.out().resolve(destination.name() + ".pairs"));
     }
 
@@ -46,40 +46,40 @@ final class PairSink implements RowSink {
     @Override
     public RowsReport.RowSet publish(Tokenizer tokenizer, int sampleLength) throws IOException {
         try (RowFolder folder = new RowFolder(
-                destination.folder(), destination.tokenizer(), sampleLength, MarkedToken.padding(destination.pad()))) {
-            List<int[]> group = new ArrayList<>();
+                destination.folder(), destination.tokenizer(), sampleLength, MarkedToken.padding(destination.padTokenId()))) {
+            List<int[]> batch = new ArrayList<>();
             List<SourceFile.Source> sources = new ArrayList<>();
             spool.forEach((rows, fields, source) -> {
                 sources.add(source);
-                group.add(PairSample.of(
-                        ConversationSink.padded(rows[0], rowLength, destination.pad()),
-                        ConversationSink.padded(rows[1], rowLength, destination.pad())));
-                if (group.size() == SCORING_BATCH_SIZE) {
-                    write(group, sources, folder);
+                batch.add(PairSample.of(
+                        ConversationSink.padded(rows[0], rowLength, destination.padTokenId()),
+                        ConversationSink.padded(rows[1], rowLength, destination.padTokenId())));
+                if (batch.size() == SCORING_BATCH_SIZE) {
+                    scoreAndWrite(batch, sources, folder);
                 }
             });
-            write(group, sources, folder);
+            scoreAndWrite(batch, sources, folder);
             folder.publish(tokenizer);
             return new RowsReport.RowSet(
                     destination.name(), destination.weight(), folder.rows(), folder.rows(), lossTokens);
         }
     }
 
-    private void write(List<int[]> group, List<SourceFile.Source> sources, RowFolder folder) throws IOException {
-        if (group.isEmpty()) {
+    private void scoreAndWrite(List<int[]> batch, List<SourceFile.Source> sources, RowFolder folder) throws IOException {
+        if (batch.isEmpty()) {
             return;
         }
-        int[] rows = new int[2 * rowLength * group.size()];
-        for (int i = 0; i < group.size(); i++) {
-            System.arraycopy(group.get(i), 0, rows, 2 * rowLength * i, 2 * rowLength);
+        int[] rows = new int[2 * rowLength * batch.size()];
+        for (int i = 0; i < batch.size(); i++) {
+            System.arraycopy(batch.get(i), 0, rows, 2 * rowLength * i, 2 * rowLength);
         }
-        double[] sums = reference.score(rows, 2 * group.size());
-        for (int i = 0; i < group.size(); i++) {
-            PairSample.setReference(group.get(i), (float) sums[2 * i], (float) sums[2 * i + 1]);
-            folder.add(group.get(i), List.of(sources.get(i)));
+        double[] referenceLogProbs = referenceModel.score(rows, 2 * batch.size());
+        for (int i = 0; i < batch.size(); i++) {
+            PairSample.setReferenceLogprobs(batch.get(i), (float) referenceLogProbs[2 * i], (float) referenceLogProbs[2 * i + 1]);
+            folder.add(batch.get(i), List.of(sources.get(i)));
         }
         sources.clear();
-        group.clear();
+        batch.clear();
     }
 
     @Override

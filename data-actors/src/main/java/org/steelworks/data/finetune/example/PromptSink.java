@@ -41,7 +41,7 @@ final class PromptSink implements RowSink {
     @Override
     public RowsReport.RowSet publish(Tokenizer tokenizer, int sampleLength) throws IOException {
         try (RowFolder folder = new RowFolder(
-                destination.folder(), destination.tokenizer(), sampleLength, MarkedToken.padding(destination.pad()))) {
+                destination.folder(), destination.tokenizer(), sampleLength, MarkedToken.padding(destination.padTokenId()))) {
             spool.forEach((rows, fields, source) ->
                     folder.add(PromptSample.of(rows[0], fields, sampleLength), List.of(source)));
             folder.publish(tokenizer);

@@ -15,8 +15,8 @@ final class QuestionHash {
     /** Returns a non-negative hash that is stable across machines and runs. */
     static long of(String question) {
         try {
-            String plain = NormalizedKeys.normalize(question.replaceAll("\\s+", " "));
-            byte[] digest = MessageDigest.getInstance("SHA-256").digest(plain.getBytes(StandardCharsets.UTF_8));
+            String normalized = NormalizedKeys.normalize(question.replaceAll("\\s+", " "));
+            byte[] digest = MessageDigest.getInstance("SHA-256").digest(normalized.getBytes(StandardCharsets.UTF_8));
             return ByteBuffer.wrap(digest).getLong() & Long.MAX_VALUE;
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("every Java platform has SHA-256", e);
@@ -24,7 +24,7 @@ final class QuestionHash {
     }
 
     /** Whether a question hash falls in the validation fraction. This does not depend on the other examples. */
-    static boolean isHeldOut(long question, double share) {
-        return question / RANGE < share;
+    static boolean isHeldOut(long questionHash, double validationFraction) {
+        return questionHash / RANGE < validationFraction;
     }
 }

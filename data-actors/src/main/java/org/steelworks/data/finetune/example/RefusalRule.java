@@ -12,45 +12,45 @@ import org.steelworks.text.chat.NormalizedKeys;
  * Rejects a dataset with too many invalid rows, because training on the remainder is unlikely to be what the user
  * intended.
  *
- * @param maxBad the maximum fraction of invalid rows
- * @param first a description of the first invalid row
+ * @param maxInvalidFraction the maximum fraction of invalid rows
+ * @param firstError a description of the first invalid row
  */
-record RefusalRule(double maxBad, ExampleCounts counts, String first) {
+record RefusalRule(double maxInvalidFraction, ExampleCounts counts, String firstError) {
 
     /**
      * Returns an error message if {@code data.fields} names a column that has no value in any row, or an empty string
      * otherwise.
      */
-    static String unknownColumn(Map<FieldRole, String> fields, InputReport input) {
+    static String unknownColumnError(Map<FieldRole, String> fields, InputReport input) {
         List<String> names = input.fields().stream()
-                .map(field -> column(field.name()))
+                .map(field -> topLevelColumn(field.name()))
                 .distinct()
                 .toList();
         for (var role : new FieldMap(fields).columns().entrySet()) {
             for (String path : role.getValue()) {
-                if (!names.isEmpty() && !names.contains(column(path))) {
+                if (!names.isEmpty() && !names.contains(topLevelColumn(path))) {
                     return role.getKey().recipeKey() + " names " + path
                             + ", but no row has a value there. The fields are "
-                            + InputReport.visible(String.join(", ", names)) + "; correct the name";
+                            + InputReport.escapeControlCharacters(String.join(", ", names)) + "; correct the name";
                 }
             }
         }
         return "";
     }
 
-    private static String column(String path) {
+    private static String topLevelColumn(String path) {
         return NormalizedKeys.normalize(path.replaceFirst("(?s)[.\\[].*", ""));
     }
 
     /** Returns why the dataset is rejected, or an empty string if it is accepted. */
-    String problem() {
-        if (counts.bad() <= maxBad * counts.rows()) {
+    String rejectionReason() {
+        if (counts.invalidCount() <= maxInvalidFraction * counts.rows()) {
             return "";
         }
         String causes = counts.setAside().entrySet().stream()
                 .map(cause -> cause.getValue() + " " + cause.getKey())
                 .collect(Collectors.joining(", "));
-        return counts.bad() + " of " + counts.rows() + " rows are not valid examples, and data.max_bad allows " + maxBad
-                + " of them (" + causes + "). The first: " + first;
+        return counts.invalidCount() + " of " + counts.rows() + " rows are not valid examples, and data.max_bad allows " + maxInvalidFraction
+                + " of them (" + causes + "). The first: " + firstError;
     }
 }

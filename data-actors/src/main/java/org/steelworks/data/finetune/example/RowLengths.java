@@ -23,11 +23,11 @@ public final class RowLengths {
     private static final int MAX_EXAMPLES = 20_000;
 
     /** A histogram from row length in tokens to sampling weight in the data mixture. */
-    private final NavigableMap<Integer, Double> weights = new TreeMap<>();
+    private final NavigableMap<Integer, Double> weightByLength = new TreeMap<>();
 
     private final List<Long> sourceRows = new ArrayList<>();
     private long rows;
-    private boolean complete = true;
+    private boolean fullyRead = true;
     private long pairs;
     private long promptTokens;
     private long answerTokens;
@@ -69,7 +69,7 @@ public final class RowLengths {
             RowsRequest request,
             ExampleStream stream,
             ExampleFiles files,
-            double heldOutShare,
+            double validationFraction,
             int maxExamples,
             Splits splits)
             throws IOException {
@@ -83,15 +83,15 @@ public final class RowLengths {
                     if (train.size() + heldOut.size() >= maxExamples) {
                         throw new SampleFull();
                     }
-                    boolean held = QuestionHash.isHeldOut(example.question(), heldOutShare);
+                    boolean isValidation = QuestionHash.isHeldOut(example.question(), validationFraction);
                     for (List<int[]> rows : example.samples()) {
-                        (held ? heldOut : train)
+                        (isValidation ? heldOut : train)
                                 .add(rows.stream()
                                         .mapToInt(row -> row.length)
                                         .max()
                                         .orElseThrow());
                         if (rows.size() == 2) {
-                            (held ? splits.validation : splits.train).addPair(rows.get(0), rows.get(1));
+                            (isValidation ? splits.validation : splits.train).addPair(rows.get(0), rows.get(1));
                         }
                     }
                 }
@@ -100,10 +100,10 @@ public final class RowLengths {
             // Subtract the row that triggered the limit, which was counted but not sampled.
             scale = (double) files.rows(request.examples(), Long.MAX_VALUE)
                     / (tally.counts().rows() - 1);
-            splits.train.complete &= heldOutShare == 1;
-            splits.validation.complete &= heldOutShare == 0;
+            splits.train.fullyRead &= validationFraction == 1;
+            splits.validation.fullyRead &= validationFraction == 0;
         }
-        if (heldOutShare < 1) {
+        if (validationFraction < 1) {
             splits.train.add(rows(request, train), files.source(), scale);
         }
         splits.validation.add(rows(request, heldOut), files.source(), scale);
@@ -130,28 +130,28 @@ public final class RowLengths {
         double weight = source.hasWeight() ? source.weight() : lengths.size() * scale;
         sourceRows.add(Math.round(lengths.size() * scale));
         rows += lengths.size();
-        lengths.forEach(length -> weights.merge(length, weight / lengths.size(), Double::sum));
+        lengths.forEach(length -> weightByLength.merge(length, weight / lengths.size(), Double::sum));
     }
 
     private void addPair(int[] chosen, int[] rejected) {
-        int prompt = 0;
-        while (prompt < Math.min(chosen.length, rejected.length)
-                && chosen[prompt] == rejected[prompt]
-                && !MarkedToken.isTarget(chosen[prompt])) {
-            prompt++;
+        int promptLength = 0;
+        while (promptLength < Math.min(chosen.length, rejected.length)
+                && chosen[promptLength] == rejected[promptLength]
+                && !MarkedToken.isTarget(chosen[promptLength])) {
+            promptLength++;
         }
         pairs++;
-        promptTokens += prompt;
-        answerTokens += chosen.length + rejected.length - 2L * prompt;
+        promptTokens += promptLength;
+        answerTokens += chosen.length + rejected.length - 2L * promptLength;
     }
 
     /** Returns the mean prompt length of the preference pairs in tokens, or 0 if there are none. */
-    public double meanPrompt() {
+    public double meanPromptTokens() {
         return (double) promptTokens / Math.max(1, pairs);
     }
 
     /** Returns the mean combined length of the chosen and rejected answers in tokens, or 0 if there are no pairs. */
-    public double meanAnswers() {
+    public double meanAnswerTokens() {
         return (double) answerTokens / Math.max(1, pairs);
     }
 
@@ -167,22 +167,22 @@ public final class RowLengths {
 
     /** The number of rows, or empty if only some were read. */
     public OptionalLong count() {
-        return complete ? OptionalLong.of(rows) : OptionalLong.empty();
+        return fullyRead ? OptionalLong.of(rows) : OptionalLong.empty();
     }
 
     /** Returns the expected maximum length of {@code draws} random rows, or 0 if there are no rows. */
     public double expectedMaxLength(double draws) {
         double total =
-                weights.values().stream().mapToDouble(Double::doubleValue).sum();
+                weightByLength.values().stream().mapToDouble(Double::doubleValue).sum();
         double cumulative = 0;
-        double below = 0;
+        double previousCdf = 0;
         double expected = 0;
-        for (var entry : weights.entrySet()) {
+        for (var entry : weightByLength.entrySet()) {
             cumulative += entry.getValue();
-            boolean last = entry.getKey().equals(weights.lastKey());
-            double upTo = last ? 1 : StrictMath.pow(cumulative / total, draws);
-            expected += entry.getKey() * (upTo - below);
-            below = upTo;
+            boolean last = entry.getKey().equals(weightByLength.lastKey());
+            double cdf = last ? 1 : StrictMath.pow(cumulative / total, draws);
+            expected += entry.getKey() * (cdf - previousCdf);
+            previousCdf = cdf;
         }
         return expected;
     }

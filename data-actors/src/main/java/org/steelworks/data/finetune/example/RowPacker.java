@@ -21,7 +21,7 @@ final class RowPacker {
     private static final class OpenRow {
         private final int[] tokens;
         private final List<SourceFile.Source> sources = new ArrayList<>();
-        private int used;
+        private int usedTokens;
 
         OpenRow(int length) {
             this.tokens = new int[length];
@@ -29,19 +29,19 @@ final class RowPacker {
 
         void add(int[] example, SourceFile.Source source) {
             sources.add(source);
-            System.arraycopy(example, 0, tokens, used, example.length);
+            System.arraycopy(example, 0, tokens, usedTokens, example.length);
             // The first token has no loss, because the tokens before it belong to another example.
-            tokens[used] = MarkedToken.withExampleStart(MarkedToken.read(MarkedToken.id(example[0])));
-            used += example.length;
+            tokens[usedTokens] = MarkedToken.withExampleStart(MarkedToken.context(MarkedToken.id(example[0])));
+            usedTokens += example.length;
         }
 
         Row row() {
-            return new Row(Arrays.copyOf(tokens, used), sources);
+            return new Row(Arrays.copyOf(tokens, usedTokens), sources);
         }
     }
 
     private final int length;
-    private final List<OpenRow> open = new ArrayList<>();
+    private final List<OpenRow> openRows = new ArrayList<>();
 
     /** @param length the number of tokens per row */
     RowPacker(int length) {
@@ -50,22 +50,22 @@ final class RowPacker {
 
     /** Adds an example. Returns a finished row, or null. */
     Row add(int[] example, SourceFile.Source source) {
-        for (OpenRow row : open) {
-            if (length - row.used >= example.length) {
+        for (OpenRow row : openRows) {
+            if (length - row.usedTokens >= example.length) {
                 row.add(example, source);
                 return null;
             }
         }
         OpenRow row = new OpenRow(length);
         row.add(example, source);
-        open.add(row);
-        return open.size() > MAX_OPEN_ROWS ? open.remove(0).row() : null;
+        openRows.add(row);
+        return openRows.size() > MAX_OPEN_ROWS ? openRows.remove(0).row() : null;
     }
 
     /** Removes and returns the open rows, in order. */
     List<Row> flush() {
-        List<Row> rows = open.stream().map(OpenRow::row).toList();
-        open.clear();
+        List<Row> rows = openRows.stream().map(OpenRow::row).toList();
+        openRows.clear();
         return rows;
     }
 }

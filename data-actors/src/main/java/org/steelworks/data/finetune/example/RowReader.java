@@ -15,9 +15,9 @@ import org.steelworks.data.read.record.RecordParser;
 import org.steelworks.text.chat.InvalidConversation;
 
 /** Parses a row's bytes into an example. This part of encoding needs no tokenizer. Thread-safe. */
-record RowReader(ExampleReader reader, AnswerKeyRule answers) {
-    RowReader(ExamplesSpec spec, RunKind kind, AnswerKeyRule answers) {
-        this(new ExampleReader(kind, ExampleFormat.form(spec.format()), new FieldMap(spec.fields())), answers);
+record RowReader(ExampleReader reader, AnswerKeyRule referenceAnswerRule) {
+    RowReader(ExamplesSpec spec, RunKind kind, AnswerKeyRule referenceAnswerRule) {
+        this(new ExampleReader(kind, ExampleFormat.form(spec.format()), new FieldMap(spec.fields())), referenceAnswerRule);
     }
 
     /** @param onExample computes the outcome for a valid example and its row */
@@ -36,7 +36,7 @@ record RowReader(ExampleReader reader, AnswerKeyRule answers) {
             RowValue row = RowValue.of(json.object());
             Example example = reader.read(row);
             if (example instanceof Example.Prompt prompt) {
-                answers.inputs(prompt.fields()).forEach(row::passToReward);
+                referenceAnswerRule.inputFields(prompt.fields()).forEach(row::markAsRewardInput);
             }
             return onExample.apply(example, row);
         } catch (InvalidConversation e) {

@@ -7,8 +7,8 @@ public interface RowsProgress {
     RowsProgress NONE = new RowsProgress() {};
 
     /** Called before a file is read. */
-    default void opening(Path file) {}
+    default void onFileStart(Path file) {}
 
     /** Called after each row, whether valid or not. */
-    default void rowDone() {}
+    default void onRowDone() {}
 }

@@ -17,7 +17,7 @@ import org.steelworks.text.tokens.Tokenizer;
  * @param sequenceLength the maximum number of tokens per example
  * @param tokenizer the tokenizer's folder
  * @param modelTemplate the starting model's chat template, or null to use the one in the tokenizer's folder, if any
- * @param answers validates reference answers for the run's reward
+ * @param referenceAnswerRule validates reference answers for the run's reward
  */
 public record RowsRequest(
         ExamplesSpec examples,
@@ -25,11 +25,11 @@ public record RowsRequest(
         int sequenceLength,
         Path tokenizer,
         ChatTemplateText modelTemplate,
-        AnswerKeyRule answers) {
+        AnswerKeyRule referenceAnswerRule) {
     /** Uses the chat template in the tokenizer's folder. */
     public RowsRequest(
-            ExamplesSpec examples, ObjectiveSpec objective, int sequenceLength, Path tokenizer, AnswerKeyRule answers) {
-        this(examples, objective, sequenceLength, tokenizer, null, answers);
+            ExamplesSpec examples, ObjectiveSpec objective, int sequenceLength, Path tokenizer, AnswerKeyRule referenceAnswerRule) {
+        this(examples, objective, sequenceLength, tokenizer, null, referenceAnswerRule);
     }
 
     /**
@@ -39,13 +39,13 @@ public record RowsRequest(
      *     the template lacks
      */
     public ChatTemplateText template() throws IOException {
-        Optional<ChatTemplateText> named = TemplateRule.trained(examples.template(), examples.system(), baseTemplate());
-        if (named.isEmpty()) {
+        Optional<ChatTemplateText> selectedTemplate = TemplateRule.forTraining(examples.template(), examples.system(), baseTemplate());
+        if (selectedTemplate.isEmpty()) {
             throw new InvalidTokenizer("tokenizer " + tokenizer + " has no chat template; set data.template to "
                     + TemplateRule.defaultName(Optional.empty(), tokenizer)
                     + ", or put the model's template into chat_template.jinja");
         }
-        return ThinkingRule.apply(named.get(), examples.thinking(), "data.thinking");
+        return ThinkingRule.apply(selectedTemplate.get(), examples.thinking(), "data.thinking");
     }
 
     private Optional<ChatTemplateText> baseTemplate() throws IOException {

@@ -10,12 +10,12 @@ import org.steelworks.text.tokens.Tokenizer;
  * @param name the name of this dataset's folder
  * @param weight its weight in the data mixture
  * @param tokenizer the tokenizer's folder
- * @param pad the padding token ID. Padding is identified by a {@link MarkedToken} flag rather than by this ID.
+ * @param padTokenId the padding token ID. Padding is identified by a {@link MarkedToken} flag rather than by this ID.
  */
-record SetDestination(Path out, String name, double weight, Path tokenizer, int pad) {
+record SetDestination(Path out, String name, double weight, Path tokenizer, int padTokenId) {
     static SetDestination of(Path out, String name, double weight, Path folder, Tokenizer tokenizer) {
         return new SetDestination(
-                out, name, weight, folder, tokenizer.special().pad().orElse(0));
+                out, name, weight, folder, tokenizer.specialTokens().pad().orElse(0));
     }
 
     Path folder() {

@@ -27,7 +27,7 @@ import org.steelworks.text.tokens.Tokenizer;
  * on) is preceded by exactly the token IDs of its generation prompt.
  */
 final class TemplateEncoder implements ChatEncoder {
-    private static final int[] NONE = {};
+    private static final int[] NO_TOKENS = {};
 
     private final ChatRenderer renderer;
     private final SampleRule rule;
@@ -51,71 +51,71 @@ final class TemplateEncoder implements ChatEncoder {
     }
 
     @Override
-    public Encoded conversation(Talk talk, List<Boolean> trained, boolean singleSample, int limit) {
-        ChatRequest request = request(talk);
-        List<Integer> answers = ChatEncoder.answers(request.messages());
-        int last = answers.get(answers.size() - 1);
-        Map<Integer, Boolean> flags = new HashMap<>();
-        answers.forEach(answer -> flags.put(answer, trained.get(flags.size())));
-        List<Integer> remaining = answers.stream()
-                .filter(answer -> answer == last || (!singleSample && flags.get(answer)))
+    public Encoded encodeConversation(Talk conversation, List<Boolean> lossFlags, boolean singleSample, int maxTokens) {
+        ChatRequest request = request(conversation);
+        List<Integer> answerIndices = ChatEncoder.answerIndexes(request.messages());
+        int lastAnswerIndex = answerIndices.get(answerIndices.size() - 1);
+        Map<Integer, Boolean> hasLossByMessage = new HashMap<>();
+        answerIndices.forEach(answer -> hasLossByMessage.put(answer, lossFlags.get(hasLossByMessage.size())));
+        List<Integer> remainingAnswers = answerIndices.stream()
+                .filter(answer -> answer == lastAnswerIndex || (!singleSample && hasLossByMessage.get(answer)))
                 .toList();
         List<List<EncodedTurn>> samples = new ArrayList<>();
         TextCoverage coverage = new TextCoverage(request);
-        while (!remaining.isEmpty()) {
-            TextSample sample = rule.first(request, remaining);
+        while (!remainingAnswers.isEmpty()) {
+            TextSample sample = rule.firstSample(request, remainingAnswers);
             List<EncodedTurn> turns = new ArrayList<>();
-            int taken = encode(sample, flags, singleSample, turns);
-            if (singleSample || flags.get(remaining.get(0))) {
+            int encodedTargets = encode(sample, hasLossByMessage, singleSample, turns);
+            if (singleSample || hasLossByMessage.get(remainingAnswers.get(0))) {
                 samples.add(turns);
                 coverage.add(sample.text());
             }
-            remaining = remaining.subList(
-                    EncodedTurn.length(turns) > limit ? Math.max(taken, remaining.size() - 1) : taken,
-                    remaining.size());
+            remainingAnswers = remainingAnswers.subList(
+                    EncodedTurn.length(turns) > maxTokens ? Math.max(encodedTargets, remainingAnswers.size() - 1) : encodedTargets,
+                    remainingAnswers.size());
         }
-        return coded(samples, coverage);
+        return toEncoded(samples, coverage);
     }
 
     /**
      * Tokenizes a sample into {@code turns}, and returns the number of targets encoded. Stops early if a later prompt
      * would tokenize the preceding text differently.
      */
-    private int encode(TextSample sample, Map<Integer, Boolean> flags, boolean singleSample, List<EncodedTurn> turns) {
+    private int encode(TextSample sample, Map<Integer, Boolean> hasLossByMessage, boolean singleSample, List<EncodedTurn> turns) {
         MarkedText text = sample.text();
-        int done = 0;
-        int taken = 0;
+        int charOffset = 0;
+        int encodedTargets = 0;
         for (Span span : sample.targets()) {
-            Piece source = encoder.encode(text, done, span.start());
-            if (!source.isJoined()) {
-                return taken;
+            Piece promptPiece = encoder.encode(text, charOffset, span.start());
+            if (!promptPiece.isJoined()) {
+                return encodedTargets;
             }
-            int used = 0;
-            for (Span earlier : rule.context(text, done, span.start(), flags::containsKey)) {
-                int start = advance(source.ids(), used, text, done, earlier.start());
-                int end = Math.max(start, advance(source.ids(), used, text, done, end(earlier)));
+            int tokenOffset = 0;
+            for (Span contextAnswer : rule.maskedAnswerSpans(text, charOffset, span.start(), hasLossByMessage::containsKey)) {
+                int start = tokenOffsetAt(promptPiece.ids(), tokenOffset, text, charOffset, contextAnswer.start());
+                int end = Math.max(start, tokenOffsetAt(promptPiece.ids(), tokenOffset, text, charOffset, end(contextAnswer)));
                 turns.add(new EncodedTurn(
-                        Arrays.copyOfRange(source.ids(), used, start),
-                        Arrays.copyOfRange(source.ids(), start, end),
-                        singleSample && flags.get(earlier.message())));
-                used = end;
-                done = end(earlier);
+                        Arrays.copyOfRange(promptPiece.ids(), tokenOffset, start),
+                        Arrays.copyOfRange(promptPiece.ids(), start, end),
+                        singleSample && hasLossByMessage.get(contextAnswer.messageIndex())));
+                tokenOffset = end;
+                charOffset = end(contextAnswer);
             }
-            done = end(span);
-            Piece target = encoder.encode(text, span.start(), done);
+            charOffset = end(span);
+            Piece target = encoder.encode(text, span.start(), charOffset);
             turns.add(new EncodedTurn(
-                    Arrays.copyOfRange(source.ids(), used, source.ids().length),
+                    Arrays.copyOfRange(promptPiece.ids(), tokenOffset, promptPiece.ids().length),
                     target.ids(),
-                    flags.get(span.message())));
-            taken++;
-            if (!target.isJoined() && taken < sample.targets().size()) {
-                return taken;
+                    hasLossByMessage.get(span.messageIndex())));
+            encodedTargets++;
+            if (!target.isJoined() && encodedTargets < sample.targets().size()) {
+                return encodedTargets;
             }
         }
-        if (done < text.length()) {
-            turns.add(new EncodedTurn(encoder.encode(text, done, text.length()).ids(), NONE));
+        if (charOffset < text.length()) {
+            turns.add(new EncodedTurn(encoder.encode(text, charOffset, text.length()).ids(), NO_TOKENS));
         }
-        return taken;
+        return encodedTargets;
     }
 
     private int end(Span answer) {
@@ -125,29 +125,29 @@ final class TemplateEncoder implements ChatEncoder {
     /**
      * Returns the number of tokens that end at or before character offset {@code to}.
      *
-     * @param known the same count for character offset {@code from}
+     * @param fromTokenOffset the same count for character offset {@code from}
      */
-    private int advance(int[] ids, int known, MarkedText text, int from, int to) {
+    private int tokenOffsetAt(int[] ids, int fromTokenOffset, MarkedText text, int from, int to) {
         int[] piece = encoder.encode(text, from, to).ids();
-        int shared = Arrays.mismatch(ids, known, ids.length, piece, 0, piece.length);
-        return shared < 0 ? ids.length : known + shared;
+        int commonPrefixLength = Arrays.mismatch(ids, fromTokenOffset, ids.length, piece, 0, piece.length);
+        return commonPrefixLength < 0 ? ids.length : fromTokenOffset + commonPrefixLength;
     }
 
     @Override
-    public Encoded prompt(Talk talk) {
-        ChatRequest request = request(talk);
-        MarkedText text = renderer.forTraining(request, true);
+    public Encoded encodePrompt(Talk conversation) {
+        ChatRequest request = request(conversation);
+        MarkedText text = renderer.renderForTraining(request, true);
         TextCoverage coverage = new TextCoverage(request);
         coverage.add(text);
-        return coded(
+        return toEncoded(
                 List.of(List.of(
-                        new EncodedTurn(encoder.encode(text, 0, text.length()).ids(), NONE))),
+                        new EncodedTurn(encoder.encode(text, 0, text.length()).ids(), NO_TOKENS))),
                 coverage);
     }
 
-    private ChatRequest request(Talk talk) {
+    private ChatRequest request(Talk conversation) {
         ChatRequest request = renderer.adapt(
-                new ChatRequest((isQwen ? talk.withInlineReasoning() : talk).messages(), talk.tools(), Map.of()));
+                new ChatRequest((isQwen ? conversation.withInlineReasoning() : conversation).messages(), conversation.tools(), Map.of()));
         if (request.messages().size() >= MessagePart.MAX_MESSAGES) {
             throw new RefusedConversation("it has " + request.messages().size() + " messages, and must have fewer than "
                     + MessagePart.MAX_MESSAGES);
@@ -155,19 +155,19 @@ final class TemplateEncoder implements ChatEncoder {
         return request;
     }
 
-    private static Encoded coded(List<List<EncodedTurn>> samples, TextCoverage coverage) {
+    private static Encoded toEncoded(List<List<EncodedTurn>> samples, TextCoverage coverage) {
         List<TextCoverage.Omitted> omitted = coverage.omitted();
-        return new Encoded(samples, writes(coverage, omitted), !omitted.isEmpty());
+        return new Encoded(samples, isRenderedPredicate(coverage, omitted), !omitted.isEmpty());
     }
 
-    private static BiPredicate<Use, String> writes(TextCoverage coverage, List<TextCoverage.Omitted> omitted) {
+    private static BiPredicate<Use, String> isRenderedPredicate(TextCoverage coverage, List<TextCoverage.Omitted> omitted) {
         return (use, text) -> switch (use) {
             case TOOLS ->
                 !coverage.omitsTools()
                         && omitted.stream().noneMatch(part -> part.text().contains("<tools>"));
             case CALL_ID -> coverage.has(MessagePart.ID);
             case TOOL_NAME -> coverage.has(MessagePart.NAME);
-            default -> omitted.isEmpty() || omitted.stream().noneMatch(part -> covers(part, use, text));
+            default -> omitted.isEmpty() || omitted.stream().noneMatch(part -> matchesField(part, use, text));
         };
     }
 
@@ -175,7 +175,7 @@ final class TemplateEncoder implements ChatEncoder {
      * Whether a message part that the template omitted corresponds to a field's text. System messages and tool results
      * match by substring, because adapting a request to a template may add text around them.
      */
-    private static boolean covers(TextCoverage.Omitted omitted, Use use, String text) {
+    private static boolean matchesField(TextCoverage.Omitted omitted, Use use, String text) {
         return switch (use) {
             case REASONING ->
                 omitted.part() == MessagePart.REASONING && omitted.text().contains(text);

@@ -61,7 +61,7 @@ public final class TemplateRule {
      * Returns the template for a model that Steelworks did not fine-tune. This is the model's own template, if any.
      * Otherwise it is the plain template if the tokenizer has an EOS token and no ChatML tokens, or else empty.
      */
-    public static Optional<ChatTemplateText> untrained(Tokenizer tokenizer) throws IOException {
+    public static Optional<ChatTemplateText> forPretrainedModel(Tokenizer tokenizer) throws IOException {
         Optional<ChatTemplateText> modelTemplate = tokenizer.chatTemplate();
         return modelTemplate.isPresent()
                         || hasChatMl(tokenizer)
@@ -76,14 +76,14 @@ public final class TemplateRule {
      * @throws InvalidTokenizer if the tokenizer has no EOS token
      */
     public static ChatTemplateText plain(Tokenizer tokenizer) throws IOException {
-        int end = tokenizer
+        int eosTokenId = tokenizer
                 .endOfText()
                 .orElseThrow(() -> new InvalidTokenizer(tokenizer
                         + " names no end token, which data.template plain needs to end an answer; set eos_token in its"
                         + " tokenizer_config.json"));
         String tokens = PLAIN_TOKENS.formatted(
-                escaped(tokenizer.decode(tokenizer.promptStart(), false)),
-                escaped(tokenizer.decode(new int[] {end}, false)));
+                escaped(tokenizer.decode(tokenizer.promptPrefix(), false)),
+                escaped(tokenizer.decode(new int[] {eosTokenId}, false)));
         return new ChatTemplateText("data.template plain", tokens + PLAIN, Map.of());
     }
 
@@ -99,12 +99,12 @@ public final class TemplateRule {
      * @param modelTemplate the starting model's template, which is kept if it renders the same text. For {@code plain}, pass the
      *     result of {@link #plain}.
      */
-    public static Optional<ChatTemplateText> trained(
+    public static Optional<ChatTemplateText> forTraining(
             String name, String system, Optional<ChatTemplateText> modelTemplate) {
-        Optional<ChatTemplateText> named = name.equals(ExamplesSpec.MODEL) || name.equals(ExamplesSpec.PLAIN)
+        Optional<ChatTemplateText> selected = name.equals(ExamplesSpec.MODEL) || name.equals(ExamplesSpec.PLAIN)
                 ? modelTemplate
                 : modelTemplate.filter(TemplateRule::isQwen).or(() -> Optional.of(QWEN));
-        return system == null ? named : named.map(template -> withSystem(template, system));
+        return system == null ? selected : selected.map(template -> withSystem(template, system));
     }
 
     private static ChatTemplateText withSystem(ChatTemplateText template, String system) {

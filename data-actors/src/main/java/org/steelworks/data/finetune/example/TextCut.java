@@ -17,9 +17,9 @@ import org.steelworks.text.tokens.Tokenizer;
  * every turn keeps its markers. Tool calls and reasoning are never truncated, since that would make them malformed.
  *
  * @param maxTokens the token budget
- * @param length counts the tokens of a conversation
+ * @param tokenCounter counts the tokens of a conversation
  */
-record TextCut(Tokenizer tokenizer, int maxTokens, ToIntFunction<List<ChatMessage>> length) {
+record TextCut(Tokenizer tokenizer, int maxTokens, ToIntFunction<List<ChatMessage>> tokenCounter) {
     /**
      * A user/assistant exchange after the first is dropped if its messages would be truncated below this length, since
      * such fragments are useless for training.
@@ -29,54 +29,54 @@ record TextCut(Tokenizer tokenizer, int maxTokens, ToIntFunction<List<ChatMessag
     /**
      * A tokenized message.
      *
-     * @param fixed the length in characters of the reasoning prefix, which is never truncated
+     * @param reasoningChars the length in characters of the reasoning prefix, which is never truncated
      * @param ids the tokens after that prefix
      */
-    private record Text(ChatMessage message, int fixed, int[] ids) {}
+    private record Text(ChatMessage message, int reasoningChars, int[] ids) {}
 
     /**
      * Truncates from the right, keeping the first user/assistant exchanges. Returns empty if even the first exchange
      * cannot fit.
      */
-    Optional<List<ChatMessage>> keepingStart(List<ChatMessage> messages) {
-        int[] ends = IntStream.rangeClosed(firstQuestion(messages) + 1, messages.size())
+    Optional<List<ChatMessage>> truncateRight(List<ChatMessage> messages) {
+        int[] exchangeEnds = IntStream.rangeClosed(firstQuestionIndex(messages) + 1, messages.size())
                 .filter(end -> ExampleReader.isAnswer(messages.get(end - 1)))
                 .toArray();
         int fittingExchanges =
-                firstMatch(ends.length - 1, i -> length.applyAsInt(messages.subList(0, ends[i])) > maxTokens);
+                firstMatch(exchangeEnds.length - 1, i -> tokenCounter.applyAsInt(messages.subList(0, exchangeEnds[i])) > maxTokens);
         if (fittingExchanges == 0) {
-            return shortened(messages.subList(0, ends[0]), 0, 1);
+            return truncateToFit(messages.subList(0, exchangeEnds[0]), 0, 1);
         }
-        return shortened(
-                        messages.subList(0, ends[fittingExchanges]),
-                        ends[fittingExchanges - 1],
+        return truncateToFit(
+                        messages.subList(0, exchangeEnds[fittingExchanges]),
+                        exchangeEnds[fittingExchanges - 1],
                         MIN_LATER_MESSAGE_TOKENS)
-                .or(() -> Optional.of(messages.subList(0, ends[fittingExchanges - 1])));
+                .or(() -> Optional.of(messages.subList(0, exchangeEnds[fittingExchanges - 1])));
     }
 
     /**
      * Truncates from the left, keeping the system messages and the last exchanges. Returns empty if even the last
      * exchange cannot fit.
      */
-    Optional<List<ChatMessage>> keepingEnd(List<ChatMessage> messages) {
-        int[] starts = IntStream.concat(
+    Optional<List<ChatMessage>> truncateLeft(List<ChatMessage> messages) {
+        int[] exchangeStarts = IntStream.concat(
                         IntStream.of(0),
-                        IntStream.range(firstQuestion(messages) + 1, messages.size())
+                        IntStream.range(firstQuestionIndex(messages) + 1, messages.size())
                                 .filter(i -> messages.get(i).role().equals("user")
                                         && ExampleReader.isAnswer(messages.get(i - 1))))
                 .toArray();
-        int first = firstMatch(starts.length - 1, i -> length.applyAsInt(from(messages, starts[i])) <= maxTokens);
-        return shortened(from(messages, starts[first]), 0, 1);
+        int first = firstMatch(exchangeStarts.length - 1, i -> tokenCounter.applyAsInt(tailWithSystemMessages(messages, exchangeStarts[i])) <= maxTokens);
+        return truncateToFit(tailWithSystemMessages(messages, exchangeStarts[first]), 0, 1);
     }
 
-    private static List<ChatMessage> from(List<ChatMessage> messages, int start) {
+    private static List<ChatMessage> tailWithSystemMessages(List<ChatMessage> messages, int startIndex) {
         return IntStream.range(0, messages.size())
-                .filter(i -> i >= start || messages.get(i).role().equals("system"))
+                .filter(i -> i >= startIndex || messages.get(i).role().equals("system"))
                 .mapToObj(messages::get)
                 .toList();
     }
 
-    private static int firstQuestion(List<ChatMessage> messages) {
+    private static int firstQuestionIndex(List<ChatMessage> messages) {
         return (int) messages.stream()
                 .takeWhile(message -> !ExampleReader.isQuestion(message))
                 .count();
@@ -105,30 +105,30 @@ record TextCut(Tokenizer tokenizer, int maxTokens, ToIntFunction<List<ChatMessag
      *
      * @param minLimit the lowest limit to try
      */
-    private Optional<List<ChatMessage>> shortened(List<ChatMessage> messages, int first, int minLimit) {
+    private Optional<List<ChatMessage>> truncateToFit(List<ChatMessage> messages, int first, int minLimit) {
         List<Text> texts = messages.subList(first, messages.size()).stream()
                 .map(this::text)
                 .toList();
         for (int limit = maxTokens; limit >= minLimit; ) {
-            List<ChatMessage> cut = new ArrayList<>(messages.subList(0, first));
+            List<ChatMessage> truncated = new ArrayList<>(messages.subList(0, first));
             for (Text text : texts) {
-                ChatMessage start = start(text, limit);
-                if (start.text().isBlank() && !text.message().text().isBlank()) {
+                ChatMessage truncatedMessage = truncateMessage(text, limit);
+                if (truncatedMessage.text().isBlank() && !text.message().text().isBlank()) {
                     return Optional.empty();
                 }
-                cut.add(start);
+                truncated.add(truncatedMessage);
             }
-            int excess = length.applyAsInt(cut) - maxTokens;
+            int excess = tokenCounter.applyAsInt(truncated) - maxTokens;
             if (excess <= 0) {
-                return Optional.of(cut);
+                return Optional.of(truncated);
             }
-            long wanted = tokens(texts, limit) - excess;
-            limit = firstMatch(limit, lower -> tokens(texts, lower) > wanted) - 1;
+            long targetTokens = tokensWithLimit(texts, limit) - excess;
+            limit = firstMatch(limit, lower -> tokensWithLimit(texts, lower) > targetTokens) - 1;
         }
         return Optional.empty();
     }
 
-    private static long tokens(List<Text> texts, int limit) {
+    private static long tokensWithLimit(List<Text> texts, int limit) {
         return texts.stream()
                 .mapToLong(text -> Math.min(limit, text.ids().length))
                 .sum();
@@ -136,15 +136,15 @@ record TextCut(Tokenizer tokenizer, int maxTokens, ToIntFunction<List<ChatMessag
 
     private Text text(ChatMessage message) {
         int reasoningEnd = ExampleReader.isAnswer(message) ? message.content().lastIndexOf(Reasoning.CLOSE) : -1;
-        int fixed = reasoningEnd < 0 ? 0 : reasoningEnd + Reasoning.CLOSE.length();
-        return new Text(message, fixed, tokenizer.encode(message.content().substring(fixed)));
+        int reasoningChars = reasoningEnd < 0 ? 0 : reasoningEnd + Reasoning.CLOSE.length();
+        return new Text(message, reasoningChars, tokenizer.encode(message.content().substring(reasoningChars)));
     }
 
     /**
      * Truncates a message to {@code limit} tokens, rounding down to a character boundary because a token may end inside
      * a character.
      */
-    private ChatMessage start(Text text, int limit) {
+    private ChatMessage truncateMessage(Text text, int limit) {
         ChatMessage message = text.message();
         if (text.ids().length <= limit) {
             return message;
@@ -154,7 +154,7 @@ record TextCut(Tokenizer tokenizer, int maxTokens, ToIntFunction<List<ChatMessag
         while (end > 0 && decoded.charAt(end - 1) == '\uFFFD') {
             end--;
         }
-        end = Math.min(text.fixed() + end, message.content().length());
+        end = Math.min(text.reasoningChars() + end, message.content().length());
         end -= end > 0 && Character.isHighSurrogate(message.content().charAt(end - 1)) ? 1 : 0;
         return message.withContent(message.content().substring(0, end));
     }

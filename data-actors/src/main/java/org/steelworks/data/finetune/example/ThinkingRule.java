@@ -15,17 +15,17 @@ import org.steelworks.text.tokens.InvalidTokenizer;
  * {@code enable_thinking}, so a request or a later wrapper can override it.
  */
 public final class ThinkingRule {
-    private static final String SWITCH = "enable_thinking";
+    private static final String THINKING_VARIABLE = "enable_thinking";
     /** The equivalent of {@code enable_thinking} in the templates of DeepSeek-V3.1 and Granite. */
-    private static final String OTHER_SWITCH = "thinking";
+    private static final String ALTERNATE_THINKING_VARIABLE = "thinking";
 
-    private static final String DEFAULT = "{%%- if %1$s is not defined %%}{%%- set %1$s = %2$s %%}{%%- endif %%}\n";
+    private static final String SET_DEFAULT_FORMAT = "{%%- if %1$s is not defined %%}{%%- set %1$s = %2$s %%}{%%- endif %%}\n";
 
     /**
      * A wrapper that closes the {@code <think>} block if thinking is off. It inspects the rendered output, because a
      * template may open the block only after some roles.
      */
-    private static final String CLOSING =
+    private static final String CLOSE_THINK_WRAPPER =
             """
             {%%- set rendered_chat %%}
             %s{%% endset %%}
@@ -52,7 +52,7 @@ public final class ThinkingRule {
         }
         Optional<String> switchable;
         try {
-            switchable = withSwitch(template);
+            switchable = withThinkingVariable(template);
         } catch (UnknownConstruct e) {
             // The template is rejected on first use, with an error that names the unsupported Jinja construct.
             return template;
@@ -64,30 +64,30 @@ public final class ThinkingRule {
         return switchable
                 .map(text -> new ChatTemplateText(
                         template.where() + " with " + setting + " " + thinking.key(),
-                        DEFAULT.formatted(SWITCH, thinking == Thinking.ON) + text,
+                        SET_DEFAULT_FORMAT.formatted(THINKING_VARIABLE, thinking == Thinking.ON) + text,
                         template.tokens()))
                 .orElse(template);
     }
 
     /** Returns Jinja text that honors {@code enable_thinking}, or empty if the template does not support thinking. */
-    private static Optional<String> withSwitch(ChatTemplateText template) {
+    private static Optional<String> withThinkingVariable(ChatTemplateText template) {
         String text = template.text();
         ModelTemplate parsed = ModelTemplate.of(text, template.tokens());
-        if (obeys(parsed, SWITCH)) {
+        if (dependsOn(parsed, THINKING_VARIABLE)) {
             return Optional.of(text);
         }
-        if (obeys(parsed, OTHER_SWITCH)) {
-            return Optional.of(DEFAULT.formatted(OTHER_SWITCH, SWITCH) + text);
+        if (dependsOn(parsed, ALTERNATE_THINKING_VARIABLE)) {
+            return Optional.of(SET_DEFAULT_FORMAT.formatted(ALTERNATE_THINKING_VARIABLE, THINKING_VARIABLE) + text);
         }
-        boolean hasBlock = text.contains("<think>") || text.contains("</think>");
-        if (!hasBlock || parsed.beforeAnswer().contains("</think>")) {
+        boolean hasThinkBlock = text.contains("<think>") || text.contains("</think>");
+        if (!hasThinkBlock || parsed.generationPrompt().contains("</think>")) {
             return Optional.empty();
         }
         // Jinja drops one line break at the end of a template
-        return Optional.of(CLOSING.formatted(text.replaceFirst("\r?\n\\z", "")));
+        return Optional.of(CLOSE_THINK_WRAPPER.formatted(text.replaceFirst("\r?\n\\z", "")));
     }
 
-    private static boolean obeys(ModelTemplate template, String variable) {
+    private static boolean dependsOn(ModelTemplate template, String variable) {
         try {
             return template.reactsTo(Map.of(variable, BooleanNode.TRUE))
                     || template.reactsTo(Map.of(variable, BooleanNode.FALSE));

@@ -32,7 +32,7 @@ public final class CellLiteral {
     }
 
     private final String text;
-    private int at;
+    private int position;
 
     private CellLiteral(String text) {
         this.text = text;
@@ -46,15 +46,15 @@ public final class CellLiteral {
         try {
             return RecordParser.json().readTree(text);
         } catch (JsonProcessingException notJson) {
-            return new CellLiteral(text).python();
+            return new CellLiteral(text).parsePython();
         }
     }
 
-    private JsonNode python() {
+    private JsonNode parsePython() {
         try {
             JsonNode value = value(0);
             skipSpace();
-            return at == text.length() ? value : null;
+            return position == text.length() ? value : null;
         } catch (Invalid e) {
             return null;
         }
@@ -99,9 +99,9 @@ public final class CellLiteral {
 
     private JsonNode list(char end, int depth) throws Invalid {
         ArrayNode list = JSON.arrayNode();
-        while (!take(end)) {
+        while (!consumeIf(end)) {
             list.add(value(depth + 1));
-            take(',');
+            consumeIf(',');
         }
         return list;
     }
@@ -112,14 +112,14 @@ public final class CellLiteral {
      */
     private JsonNode object(int depth) throws Invalid {
         ObjectNode object = JSON.objectNode();
-        while (!take('}')) {
+        while (!consumeIf('}')) {
             JsonNode key = value(depth + 1);
-            require(key.isValueNode() && take(':'));
+            require(key.isValueNode() && consumeIf(':'));
             JsonNode value = value(depth + 1);
             if (!value.isNull()) {
                 object.set(key.asText(), value);
             }
-            take(',');
+            consumeIf(',');
         }
         return object;
     }
@@ -144,7 +144,7 @@ public final class CellLiteral {
             }
         }
         // Python would join 'it''s' into one string, and repr never writes that
-        require(at == text.length() || text.charAt(at) != quote);
+        require(position == text.length() || text.charAt(position) != quote);
         return string.toString();
     }
 
@@ -159,34 +159,34 @@ public final class CellLiteral {
     }
 
     private String match(Pattern pattern) {
-        Matcher matcher = pattern.matcher(text).region(at, text.length());
+        Matcher matcher = pattern.matcher(text).region(position, text.length());
         if (!matcher.lookingAt()) {
             return null;
         }
-        at = matcher.end();
+        position = matcher.end();
         return matcher.group();
     }
 
-    private boolean take(char expected) {
+    private boolean consumeIf(char expected) {
         skipSpace();
-        boolean found = at < text.length() && text.charAt(at) == expected;
-        at += found ? 1 : 0;
+        boolean found = position < text.length() && text.charAt(position) == expected;
+        position += found ? 1 : 0;
         return found;
     }
 
     private char next() throws Invalid {
-        require(at < text.length());
-        return text.charAt(at++);
+        require(position < text.length());
+        return text.charAt(position++);
     }
 
     private void skipSpace() {
-        while (at < text.length() && Character.isWhitespace(text.charAt(at))) {
-            at++;
+        while (position < text.length() && Character.isWhitespace(text.charAt(position))) {
+            position++;
         }
     }
 
-    private static void require(boolean holds) throws Invalid {
-        if (!holds) {
+    private static void require(boolean condition) throws Invalid {
+        if (!condition) {
             throw new Invalid();
         }
     }

@@ -12,24 +12,24 @@ import org.steelworks.text.chat.Turns;
 
 /** Collects the turns of a row from its fields: system prompt, history, and a list of messages or a question. Not thread-safe. */
 final class Dialogue {
-    private static final List<String> LISTS = with(Turns.LISTS, "contents");
-    private static final List<String> SYSTEMS =
-            with(Turns.SYSTEMS, "system_message", "system_instruction", "systeminstruction");
+    private static final List<String> MESSAGE_LIST_FIELDS = concat(Turns.MESSAGE_LIST_FIELDS, "contents");
+    private static final List<String> SYSTEM_FIELDS =
+            concat(Turns.SYSTEM_FIELDS, "system_message", "system_instruction", "systeminstruction");
     /** Fields that hold the actual question in a row that also has an {@code instruction} field. */
-    private static final List<String> QUESTIONS = List.of("question", "query", "problem");
+    private static final List<String> QUESTION_FIELDS = List.of("question", "query", "problem");
 
-    private final MessageReader messages;
+    private final MessageReader messageReader;
     private final List<Turn> turns = new ArrayList<>();
     private Talk.Form form = Talk.Form.FIELDS;
     private RowValue tools;
-    private boolean isList;
+    private boolean isMessageList;
     private boolean isTranscript;
 
-    Dialogue(MessageReader messages) {
-        this.messages = messages;
+    Dialogue(MessageReader messageReader) {
+        this.messageReader = messageReader;
     }
 
-    private static List<String> with(List<String> names, String... more) {
+    private static List<String> concat(List<String> names, String... more) {
         return Stream.concat(names.stream(), Stream.of(more)).toList();
     }
 
@@ -40,25 +40,25 @@ final class Dialogue {
      * @return false if the row has neither a message list nor a question
      */
     boolean read(RowFields row, Talk.Form preferredForm) {
-        RowValue defined = row.get(FieldRole.TOOLS, Turns.TOOLS);
-        tools = defined == null || defined.parsed().isEmpty() ? tools : defined;
-        system(row.get(FieldRole.SYSTEM, SYSTEMS));
-        RowValue history = row.get(FieldRole.HISTORY, Turns.HISTORY);
+        RowValue toolsField = row.get(FieldRole.TOOLS, Turns.TOOL_FIELDS);
+        tools = toolsField == null || toolsField.parsed().isEmpty() ? tools : toolsField;
+        addSystemPrompt(row.get(FieldRole.SYSTEM, SYSTEM_FIELDS));
+        RowValue history = row.get(FieldRole.HISTORY, Turns.HISTORY_FIELDS);
         if (history != null && !history.isEmpty()) {
             list(history);
         }
         boolean prefersFields =
                 preferredForm == Talk.Form.FIELDS || row.mapped().get(FieldRole.PROMPT) != null;
-        RowValue list = row.object().node().isArray()
-                ? row.object()
-                : row.get(FieldRole.MESSAGES, prefersFields ? List.of() : LISTS);
+        RowValue list = row.row().node().isArray()
+                ? row.row()
+                : row.get(FieldRole.MESSAGES, prefersFields ? List.of() : MESSAGE_LIST_FIELDS);
         RowValue question = row.get(
                 FieldRole.PROMPT,
-                preferredForm == null || preferredForm == Talk.Form.FIELDS ? Turns.QUESTIONS : List.of());
-        RowValue input = row.get(FieldRole.INPUT, Turns.INPUTS);
+                preferredForm == null || preferredForm == Talk.Form.FIELDS ? Turns.QUESTION_FIELDS : List.of());
+        RowValue input = row.get(FieldRole.INPUT, Turns.INPUT_FIELDS);
         boolean hasQuestion = question != null || input != null;
         if (list != null && (!hasQuestion || row.isMapped(FieldRole.MESSAGES) || holdsTurns(list))) {
-            isList = true;
+            isMessageList = true;
             list(list);
             return true;
         }
@@ -80,46 +80,46 @@ final class Dialogue {
                         && !list.parsed().isEmpty());
     }
 
-    private void system(RowValue value) {
+    private void addSystemPrompt(RowValue value) {
         if (value != null && !value.isEmpty()) {
             RowValue parts = value.field("parts");
-            add(messages.text(parts == null ? value : parts, new Turn(Turn.SYSTEM, value.location())));
+            add(messageReader.text(parts == null ? value : parts, new Turn(Turn.SYSTEM, value.location())));
         }
     }
 
     private void question(RowFields row, RowValue question, RowValue input) {
-        RowValue first = question == null ? input : question;
-        if (first.parsed().field(LISTS) != null && holdsTurns(first.parsed().field(LISTS))) {
+        RowValue promptField = question == null ? input : question;
+        if (promptField.parsed().field(MESSAGE_LIST_FIELDS) != null && holdsTurns(promptField.parsed().field(MESSAGE_LIST_FIELDS))) {
             // OpenAI's preference format nests messages and tools in "input"
-            read(new RowFields(first.parsed(), Map.of()), null);
+            read(new RowFields(promptField.parsed(), Map.of()), null);
             return;
         }
-        Turn turn = new Turn(Turn.USER, first.location());
-        List<Turn> transcript = Transcript.turns(first);
+        Turn turn = new Turn(Turn.USER, promptField.location());
+        List<Turn> transcript = Transcript.turns(promptField);
         if (!transcript.isEmpty() && transcript.get(transcript.size() - 1).isEmpty()) {
             transcript.subList(0, transcript.size() - 1).forEach(this::add);
             isTranscript = true;
-        } else if (MessageReader.messagesIn(first) != null || isAlternating(first, question)) {
-            list(first);
+        } else if (MessageReader.messagesIn(promptField) != null || isAlternating(promptField, question)) {
+            list(promptField);
         } else {
             for (RowValue part : questionParts(row, question, input)) {
                 if (!part.isEmpty()) {
-                    turn.appendLine(messages.text(part, new Turn(Turn.USER, "")).content(), part);
+                    turn.appendLine(messageReader.text(part, new Turn(Turn.USER, "")).content(), part);
                 }
             }
             add(turn);
             return;
         }
-        if (first != input && input != null && !input.isEmpty()) {
-            add(messages.text(input, new Turn(Turn.USER, input.location())));
+        if (promptField != input && input != null && !input.isEmpty()) {
+            add(messageReader.text(input, new Turn(Turn.USER, input.location())));
         }
     }
 
     /** Whether the question field is a list of alternating turns, rather than text or a list of typed content parts. */
-    private static boolean isAlternating(RowValue first, RowValue question) {
-        return first == question
-                && first.node().isArray()
-                && !first.node().path(0).has("type");
+    private static boolean isAlternating(RowValue promptField, RowValue question) {
+        return promptField == question
+                && promptField.node().isArray()
+                && !promptField.node().path(0).has("type");
     }
 
     /**
@@ -129,21 +129,21 @@ final class Dialogue {
     private static List<RowValue> questionParts(RowFields row, RowValue question, RowValue input) {
         List<RowValue> parts = new ArrayList<>();
         Stream.of(question, input).filter(part -> part != null).forEach(parts::add);
-        RowValue context = row.isMapped(FieldRole.INPUT) ? null : row.object().field("context");
-        if (isNew(context, parts)) {
+        RowValue context = row.isMapped(FieldRole.INPUT) ? null : row.row().field("context");
+        if (addsNewText(context, parts)) {
             parts.add(parts.size() - 1, context);
         }
         boolean isInstruction = question != null
                 && !row.isMapped(FieldRole.PROMPT)
                 && question.name().equals("instruction");
-        RowValue extraQuestion = isInstruction ? row.object().field(QUESTIONS) : null;
-        if (isNew(extraQuestion, parts)) {
+        RowValue extraQuestion = isInstruction ? row.row().field(QUESTION_FIELDS) : null;
+        if (addsNewText(extraQuestion, parts)) {
             parts.add(extraQuestion);
         }
         return parts;
     }
 
-    private static boolean isNew(RowValue text, List<RowValue> parts) {
+    private static boolean addsNewText(RowValue text, List<RowValue> parts) {
         return text != null
                 && text.node().isTextual()
                 && parts.stream()
@@ -166,23 +166,23 @@ final class Dialogue {
                 throw new InvalidConversation(
                         InvalidConversation.Cause.NO_CONVERSATION,
                         value.location(),
-                        "is " + list.kind(),
+                        "is " + list.describeType(),
                         "a list of messages");
             }
             transcript.forEach(this::add);
         }
     }
 
-    private void item(RowValue item, int number, boolean isLast) {
+    private void item(RowValue item, int index, boolean isLast) {
         if (item.node().isArray()) {
             list(item);
         } else if (!item.node().isObject()) {
-            add(messages.text(item, new Turn(number % 2 == 0 ? Turn.USER : Turn.ASSISTANT, item.location())));
+            add(messageReader.text(item, new Turn(index % 2 == 0 ? Turn.USER : Turn.ASSISTANT, item.location())));
         } else if (MessageReader.isMessage(item)) {
-            messages.read(item).forEach(this::add);
-            form = item.field(Turns.ROLES).name().equals("from") ? Talk.Form.SPEAKERS : Talk.Form.ROLES;
+            messageReader.read(item).forEach(this::add);
+            form = item.field(Turns.ROLE_FIELDS).name().equals("from") ? Talk.Form.SPEAKERS : Talk.Form.ROLES;
         } else {
-            exchange(item, isLast);
+            addExchange(item, isLast);
         }
     }
 
@@ -190,22 +190,22 @@ final class Dialogue {
      * Adds the turns of an object that holds a question and its answer. Only the last item of a list may lack the
      * answer.
      */
-    private void exchange(RowValue item, boolean isLast) {
-        RowValue question = item.field(Turns.QUESTIONS);
-        RowValue input = item.field(Turns.INPUTS);
-        RowValue answer = item.field(Turns.ANSWERS);
+    private void addExchange(RowValue item, boolean isLast) {
+        RowValue question = item.field(Turns.QUESTION_FIELDS);
+        RowValue input = item.field(Turns.INPUT_FIELDS);
+        RowValue answer = item.field(Turns.ANSWER_FIELDS);
         if ((question == null && input == null) || (answer == null && !isLast)) {
             throw new InvalidConversation(
                     InvalidConversation.Cause.NO_CONVERSATION,
                     item.location(),
-                    "is not a message" + RowFields.names(item),
+                    "is not a message" + RowFields.formatKeys(item),
                     "role and content, or a question and its answer");
         }
-        system(item.field(SYSTEMS));
+        addSystemPrompt(item.field(SYSTEM_FIELDS));
         question(new RowFields(item, Map.of()), question, input);
         if (answer != null) {
             answer(answer, false).forEach(this::add);
-            messages.flag(item, turns.get(turns.size() - 1));
+            messageReader.applyLossFlags(item, turns.get(turns.size() - 1));
         }
     }
 
@@ -218,11 +218,11 @@ final class Dialogue {
      *     prompt.
      */
     List<Turn> answer(RowValue value, boolean isPair) {
-        Dialogue nested = new Dialogue(messages);
+        Dialogue nested = new Dialogue(messageReader);
         if (MessageReader.messagesIn(value) != null
                 || (isPair && !Transcript.turns(value).isEmpty())) {
             nested.list(value);
-            if (isPair || !value.node().isTextual() || !hasUser(nested.turns) || isRepeatedIn(nested.turns)) {
+            if (isPair || !value.node().isTextual() || !hasUserTurn(nested.turns) || isRepeatedIn(nested.turns)) {
                 return nested.turns();
             }
         }
@@ -237,11 +237,11 @@ final class Dialogue {
         return List.of(
                 isTranscript && value.node().isTextual()
                         ? turn.append(value.scalar().strip(), value)
-                        : messages.text(value, turn));
+                        : messageReader.text(value, turn));
     }
 
-    static boolean hasUser(List<Turn> turns) {
-        return turns.stream().anyMatch(turn -> turn.is(Turn.USER));
+    static boolean hasUserTurn(List<Turn> turns) {
+        return turns.stream().anyMatch(turn -> turn.hasRole(Turn.USER));
     }
 
     private boolean isRepeatedIn(List<Turn> others) {
@@ -252,9 +252,9 @@ final class Dialogue {
 
     private void add(Turn turn) {
         Turn last = turns.isEmpty() ? null : turns.get(turns.size() - 1);
-        if (last == null || !last.is(Turn.ASSISTANT) || !turn.is(Turn.ASSISTANT)) {
+        if (last == null || !last.hasRole(Turn.ASSISTANT) || !turn.hasRole(Turn.ASSISTANT)) {
             turns.add(turn);
-        } else if (!last.absorb(turn)) {
+        } else if (!last.tryMerge(turn)) {
             throw new InvalidConversation(
                     InvalidConversation.Cause.TWO_ANSWERS,
                     turn.location(),
@@ -266,7 +266,7 @@ final class Dialogue {
     /** The turns so far, without empty system messages. */
     List<Turn> turns() {
         List<Turn> all = new ArrayList<>(turns);
-        all.removeIf(turn -> turn.is(Turn.SYSTEM) && turn.isEmpty());
+        all.removeIf(turn -> turn.hasRole(Turn.SYSTEM) && turn.isEmpty());
         return all;
     }
 
@@ -275,12 +275,12 @@ final class Dialogue {
     }
 
     /** Whether the turns came from a list of messages, which may hold the answer too. */
-    boolean isList() {
-        return isList;
+    boolean isMessageList() {
+        return isMessageList;
     }
 
     /** Marks the tool definitions as used and returns them, or returns null if there are none. */
-    JsonNode keepTools() {
+    JsonNode consumeTools() {
         if (tools == null) {
             return null;
         }

@@ -12,7 +12,7 @@ public sealed interface Example {
      * Returns the conversation up to and including its last answer for SFT, or the prompt for DPO and reinforcement
      * learning.
      */
-    Talk talk();
+    Talk conversation();
 
     ExampleFormat format();
 
@@ -24,16 +24,16 @@ public sealed interface Example {
     /**
      * A conversation for supervised fine-tuning.
      *
-     * @param trained for each assistant turn after the first question, whether it is included in the loss
-     * @param unasked the number of assistant turns before the first question, which are excluded from the loss
-     * @param unanswered the number of messages dropped after the last assistant turn
+     * @param lossFlags for each assistant turn after the first question, whether it is included in the loss
+     * @param leadingAnswers the number of assistant turns before the first question, which are excluded from the loss
+     * @param droppedTrailingMessages the number of messages dropped after the last assistant turn
      */
     record Answers(
-            Talk talk, ExampleFormat format, List<Boolean> trained, int unasked, int unanswered, boolean undesirable)
+            Talk conversation, ExampleFormat format, List<Boolean> lossFlags, int leadingAnswers, int droppedTrailingMessages, boolean undesirable)
             implements Example {}
 
     /** A preference pair: a prompt with a chosen and a rejected answer. */
-    record Pair(Talk talk, ExampleFormat format, ChatMessage chosen, ChatMessage rejected) implements Example {}
+    record Pair(Talk conversation, ExampleFormat format, ChatMessage chosen, ChatMessage rejected) implements Example {}
 
     /**
      * A prompt for reinforcement learning.
@@ -41,5 +41,5 @@ public sealed interface Example {
      * @param fields all fields of the row, with the prompt's text in {@code prompt} and the reference answer in
      *     {@code answer}
      */
-    record Prompt(Talk talk, ExampleFormat format, ObjectNode fields, boolean undesirable) implements Example {}
+    record Prompt(Talk conversation, ExampleFormat format, ObjectNode fields, boolean undesirable) implements Example {}
 }

@@ -22,18 +22,18 @@ import org.steelworks.text.chat.Turns;
  * @param form the conversation form to use if a row has several, or null to detect it
  */
 public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
-    private static final List<String> CHOSEN = List.of(
+    private static final List<String> CHOSEN_FIELDS = List.of(
             "chosen", "chosen_response", "chosen_messages", "chosen_answer", "response_chosen", "preferred_output");
-    private static final List<String> REJECTED = List.of(
+    private static final List<String> REJECTED_FIELDS = List.of(
             "rejected",
             "rejected_response",
             "rejected_messages",
             "rejected_answer",
             "response_rejected",
             "non_preferred_output");
-    private static final List<String> LABELS = List.of("kto_tag", "label");
+    private static final List<String> LABEL_FIELDS = List.of("kto_tag", "label");
     private static final String ANSWER = "answer";
-    private static final List<String> KEYS = List.of("ground_truth", "final_answer", "expected_answer");
+    private static final List<String> REFERENCE_ANSWER_FIELDS = List.of("ground_truth", "final_answer", "expected_answer");
 
     /** Whether a row is a list of messages without an object around it. */
     public static boolean isBareList(JsonNode row) {
@@ -44,8 +44,8 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
     public static boolean isMessage(JsonNode value) {
         RowValue item = RowValue.of(value);
         return MessageReader.isKnownMessage(item)
-                && item.field(Turns.LISTS) == null
-                && item.field(Turns.ANSWERS) == null;
+                && item.field(Turns.MESSAGE_LIST_FIELDS) == null
+                && item.field(Turns.ANSWER_FIELDS) == null;
     }
 
     public static boolean isAnswer(ChatMessage message) {
@@ -64,15 +64,15 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
         Dialogue dialogue =
                 new Dialogue(new MessageReader(readsReasoning, kind != RunKind.DPO && kind != RunKind.GRPO));
         boolean hasQuestion = dialogue.read(row, form);
-        RowValue chosen = row.get(FieldRole.CHOSEN, CHOSEN);
-        RowValue rejected = row.get(FieldRole.REJECTED, REJECTED);
+        RowValue chosen = row.get(FieldRole.CHOSEN, CHOSEN_FIELDS);
+        RowValue rejected = row.get(FieldRole.REJECTED, REJECTED_FIELDS);
         if (kind == RunKind.DPO) {
-            return pair(row, dialogue, chosen, rejected);
+            return preferencePair(row, dialogue, chosen, rejected);
         }
         boolean isPair = chosen != null && !chosen.isEmpty() && (rejected != null || row.isMapped(FieldRole.CHOSEN));
         if (kind != RunKind.GRPO && isPair && !row.isMapped(FieldRole.ANSWER)) {
-            return answers(
-                    dialogue, completed(dialogue, dialogue.turns(), chosen, true), ExampleFormat.PREFERENCE, false);
+            return sftExample(
+                    dialogue, appendAnswer(dialogue, dialogue.turns(), chosen, true), ExampleFormat.PREFERENCE, false);
         }
         if (!hasQuestion && kind != RunKind.GRPO && (form == null || form == Talk.Form.FIELDS)) {
             throw missingColumn(row);
@@ -81,22 +81,22 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
             throw new InvalidConversation(
                     InvalidConversation.Cause.NO_CONVERSATION,
                     "the record",
-                    "has no conversation among its fields" + RowFields.names(value),
+                    "has no conversation among its fields" + RowFields.formatKeys(value),
                     "messages, conversations, or instruction with output; data.fields maps other names");
         }
         return kind == RunKind.GRPO
                 ? prompt(row, dialogue)
-                : answers(
+                : sftExample(
                         dialogue,
-                        answered(row, dialogue),
+                        turnsWithAnswer(row, dialogue),
                         ExampleFormat.of(dialogue.form()),
                         isUndesirable(row, dialogue));
     }
 
     /** Creates the error for a row that has neither a prompt nor messages. */
     private static InvalidConversation missingColumn(RowFields row) {
-        String names = RowFields.names(row.object());
-        return row.get(FieldRole.ANSWER, Turns.ANSWERS) == null
+        String names = RowFields.formatKeys(row.row());
+        return row.get(FieldRole.ANSWER, Turns.ANSWER_FIELDS) == null
                 ? new InvalidConversation(
                         InvalidConversation.Cause.NO_ANSWER,
                         "the record",
@@ -114,25 +114,25 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
      * Returns the row's turns with its answer field appended. If a message list already ends with an answer, that field
      * is ignored unless {@code data.fields} maps it.
      */
-    private static List<Turn> answered(RowFields row, Dialogue dialogue) {
+    private static List<Turn> turnsWithAnswer(RowFields row, Dialogue dialogue) {
         List<Turn> turns = dialogue.turns();
-        RowValue answer = row.get(FieldRole.ANSWER, Turns.ANSWERS);
+        RowValue answer = row.get(FieldRole.ANSWER, Turns.ANSWER_FIELDS);
         boolean hasAnswer = answer != null && !answer.isEmpty();
-        boolean needsAnswer = !endsWithAnswer(turns) && (hasAnswer || !dialogue.isList());
+        boolean needsAnswer = !endsWithAnswer(turns) && (hasAnswer || !dialogue.isMessageList());
         if (needsAnswer && answer == null) {
             throw new InvalidConversation(
                     InvalidConversation.Cause.NO_ANSWER,
                     "the record",
-                    "has no answer among its fields" + RowFields.names(row.object()),
+                    "has no answer among its fields" + RowFields.formatKeys(row.row()),
                     "a text in output, response or answer; data.fields.answer names another field");
         }
-        if (needsAnswer || (hasAnswer && (!dialogue.isList() || row.isMapped(FieldRole.ANSWER)))) {
-            turns = completed(dialogue, turns, answer, false);
+        if (needsAnswer || (hasAnswer && (!dialogue.isMessageList() || row.isMapped(FieldRole.ANSWER)))) {
+            turns = appendAnswer(dialogue, turns, answer, false);
         }
         if (endsWithAnswer(turns)) {
             last(turns)
                     .addReasoning(
-                            row.get(FieldRole.REASONING, dialogue.isList() ? List.of() : MessageReader.REASONING));
+                            row.get(FieldRole.REASONING, dialogue.isMessageList() ? List.of() : MessageReader.REASONING));
         }
         return turns;
     }
@@ -142,7 +142,7 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
      * they are probably class indices.
      */
     private static boolean isUndesirable(RowFields row, Dialogue dialogue) {
-        RowValue label = row.get(FieldRole.LABEL, LABELS);
+        RowValue label = row.get(FieldRole.LABEL, LABEL_FIELDS);
         if (label == null || label.isEmpty()) {
             return false;
         }
@@ -152,7 +152,7 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
             throw new InvalidConversation(
                     InvalidConversation.Cause.PARTIAL_LOSS, label.location(), "is " + label.excerpt(), "true or false");
         }
-        boolean isKto = isExplicit || dialogue.isList() || row.object().field("completion") != null;
+        boolean isKto = isExplicit || dialogue.isMessageList() || row.row().field("completion") != null;
         if (desirable.isEmpty()
                 || (!isKto && Character.isDigit(label.scalar().strip().charAt(0)))) {
             return false;
@@ -165,9 +165,9 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
      * Builds an SFT example. Only answers that follow a question are trained on, and messages after the last answer are
      * dropped.
      */
-    private static Example answers(Dialogue dialogue, List<Turn> turns, ExampleFormat format, boolean undesirable) {
+    private static Example sftExample(Dialogue dialogue, List<Turn> turns, ExampleFormat format, boolean undesirable) {
         int end = turns.size();
-        while (end > 0 && !turns.get(end - 1).is(Turn.ASSISTANT)) {
+        while (end > 0 && !turns.get(end - 1).hasRole(Turn.ASSISTANT)) {
             end--;
         }
         if (end == 0) {
@@ -177,15 +177,15 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
                     "has no answer",
                     "an assistant message after a user message");
         }
-        List<Boolean> trained = new ArrayList<>();
-        int unasked = 0;
+        List<Boolean> lossFlags = new ArrayList<>();
+        int leadingAnswers = 0;
         boolean hasQuestion = false;
         for (Turn turn : turns.subList(0, end)) {
-            hasQuestion |= turn.is(Turn.USER) || turn.is(Turn.TOOL);
-            if (turn.is(Turn.ASSISTANT) && hasQuestion) {
-                trained.add(turn.isTrained());
-            } else if (turn.is(Turn.ASSISTANT)) {
-                unasked++;
+            hasQuestion |= turn.hasRole(Turn.USER) || turn.hasRole(Turn.TOOL);
+            if (turn.hasRole(Turn.ASSISTANT) && hasQuestion) {
+                lossFlags.add(turn.isIncludedInLoss());
+            } else if (turn.hasRole(Turn.ASSISTANT)) {
+                leadingAnswers++;
             }
         }
         if (!hasQuestion) {
@@ -195,24 +195,24 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
                     "has no question in front of an answer",
                     "a message of the user before one of the assistant");
         }
-        Talk talk = kept(dialogue, turns.subList(0, end), Use.ANSWER);
-        return new Example.Answers(talk, format, trained, unasked, turns.size() - end, undesirable);
+        Talk conversation = toConversation(dialogue, turns.subList(0, end), Use.ANSWER);
+        return new Example.Answers(conversation, format, lossFlags, leadingAnswers, turns.size() - end, undesirable);
     }
 
     /**
      * Builds a preference pair. If there is no chosen field, the row's regular answer is used as the chosen one, as in
      * ms-swift.
      */
-    private static Example pair(RowFields row, Dialogue dialogue, RowValue chosen, RowValue rejected) {
-        if (rejected == null || (chosen == null && !Dialogue.hasUser(dialogue.turns()))) {
+    private static Example preferencePair(RowFields row, Dialogue dialogue, RowValue chosen, RowValue rejected) {
+        if (rejected == null || (chosen == null && !Dialogue.hasUserTurn(dialogue.turns()))) {
             throw new InvalidConversation(
                     InvalidConversation.Cause.NO_ANSWER,
                     chosen == null && rejected != null ? "chosen" : "rejected",
-                    "is not among the fields" + RowFields.names(row.object()),
+                    "is not among the fields" + RowFields.formatKeys(row.row()),
                     "a pair of answers; data.fields.chosen and data.fields.rejected map other names");
         }
         List<Turn> chosenTurns =
-                chosen == null ? answered(row, dialogue) : completed(dialogue, dialogue.turns(), chosen, true);
+                chosen == null ? turnsWithAnswer(row, dialogue) : appendAnswer(dialogue, dialogue.turns(), chosen, true);
         if (!endsWithAnswer(chosenTurns)) {
             throw new InvalidConversation(
                     InvalidConversation.Cause.NO_ANSWER,
@@ -221,7 +221,7 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
                     "an answer: a text, a message or a conversation");
         }
         List<Turn> prompt = withoutLast(chosenTurns);
-        List<Turn> rejectedTurns = completed(dialogue, prompt, rejected, true);
+        List<Turn> rejectedTurns = appendAnswer(dialogue, prompt, rejected, true);
         if (!messages(prompt).equals(messages(withoutLast(rejectedTurns)))) {
             throw new InvalidConversation(
                     InvalidConversation.Cause.OTHER_PROMPT,
@@ -230,17 +230,17 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
                             + "\"",
                     "two answers to one prompt");
         }
-        ChatMessage preferred = keep(last(chosenTurns), Use.CHOSEN);
-        ChatMessage other = keep(last(rejectedTurns), Use.REJECTED);
-        withoutLast(rejectedTurns).forEach(turn -> turn.keep(Use.PROMPT));
-        return new Example.Pair(kept(dialogue, prompt, Use.PROMPT), ExampleFormat.PREFERENCE, preferred, other);
+        ChatMessage chosenMessage = toMessage(last(chosenTurns), Use.CHOSEN);
+        ChatMessage rejectedMessage = toMessage(last(rejectedTurns), Use.REJECTED);
+        withoutLast(rejectedTurns).forEach(turn -> turn.buildAndMarkUsed(Use.PROMPT));
+        return new Example.Pair(toConversation(dialogue, prompt, Use.PROMPT), ExampleFormat.PREFERENCE, chosenMessage, rejectedMessage);
     }
 
     /**
      * Returns the prompt followed by the answer in {@code field}. If the field holds the whole conversation, it
      * replaces the prompt.
      */
-    private static List<Turn> completed(Dialogue dialogue, List<Turn> prompt, RowValue field, boolean isPair) {
+    private static List<Turn> appendAnswer(Dialogue dialogue, List<Turn> prompt, RowValue field, boolean isPair) {
         List<Turn> answerTurns = dialogue.answer(field, isPair);
         if (!endsWithAnswer(answerTurns)) {
             throw new InvalidConversation(
@@ -250,17 +250,17 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
                     "a last message of the assistant");
         }
         List<Turn> all = new ArrayList<>(prompt);
-        if (Dialogue.hasUser(answerTurns) && (isPair || repeats(answerTurns, prompt))) {
+        if (Dialogue.hasUserTurn(answerTurns) && (isPair || repeatsPrompt(answerTurns, prompt))) {
             Set<ChatMessage> repeated = new HashSet<>(messages(answerTurns));
-            prompt.stream().filter(turn -> repeated.contains(turn.message())).forEach(turn -> turn.keep(Use.PROMPT));
-            all.removeIf(turn -> !turn.is(Turn.SYSTEM) || answerTurns.get(0).is(Turn.SYSTEM));
-        } else if (prompt.stream().allMatch(turn -> turn.is(Turn.SYSTEM))) {
+            prompt.stream().filter(turn -> repeated.contains(turn.message())).forEach(turn -> turn.buildAndMarkUsed(Use.PROMPT));
+            all.removeIf(turn -> !turn.hasRole(Turn.SYSTEM) || answerTurns.get(0).hasRole(Turn.SYSTEM));
+        } else if (prompt.stream().allMatch(turn -> turn.hasRole(Turn.SYSTEM))) {
             throw new InvalidConversation(
                     InvalidConversation.Cause.NO_QUESTION,
                     "the record",
                     "has no prompt",
                     "one in prompt, instruction or messages, or in both answers");
-        } else if (endsWithAnswer(prompt) && answerTurns.get(0).is(Turn.ASSISTANT)) {
+        } else if (endsWithAnswer(prompt) && answerTurns.get(0).hasRole(Turn.ASSISTANT)) {
             if (!last(prompt).message().equals(answerTurns.get(0).message())) {
                 throw new InvalidConversation(
                         InvalidConversation.Cause.TWO_ANSWERS,
@@ -268,13 +268,13 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
                         "follows a prompt that ends with an answer",
                         "a prompt that ends with a question");
             }
-            all.remove(all.size() - 1).keep(Use.ANSWER);
+            all.remove(all.size() - 1).buildAndMarkUsed(Use.ANSWER);
         }
         all.addAll(answerTurns);
         return all;
     }
 
-    private static boolean repeats(List<Turn> answerTurns, List<Turn> prompt) {
+    private static boolean repeatsPrompt(List<Turn> answerTurns, List<Turn> prompt) {
         return !prompt.isEmpty() && messages(answerTurns).contains(last(prompt).message());
     }
 
@@ -282,72 +282,72 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
         List<Turn> turns = dialogue.turns();
         // A final assistant message serves as the reference answer.
         Turn referenceTurn = endsWithAnswer(turns) ? turns.remove(turns.size() - 1) : null;
-        if (turns.stream().noneMatch(turn -> turn.is(Turn.USER) || turn.is(Turn.TOOL))) {
+        if (turns.stream().noneMatch(turn -> turn.hasRole(Turn.USER) || turn.hasRole(Turn.TOOL))) {
             throw new InvalidConversation(
                     InvalidConversation.Cause.NO_QUESTION,
                     "the record",
                     "has no question",
                     "a message of the user in its prompt");
         }
-        Talk talk = kept(dialogue, turns, Use.PROMPT);
+        Talk conversation = toConversation(dialogue, turns, Use.PROMPT);
         ObjectNode fields =
-                row.object().node() instanceof ObjectNode all ? all.deepCopy() : JsonNodeFactory.instance.objectNode();
+                row.row().node() instanceof ObjectNode all ? all.deepCopy() : JsonNodeFactory.instance.objectNode();
         fields.put("prompt", lastText(turns));
-        if (fields.path(ANSWER).isNumber() && row.object().at(ANSWER).isNull()) {
+        if (fields.path(ANSWER).isNumber() && row.row().at(ANSWER).isNull()) {
             fields.putNull(ANSWER);
         }
-        RowValue key = key(row);
-        boolean isSample = key == null && !row.isMapped(FieldRole.ANSWER);
-        key = isSample ? row.object().field(Turns.ANSWERS) : key;
-        if (key != null && MessageReader.messagesIn(key) != null) {
-            List<Turn> answer = dialogue.answer(key, true);
+        RowValue referenceAnswer = referenceAnswer(row);
+        boolean fallsBackToSftAnswer = referenceAnswer == null && !row.isMapped(FieldRole.ANSWER);
+        referenceAnswer = fallsBackToSftAnswer ? row.row().field(Turns.ANSWER_FIELDS) : referenceAnswer;
+        if (referenceAnswer != null && MessageReader.messagesIn(referenceAnswer) != null) {
+            List<Turn> answer = dialogue.answer(referenceAnswer, true);
             referenceTurn = endsWithAnswer(answer) ? last(answer) : null;
-        } else if (key != null && !key.isEmpty()) {
+        } else if (referenceAnswer != null && !referenceAnswer.isEmpty()) {
             referenceTurn = null;
-            key.use(Use.KEY);
+            referenceAnswer.use(Use.KEY);
             boolean hasExponent =
-                    key.node().isNumber() && !key.scalar().equals(key.node().asText());
-            fields.set(ANSWER, hasExponent ? fields.textNode(key.scalar()) : key.node());
-        } else if (!isSample) {
+                    referenceAnswer.node().isNumber() && !referenceAnswer.scalar().equals(referenceAnswer.node().asText());
+            fields.set(ANSWER, hasExponent ? fields.textNode(referenceAnswer.scalar()) : referenceAnswer.node());
+        } else if (!fallsBackToSftAnswer) {
             referenceTurn = null;
             fields.remove(ANSWER);
         }
         if (referenceTurn != null) {
-            referenceTurn.keep(Use.KEY);
+            referenceTurn.buildAndMarkUsed(Use.KEY);
             fields.put(ANSWER, referenceTurn.content());
         }
-        boolean undesirable = (isSample || row.isMapped(FieldRole.LABEL)) && isUndesirable(row, dialogue);
-        return new Example.Prompt(talk, ExampleFormat.PROMPT, fields, undesirable);
+        boolean undesirable = (fallsBackToSftAnswer || row.isMapped(FieldRole.LABEL)) && isUndesirable(row, dialogue);
+        return new Example.Prompt(conversation, ExampleFormat.PROMPT, fields, undesirable);
     }
 
     /** Returns the row's explicit reference answer (ground truth) field, or null if it has none. */
-    private static RowValue key(RowFields row) {
+    private static RowValue referenceAnswer(RowFields row) {
         RowValue answer = row.get(FieldRole.ANSWER, List.of(ANSWER));
         if (row.isMapped(FieldRole.ANSWER) || (answer != null && !answer.isEmpty())) {
             return answer;
         }
-        RowValue nested = row.object().at("reward_model.ground_truth");
-        return nested != null && !nested.isEmpty() ? nested : row.object().field(KEYS);
+        RowValue nested = row.row().at("reward_model.ground_truth");
+        return nested != null && !nested.isEmpty() ? nested : row.row().field(REFERENCE_ANSWER_FIELDS);
     }
 
-    private static Talk kept(Dialogue dialogue, List<Turn> turns, Use answers) {
+    private static Talk toConversation(Dialogue dialogue, List<Turn> turns, Use answerUse) {
         return new Talk(
-                turns.stream().map(turn -> keep(turn, answers)).toList(), dialogue.keepTools(), dialogue.form());
+                turns.stream().map(turn -> toMessage(turn, answerUse)).toList(), dialogue.consumeTools(), dialogue.form());
     }
 
-    private static ChatMessage keep(Turn turn, Use answer) {
-        if (turn.isEmpty() && !turn.is(Turn.TOOL)) {
+    private static ChatMessage toMessage(Turn turn, Use answerUse) {
+        if (turn.isEmpty() && !turn.hasRole(Turn.TOOL)) {
             throw new InvalidConversation(
                     InvalidConversation.Cause.EMPTY,
                     turn.location(),
                     "is empty",
-                    turn.is(Turn.ASSISTANT) ? "the text of an answer" : "the text of a message");
+                    turn.hasRole(Turn.ASSISTANT) ? "the text of an answer" : "the text of a message");
         }
-        return turn.keep(answer);
+        return turn.buildAndMarkUsed(answerUse);
     }
 
     private static boolean endsWithAnswer(List<Turn> turns) {
-        return !turns.isEmpty() && last(turns).is(Turn.ASSISTANT);
+        return !turns.isEmpty() && last(turns).hasRole(Turn.ASSISTANT);
     }
 
     private static List<ChatMessage> messages(List<Turn> turns) {

@@ -19,16 +19,16 @@ public final class FieldMap {
     /** Matches an escaped (doubled) brace, or a column placeholder with an optional {@code :letters} format. */
     private static final Pattern PLACEHOLDER = Pattern.compile("\\{\\{|}}|\\{([^{}\\n]+?)(:letters)?}");
 
-    private static final int LETTERS = 26;
+    private static final int MAX_CHOICES = 26;
     private static final Set<FieldRole> REQUIRED =
             Set.of(FieldRole.PROMPT, FieldRole.ANSWER, FieldRole.MESSAGES, FieldRole.CHOSEN, FieldRole.REJECTED);
 
-    private final Map<FieldRole, String> mapped = new EnumMap<>(FieldRole.class);
+    private final Map<FieldRole, String> mappings = new EnumMap<>(FieldRole.class);
     private final Map<FieldRole, List<String>> columns = new EnumMap<>(FieldRole.class);
 
     public FieldMap(Map<FieldRole, String> fields) {
-        mapped.putAll(fields);
-        mapped.forEach((role, text) -> columns.put(role, columnsIn(text)));
+        mappings.putAll(fields);
+        mappings.forEach((role, text) -> columns.put(role, columnsIn(text)));
     }
 
     private static List<String> columnsIn(String text) {
@@ -38,8 +38,8 @@ public final class FieldMap {
         return PLACEHOLDER
                 .matcher(text)
                 .results()
-                .filter(found -> found.group(1) != null)
-                .map(found -> found.group(1))
+                .filter(match -> match.group(1) != null)
+                .map(match -> match.group(1))
                 .toList();
     }
 
@@ -61,13 +61,13 @@ public final class FieldMap {
      */
     Map<FieldRole, RowValue> values(RowValue row) {
         Map<FieldRole, RowValue> values = new EnumMap<>(FieldRole.class);
-        boolean applies = columns.values().stream().flatMap(List::stream).anyMatch(column -> row.at(column) != null);
-        mapped.forEach((role, text) -> {
+        boolean hasMappedColumn = columns.values().stream().flatMap(List::stream).anyMatch(column -> row.at(column) != null);
+        mappings.forEach((role, text) -> {
             if (text.isEmpty()) {
                 values.put(role, null);
-            } else if (applies) {
+            } else if (hasMappedColumn) {
                 values.put(
-                        role, isTemplate(text) ? filled(role, row) : column(role, text, row, REQUIRED.contains(role)));
+                        role, isTemplate(text) ? renderTemplate(role, row) : column(role, text, row, REQUIRED.contains(role)));
             }
         });
         return values;
@@ -76,26 +76,26 @@ public final class FieldMap {
     private static RowValue column(FieldRole role, String path, RowValue row, boolean required) {
         RowValue value = row.at(path);
         if (value != null) {
-            value.reserve();
+            value.markExplicitlyMapped();
         } else if (required) {
             throw new InvalidConversation(
                     InvalidConversation.Cause.NO_COLUMN,
                     path,
-                    "is not among the fields" + RowFields.names(row),
+                    "is not among the fields" + RowFields.formatKeys(row),
                     "it because " + role.recipeKey() + " names it");
         }
         return value;
     }
 
-    private RowValue filled(FieldRole role, RowValue row) {
+    private RowValue renderTemplate(FieldRole role, RowValue row) {
         List<RowValue> parts = new ArrayList<>();
-        String text = PLACEHOLDER.matcher(mapped.get(role)).replaceAll(found -> {
-            if (found.group(1) == null) {
-                return found.group().substring(1);
+        String text = PLACEHOLDER.matcher(mappings.get(role)).replaceAll(match -> {
+            if (match.group(1) == null) {
+                return match.group().substring(1);
             }
-            RowValue value = column(role, found.group(1), row, true);
+            RowValue value = column(role, match.group(1), row, true);
             parts.add(value);
-            return Matcher.quoteReplacement(found.group(2) == null ? lines(value) : letters(value));
+            return Matcher.quoteReplacement(match.group(2) == null ? lines(value) : formatChoices(value));
         });
         return RowValue.combined(text, role.recipeKey(), parts);
     }
@@ -112,9 +112,9 @@ public final class FieldMap {
      * Formats multiple-choice data: a list becomes the lines "A. ...", "B. ...", and a 0-based index becomes its
      * letter.
      */
-    private static String letters(RowValue value) {
+    private static String formatChoices(RowValue value) {
         RowValue options = value.parsed();
-        if (options.node().isArray() && options.node().size() <= LETTERS) {
+        if (options.node().isArray() && options.node().size() <= MAX_CHOICES) {
             StringJoiner lines = new StringJoiner("\n");
             for (int i = 0; i < options.node().size(); i++) {
                 lines.add((char) ('A' + i) + ". " + lines(options.children().get(i)));
@@ -122,7 +122,7 @@ public final class FieldMap {
             return lines.toString();
         }
         String index = value.scalar().strip().replaceFirst("\\.0$", "");
-        if (index.matches("[0-9]{1,2}") && Integer.parseInt(index) < LETTERS) {
+        if (index.matches("[0-9]{1,2}") && Integer.parseInt(index) < MAX_CHOICES) {
             return Character.toString('A' + Integer.parseInt(index));
         }
         throw new InvalidConversation(

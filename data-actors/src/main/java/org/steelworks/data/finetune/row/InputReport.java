@@ -20,7 +20,7 @@ public record InputReport(List<File> files, long moreFiles, List<String> notes, 
     /** The empty report, for runs whose encoded data has no stored report. */
     public static final InputReport NONE = new InputReport(List.of(), 0, List.of(), List.of());
 
-    private static final Pattern INVISIBLE = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}\\p{Cs}]");
+    private static final Pattern CONTROL_CHARACTERS = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}\\p{Cs}]");
 
     /** A file with its number of rows. */
     public record File(String path, long rows) {}
@@ -52,7 +52,7 @@ public record InputReport(List<File> files, long moreFiles, List<String> notes, 
         Map<String, List<Field>> bySource =
                 fields.stream().collect(Collectors.groupingBy(Field::source, LinkedHashMap::new, Collectors.toList()));
         bySource.forEach((source, all) -> addFields(source, all, lines));
-        return lines.stream().map(InputReport::visible).toList();
+        return lines.stream().map(InputReport::escapeControlCharacters).toList();
     }
 
     private static void addFields(String source, List<Field> fields, List<String> lines) {
@@ -77,9 +77,9 @@ public record InputReport(List<File> files, long moreFiles, List<String> notes, 
     }
 
     /** Escapes control characters, so that user-supplied text prints safely on one terminal line. */
-    public static String visible(String text) {
-        return INVISIBLE
+    public static String escapeControlCharacters(String text) {
+        return CONTROL_CHARACTERS
                 .matcher(text.replace("\n", "\\n"))
-                .replaceAll(found -> String.format("\\\\u%04x", found.group().codePointAt(0)));
+                .replaceAll(match -> String.format("\\\\u%04x", match.group().codePointAt(0)));
     }
 }

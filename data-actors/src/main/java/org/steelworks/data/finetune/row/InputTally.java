@@ -18,7 +18,7 @@ public final class InputTally {
      */
     private static final int MAX_FIELDS = 250;
 
-    private static final int MAX_NAME = 100;
+    private static final int MAX_NAME_LENGTH = 100;
 
     private record Key(String source, String name, Use use) {}
 
@@ -35,7 +35,7 @@ public final class InputTally {
     private final Set<String> notes = new LinkedHashSet<>();
     private final Map<Key, Count> fields = new LinkedHashMap<>();
     private long moreFiles;
-    private Path current;
+    private Path currentFile;
 
     /**
      * Counts a row.
@@ -43,13 +43,13 @@ public final class InputTally {
      * @param source the name of the recipe's path
      * @param uses empty for a row that is not a valid example
      */
-    public void row(String source, Path file, List<FieldUse> uses) {
+    public void countRow(String source, Path file, List<FieldUse> uses) {
         if (files.size() < MAX_FILES || files.containsKey(file)) {
             files.merge(file, 1L, Long::sum);
-        } else if (!file.equals(current)) {
+        } else if (!file.equals(currentFile)) {
             moreFiles++;
         }
-        current = file;
+        currentFile = file;
         Set<Key> counted = new HashSet<>();
         for (FieldUse use : uses) {
             Key key = key(source, use);
@@ -60,7 +60,7 @@ public final class InputTally {
     }
 
     private Key key(String source, FieldUse use) {
-        String name = use.field().length() > MAX_NAME ? use.field().substring(0, MAX_NAME) + "…" : use.field();
+        String name = use.field().length() > MAX_NAME_LENGTH ? use.field().substring(0, MAX_NAME_LENGTH) + "…" : use.field();
         Key key = new Key(source, name, use.use());
         if (fields.size() < MAX_FIELDS || fields.containsKey(key)) {
             return key;
@@ -72,7 +72,7 @@ public final class InputTally {
     }
 
     /** Adds a sentence about files or parts of files that are skipped. A repeated sentence counts once. */
-    public void note(String sentence) {
+    public void addNote(String sentence) {
         if (notes.size() < MAX_FILES) {
             notes.add(sentence);
         } else if (!notes.contains(sentence)) {
@@ -81,15 +81,15 @@ public final class InputTally {
     }
 
     public InputReport report() {
-        List<InputReport.File> read = new ArrayList<>();
-        files.forEach((path, rows) -> read.add(new InputReport.File(path.toString(), rows)));
-        List<InputReport.Field> all = new ArrayList<>();
-        fields.forEach((key, count) -> all.add(new InputReport.Field(
+        List<InputReport.File> fileReports = new ArrayList<>();
+        files.forEach((path, rows) -> fileReports.add(new InputReport.File(path.toString(), rows)));
+        List<InputReport.Field> fieldReports = new ArrayList<>();
+        fields.forEach((key, count) -> fieldReports.add(new InputReport.Field(
                 key.source(),
                 key.name(),
                 key.use() == null ? null : key.use().description(),
                 count.rows,
                 count.example)));
-        return new InputReport(read, moreFiles, List.copyOf(notes), all);
+        return new InputReport(fileReports, moreFiles, List.copyOf(notes), fieldReports);
     }
 }

@@ -9,9 +9,9 @@ import org.steelworks.text.chat.InvalidConversation;
 
 /** Reads the per-message loss-mask keys of the OpenAI, ms-swift, axolotl and torchtune formats. */
 final class LossFlags {
-    private static final List<String> TRAINED = List.of("weight", "loss", "train", "training", "loss_mask");
-    private static final String MASKED = "masked";
-    private static final List<String> SPANS = List.of("train_detail", "training_detail");
+    private static final List<String> LOSS_KEYS = List.of("weight", "loss", "train", "training", "loss_mask");
+    private static final String MASKED_KEY = "masked";
+    private static final List<String> SPAN_KEYS = List.of("train_detail", "training_detail");
 
     private LossFlags() {}
 
@@ -31,24 +31,24 @@ final class LossFlags {
     static void apply(RowValue message, Turn turn) {
         for (RowValue flag : message.children()) {
             String name = flag.name();
-            if (flag.isEmpty() || !(TRAINED.contains(name) || name.equals(MASKED) || SPANS.contains(name))) {
+            if (flag.isEmpty() || !(LOSS_KEYS.contains(name) || name.equals(MASKED_KEY) || SPAN_KEYS.contains(name))) {
                 continue;
             }
-            Optional<Boolean> trained = SPANS.contains(name)
-                    ? ofSpans(flag, turn)
-                    : parseBoolean(flag).map(set -> set != name.equals(MASKED));
-            if (trained.equals(Optional.of(false))) {
+            Optional<Boolean> hasLoss = SPAN_KEYS.contains(name)
+                    ? commonSpanFlag(flag, turn)
+                    : parseBoolean(flag).map(flagValue -> flagValue != name.equals(MASKED_KEY));
+            if (hasLoss.equals(Optional.of(false))) {
                 turn.excludeFromLoss();
-                turn.describe(flag, Use.LOSS);
-            } else if (turn.is(Turn.ASSISTANT)) {
-                if (trained.isEmpty()) {
+                turn.trackMetadata(flag, Use.LOSS);
+            } else if (turn.hasRole(Turn.ASSISTANT)) {
+                if (hasLoss.isEmpty()) {
                     throw new InvalidConversation(
                             InvalidConversation.Cause.PARTIAL_LOSS,
                             flag.location(),
                             "is " + flag.excerpt(),
                             "0, 1, false or true for the whole answer, since partial weights are not supported");
                 }
-                turn.describe(flag, Use.LOSS);
+                turn.trackMetadata(flag, Use.LOSS);
             }
         }
     }
@@ -57,16 +57,16 @@ final class LossFlags {
      * Returns the {@code train} flag common to all character spans, or empty if they differ. Text outside the spans
      * counts as {@code false}.
      */
-    private static Optional<Boolean> ofSpans(RowValue spans, Turn turn) {
+    private static Optional<Boolean> commonSpanFlag(RowValue spans, Turn turn) {
         Set<Optional<Boolean>> values = new HashSet<>();
-        long covered = 0;
+        long coveredChars = 0;
         for (RowValue span : spans.parsed().children()) {
             values.add(Optional.ofNullable(span.field("train")).flatMap(LossFlags::parseBoolean));
-            covered += span.node().path("end_offset").asLong()
+            coveredChars += span.node().path("end_offset").asLong()
                     - span.node().path("begin_offset").asLong()
                     + 1;
         }
-        if (covered < turn.content().codePoints().count()) {
+        if (coveredChars < turn.content().codePoints().count()) {
             values.add(Optional.of(false));
         }
         return values.size() == 1 ? values.iterator().next() : Optional.empty();

@@ -20,18 +20,18 @@ import org.steelworks.text.chat.Turns;
 record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
     static final List<String> REASONING = List.of("reasoning_content", "thinking");
 
-    private static final List<String> CONTENTS =
-            Stream.concat(Turns.CONTENTS.stream(), Stream.of("parts")).toList();
+    private static final List<String> CONTENT_KEYS =
+            Stream.concat(Turns.CONTENT_FIELDS.stream(), Stream.of("parts")).toList();
     private static final List<String> REASONING_KEYS = List.of("reasoning_content", "thinking", "reasoning");
-    private static final List<String> CALLS = List.of("tool_calls", "function_call", "function_calls");
-    private static final List<String> ARGUMENTS = List.of("arguments", "parameters", "input", "args");
+    private static final List<String> TOOL_CALL_KEYS = List.of("tool_calls", "function_call", "function_calls");
+    private static final List<String> ARGUMENT_KEYS = List.of("arguments", "parameters", "input", "args");
     /** Roles whose message content is a tool call. */
-    private static final List<String> CALLERS = List.of("function_call", "tool_call");
+    private static final List<String> TOOL_CALL_ROLES = List.of("function_call", "tool_call");
 
     private static final List<String> ROLES = List.of(Turn.SYSTEM, Turn.USER, Turn.ASSISTANT, Turn.TOOL);
     private static final Pattern MESSAGES_START =
             Pattern.compile("\\s*+\\[\\s*+\\{\\s*+(['\"])(?:role|from|content|value)\\1\\s*+:");
-    private static final Pattern SPEAKER =
+    private static final Pattern ROLE_FIELD =
             Pattern.compile("(['\"])(?:role|from)\\1\\s*+:\\s*+['\"](?:system|user|assistant|human|gpt)['\"]");
 
     /**
@@ -39,7 +39,7 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
      * pair.
      */
     static boolean isMessage(RowValue item) {
-        return item.field(Turns.ROLES) != null || item.field(CONTENTS) != null;
+        return item.field(Turns.ROLE_FIELDS) != null || item.field(CONTENT_KEYS) != null;
     }
 
     /**
@@ -49,29 +49,29 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
      * @throws InvalidConversation if a string starts like a list of messages but cannot be parsed
      */
     static RowValue messagesIn(RowValue value) {
-        RowValue inner = value.parsed();
-        if (inner.node().isTextual()) {
-            requireNoBrokenList(value);
+        RowValue parsed = value.parsed();
+        if (parsed.node().isTextual()) {
+            rejectMalformedMessageList(value);
             return null;
         }
-        List<RowValue> items = inner.node().isArray() ? inner.children() : List.of(inner);
-        boolean found = value.node().isTextual()
+        List<RowValue> items = parsed.node().isArray() ? parsed.children() : List.of(parsed);
+        boolean isMessageList = value.node().isTextual()
                 ? items.stream().allMatch(MessageReader::isKnownMessage)
-                : items.stream().limit(1).allMatch(item -> item.field(Turns.ROLES) != null);
-        return found && !items.isEmpty() ? inner : null;
+                : items.stream().limit(1).allMatch(item -> item.field(Turns.ROLE_FIELDS) != null);
+        return isMessageList && !items.isEmpty() ? parsed : null;
     }
 
     /** Whether an object has a recognized role and a content, tool call or reasoning field. */
     static boolean isKnownMessage(RowValue item) {
-        RowValue role = item.field(Turns.ROLES);
+        RowValue role = item.field(Turns.ROLE_FIELDS);
         return role != null
                 && ROLES.contains(Turns.role(role.scalar()))
-                && (item.field(CONTENTS) != null || item.field(CALLS) != null || item.field(REASONING_KEYS) != null);
+                && (item.field(CONTENT_KEYS) != null || item.field(TOOL_CALL_KEYS) != null || item.field(REASONING_KEYS) != null);
     }
 
-    private static void requireNoBrokenList(RowValue text) {
+    private static void rejectMalformedMessageList(RowValue text) {
         if (MESSAGES_START.matcher(text.scalar()).lookingAt()
-                && SPEAKER.matcher(text.scalar()).find()) {
+                && ROLE_FIELD.matcher(text.scalar()).find()) {
             throw new InvalidConversation(
                     InvalidConversation.Cause.NOT_TEXT,
                     text.location(),
@@ -84,21 +84,21 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
      * Parses a message into turns. Tool results embedded in its content parts become separate turns that precede it.
      */
     List<Turn> read(RowValue item) {
-        RowValue role = item.field(Turns.ROLES);
-        String speaker = role == null ? "" : Turns.role(role.scalar());
-        if (!ROLES.contains(speaker)) {
+        RowValue role = item.field(Turns.ROLE_FIELDS);
+        String roleName = role == null ? "" : Turns.role(role.scalar());
+        if (!ROLES.contains(roleName)) {
             throw new InvalidConversation(
                     InvalidConversation.Cause.UNKNOWN_ROLE,
                     role == null ? item.location() + ".role" : role.location(),
                     role == null ? "is missing" : "is " + role.node(),
                     "system, user, assistant or tool");
         }
-        RowValue content = item.field(CONTENTS);
-        Turn turn = new Turn(speaker, content == null ? item.location() + ".content" : content.location());
+        RowValue content = item.field(CONTENT_KEYS);
+        Turn turn = new Turn(roleName, content == null ? item.location() + ".content" : content.location());
         List<Turn> turns = new ArrayList<>();
-        RowValue calls = item.field(CALLS);
+        RowValue calls = item.field(TOOL_CALL_KEYS);
         if (content != null && !content.isEmpty()) {
-            if (calls == null && CALLERS.contains(NormalizedKeys.normalize(role.scalar()))) {
+            if (calls == null && TOOL_CALL_ROLES.contains(NormalizedKeys.normalize(role.scalar()))) {
                 calls = content;
             } else {
                 content(content, turn, turns);
@@ -107,8 +107,8 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
         if (calls != null && !calls.parsed().isEmpty()) {
             calls(calls.parsed(), turn);
         }
-        if (turn.is(Turn.TOOL)) {
-            turn.resultOf(item);
+        if (turn.hasRole(Turn.TOOL)) {
+            turn.readToolResultIds(item);
         }
         if (readsReasoning) {
             turn.addReasoning(item.field(REASONING_KEYS));
@@ -116,12 +116,12 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
         if (turns.isEmpty() || !turn.isEmpty()) {
             turns.add(turn);
         }
-        turns.get(0).describe(role, Use.ROLE);
-        flag(item, turn);
+        turns.get(0).trackMetadata(role, Use.ROLE);
+        applyLossFlags(item, turn);
         return turns;
     }
 
-    void flag(RowValue item, Turn turn) {
+    void applyLossFlags(RowValue item, Turn turn) {
         if (readsLossFlags) {
             LossFlags.apply(item, turn);
         }
@@ -133,15 +133,15 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
         return turn;
     }
 
-    /** @param results receives tool results, or null if they are not allowed */
-    private void content(RowValue value, Turn turn, List<Turn> results) {
+    /** @param toolResults receives tool results, or null if they are not allowed */
+    private void content(RowValue value, Turn turn, List<Turn> toolResults) {
         JsonNode node = value.node();
         boolean isParts =
                 node.isArray() && (node.path(0).isTextual() || node.path(0).has("text"));
-        if (turn.is(Turn.TOOL) && node.isContainerNode() && !isParts) {
+        if (turn.hasRole(Turn.TOOL) && node.isContainerNode() && !isParts) {
             turn.append(node.toString(), value);
         } else if (node.isArray()) {
-            value.children().forEach(part -> part(part, turn, results));
+            value.children().forEach(part -> part(part, turn, toolResults));
         } else if (node.isObject()) {
             throw new InvalidConversation(
                     InvalidConversation.Cause.NOT_TEXT,
@@ -153,7 +153,7 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
         }
     }
 
-    private void part(RowValue part, Turn turn, List<Turn> results) {
+    private void part(RowValue part, Turn turn, List<Turn> toolResults) {
         if (part.node().isTextual()) {
             turn.append(part.scalar(), part);
             return;
@@ -165,27 +165,27 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
             turn.addReasoning(readsReasoning ? part.field(List.of(kind, "text")) : null);
         } else if (kind.equals("tool_use")) {
             call(part, part, turn);
-        } else if (kind.equals("tool_result") && results != null) {
+        } else if (kind.equals("tool_result") && toolResults != null) {
             RowValue content = part.field("content");
             Turn result = new Turn(Turn.TOOL, part.location());
-            result.describe(type, Use.TYPE);
-            result.resultOf(part);
-            results.add(content == null ? result : text(content, result));
+            result.trackMetadata(type, Use.TYPE);
+            result.readToolResultIds(part);
+            toolResults.add(content == null ? result : text(content, result));
         } else if (text != null && text.node().isTextual()) {
             turn.append(text.scalar(), text);
         } else {
             throw new InvalidConversation(
                     InvalidConversation.Cause.NOT_TEXT,
                     part.location(),
-                    type == null ? "is " + part.kind() : "is of type " + type.node(),
+                    type == null ? "is " + part.describeType() : "is of type " + type.node(),
                     "a part of type \"text\"");
         }
-        turn.describe(type, Use.TYPE);
+        turn.trackMetadata(type, Use.TYPE);
     }
 
     private static void calls(RowValue calls, Turn turn) {
         for (RowValue call : calls.node().isArray() ? calls.children() : List.of(calls)) {
-            turn.describe(call.parsed().field("type"), Use.TYPE);
+            turn.trackMetadata(call.parsed().field("type"), Use.TYPE);
             RowValue function = call.parsed().field("function");
             call(
                     call.parsed(),
@@ -203,10 +203,10 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
                     "is not a function call",
                     "{\"name\": …, \"arguments\": {…}}, or a list of them");
         }
-        RowValue arguments = function.field(ARGUMENTS);
+        RowValue arguments = function.field(ARGUMENT_KEYS);
         JsonNode values = arguments == null || arguments.isEmpty()
                 ? JsonNodeFactory.instance.objectNode()
                 : arguments.parsed().node();
-        turn.call(new ToolCall(name.scalar(), values, turn.reference(call.field("id"), Use.CALL_ID)), name, arguments);
+        turn.addToolCall(new ToolCall(name.scalar(), values, turn.readIdentifier(call.field("id"), Use.CALL_ID)), name, arguments);
     }
 }

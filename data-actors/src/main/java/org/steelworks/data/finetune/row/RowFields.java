@@ -11,15 +11,15 @@ import org.steelworks.core.spec.FieldRole;
  *
  * @param mapped the explicitly mapped values, from {@link FieldMap#values}
  */
-record RowFields(RowValue object, Map<FieldRole, RowValue> mapped) {
-    private static final int NAMES_SHOWN = 30;
+record RowFields(RowValue row, Map<FieldRole, RowValue> mapped) {
+    private static final int MAX_KEYS_SHOWN = 30;
 
     /**
      * Returns the explicitly mapped value for a field role. If the role is not mapped, looks up the candidate keys in
-     * {@code names}. Returns null if there is no value.
+     * {@code candidateKeys}. Returns null if there is no value.
      */
-    RowValue get(FieldRole role, List<String> names) {
-        return isMapped(role) ? mapped.get(role) : object.field(names);
+    RowValue get(FieldRole role, List<String> candidateKeys) {
+        return isMapped(role) ? mapped.get(role) : row.field(candidateKeys);
     }
 
     boolean isMapped(FieldRole role) {
@@ -27,12 +27,12 @@ record RowFields(RowValue object, Map<FieldRole, RowValue> mapped) {
     }
 
     /** Formats an object's keys as a parenthesized list for error messages. */
-    static String names(RowValue object) {
-        return object.node().isObject() && !object.isEmpty()
-                ? object.children().stream()
+    static String formatKeys(RowValue row) {
+        return row.node().isObject() && !row.isEmpty()
+                ? row.children().stream()
                         .map(RowValue::name)
                         .sorted()
-                        .limit(NAMES_SHOWN)
+                        .limit(MAX_KEYS_SHOWN)
                         .collect(Collectors.joining(", ", " (", ")"))
                 : "";
     }

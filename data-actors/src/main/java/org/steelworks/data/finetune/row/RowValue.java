@@ -18,7 +18,7 @@ import org.steelworks.text.chat.Reasoning;
  * thread-safe.
  */
 public final class RowValue {
-    private static final int EXAMPLE_CHARACTERS = 60;
+    private static final int MAX_EXCERPT_CHARS = 60;
 
     private final JsonNode node;
     private final RowValue parent;
@@ -28,15 +28,15 @@ public final class RowValue {
     private final int index;
 
     private List<RowValue> children;
-    private String plainKey;
+    private String normalizedKey;
     /** Caches the list or object parsed from this string. */
     private RowValue parsed;
     /** The columns that a template combined into this value. */
     private List<RowValue> parts = List.of();
 
-    private boolean reserved;
+    private boolean explicitlyMapped;
     private Use use;
-    private String evidence;
+    private String expectedText;
 
     private RowValue(JsonNode node, RowValue parent, String key, int index) {
         this.node = node;
@@ -63,10 +63,10 @@ public final class RowValue {
 
     /** The normalized key, or empty for a list element. */
     String name() {
-        if (plainKey == null) {
-            plainKey = key == null ? "" : NormalizedKeys.normalize(key);
+        if (normalizedKey == null) {
+            normalizedKey = key == null ? "" : NormalizedKeys.normalize(key);
         }
-        return plainKey;
+        return normalizedKey;
     }
 
     /** The path for error messages, such as {@code messages[2].role}. */
@@ -110,7 +110,7 @@ public final class RowValue {
         RowValue empty = null;
         for (String name : node.isObject() ? names : List.<String>of()) {
             for (RowValue child : children()) {
-                if (child.name().equals(name) && !child.reserved && !child.isNull()) {
+                if (child.name().equals(name) && !child.explicitlyMapped && !child.isNull()) {
                     if (!child.isEmpty()) {
                         return child;
                     }
@@ -127,13 +127,13 @@ public final class RowValue {
 
     /** The value at a path such as {@code answers.text.0} or {@code answers.text[0]}; null if there is none. */
     RowValue at(String path) {
-        RowValue whole = child(path);
-        if (whole != null) {
-            return whole;
+        RowValue exactMatch = child(path);
+        if (exactMatch != null) {
+            return exactMatch;
         }
         RowValue value = this;
-        for (String step : path.split("[.\\[\\]]+", -1)) {
-            value = value == null || step.isEmpty() ? value : value.parsed().child(step);
+        for (String segment : path.split("[.\\[\\]]+", -1)) {
+            value = value == null || segment.isEmpty() ? value : value.parsed().child(segment);
         }
         return value == this ? null : value;
     }
@@ -143,17 +143,17 @@ public final class RowValue {
             int number = name.matches("[0-9]{1,9}") ? Integer.parseInt(name) : node.size();
             return number < node.size() ? children().get(number) : null;
         }
-        String plain = NormalizedKeys.normalize(name);
+        String normalizedName = NormalizedKeys.normalize(name);
         return children().stream()
                 .filter(child ->
-                        node.has(name) ? child.key.equals(name) : child.name().equals(plain))
+                        node.has(name) ? child.key.equals(name) : child.name().equals(normalizedName))
                 .findFirst()
                 .orElse(null);
     }
 
     /** Excludes this value from {@link #field} lookups, because the recipe maps it explicitly. */
-    void reserve() {
-        reserved = true;
+    void markExplicitlyMapped() {
+        explicitlyMapped = true;
     }
 
     /** Parses a string that holds a JSON or Python list or object. Returns this value for anything else. */
@@ -190,7 +190,7 @@ public final class RowValue {
     }
 
     /** Returns the JSON type for error messages, such as "an object". */
-    String kind() {
+    String describeType() {
         if (isNull()) {
             return "null";
         }
@@ -201,9 +201,9 @@ public final class RowValue {
     /** Returns the truncated value for error messages. */
     String excerpt() {
         String text = node.isContainerNode() ? node.toString() : scalar().strip();
-        return text.codePointCount(0, text.length()) <= EXAMPLE_CHARACTERS
+        return text.codePointCount(0, text.length()) <= MAX_EXCERPT_CHARS
                 ? text
-                : text.substring(0, text.offsetByCodePoints(0, EXAMPLE_CHARACTERS)) + "…";
+                : text.substring(0, text.offsetByCodePoints(0, MAX_EXCERPT_CHARS)) + "…";
     }
 
     /** Marks this value and its children as used. Only the first use is recorded. */
@@ -214,14 +214,14 @@ public final class RowValue {
     /**
      * Marks this value as used, provided that the chat template renders it.
      *
-     * @param written the text that is used to check whether the template rendered the value, or null if no check is
+     * @param expectedRendering the text that is used to check whether the template rendered the value, or null if no check is
      *     needed
      */
-    void use(Use purpose, String written) {
+    void use(Use purpose, String expectedRendering) {
         if (use == null) {
             use = purpose;
-            evidence = written;
-            parts.forEach(part -> part.use(purpose, written));
+            expectedText = expectedRendering;
+            parts.forEach(part -> part.use(purpose, expectedRendering));
         }
     }
 
@@ -229,12 +229,12 @@ public final class RowValue {
      * Marks a field as an input to the reward function. If the field is an object that is partly used already, only its
      * unused fields are marked.
      */
-    public void passToReward(String path) {
+    public void markAsRewardInput(String path) {
         RowValue value = at(path);
         if (value != null && !value.hasUse()) {
             value.use(Use.REWARD);
         } else if (value != null && value.use == null && value.node.isObject()) {
-            value.children().forEach(child -> value.passToReward(child.key));
+            value.children().forEach(child -> value.markAsRewardInput(child.key));
         }
     }
 
@@ -247,41 +247,41 @@ public final class RowValue {
     /**
      * Returns one entry per nonempty field and use. Unused fields have a null use.
      *
-     * @param isWritten tests whether the chat template rendered a value, given its use and its expected text
+     * @param isRendered tests whether the chat template rendered a value, given its use and its expected text
      */
-    public List<FieldUse> uses(BiPredicate<Use, String> isWritten) {
-        Map<FieldUse, FieldUse> found = new LinkedHashMap<>();
-        collect(isWritten, found);
-        return List.copyOf(found.values());
+    public List<FieldUse> uses(BiPredicate<Use, String> isRendered) {
+        Map<FieldUse, FieldUse> fieldUses = new LinkedHashMap<>();
+        collect(isRendered, fieldUses);
+        return List.copyOf(fieldUses.values());
     }
 
     /** Reports a message's inline reasoning as unused if the chat template rendered the message without it. */
-    private void collectInlineReasoning(BiPredicate<Use, String> isWritten, Map<FieldUse, FieldUse> found) {
-        String reasoning = evidence != null && evidence.contains(Reasoning.CLOSE)
-                ? Reasoning.split(evidence, true).text()
+    private void collectInlineReasoning(BiPredicate<Use, String> isRendered, Map<FieldUse, FieldUse> fieldUses) {
+        String reasoning = expectedText != null && expectedText.contains(Reasoning.CLOSE)
+                ? Reasoning.split(expectedText, true).text()
                 : "";
-        if (!reasoning.isEmpty() && !isWritten.test(Use.REASONING, reasoning)) {
+        if (!reasoning.isEmpty() && !isRendered.test(Use.REASONING, reasoning)) {
             String field = path(false) + " (its reasoning)";
-            found.putIfAbsent(
+            fieldUses.putIfAbsent(
                     new FieldUse(field, null, ""),
                     new FieldUse(field, null, of(TextNode.valueOf(reasoning)).excerpt()));
         }
     }
 
-    private void collect(BiPredicate<Use, String> isWritten, Map<FieldUse, FieldUse> found) {
+    private void collect(BiPredicate<Use, String> isRendered, Map<FieldUse, FieldUse> fieldUses) {
         if (isEmpty()) {
             return;
         }
-        if (use != null && (evidence == null || isWritten.test(use, evidence))) {
+        if (use != null && (expectedText == null || isRendered.test(use, expectedText))) {
             FieldUse used = new FieldUse(path(false), use, "");
-            found.putIfAbsent(used, used);
-            collectInlineReasoning(isWritten, found);
+            fieldUses.putIfAbsent(used, used);
+            collectInlineReasoning(isRendered, fieldUses);
         } else if (use == null && parsed != null && parsed != this && (parsed.isEmpty() || parsed.hasUse())) {
-            parsed.collect(isWritten, found);
+            parsed.collect(isRendered, fieldUses);
         } else if (use == null && node.isContainerNode()) {
-            children().forEach(child -> child.collect(isWritten, found));
+            children().forEach(child -> child.collect(isRendered, fieldUses));
         } else {
-            found.computeIfAbsent(
+            fieldUses.computeIfAbsent(
                     new FieldUse(path(false), null, ""), unused -> new FieldUse(unused.field(), null, excerpt()));
         }
     }

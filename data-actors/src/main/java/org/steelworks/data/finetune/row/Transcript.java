@@ -32,7 +32,7 @@ final class Transcript {
             String content =
                     text.substring(from, found ? marker.start() : text.length()).strip();
             Turn last = turns.isEmpty() ? null : turns.get(turns.size() - 1);
-            if (last != null && last.is(role)) {
+            if (last != null && last.hasRole(role)) {
                 last.append(content.isEmpty() ? "" : "\n\n" + content, value);
             } else {
                 turns.add(new Turn(role, value.location()).append(content, value));

@@ -9,7 +9,7 @@ import org.steelworks.text.chat.Reasoning;
 import org.steelworks.text.chat.ToolCall;
 
 /**
- * A mutable builder for one chat message. It tracks the dataset fields that the message came from, and {@link #keep}
+ * A mutable builder for one chat message. It tracks the dataset fields that the message came from, and {@link #buildAndMarkUsed}
  * marks them as used.
  */
 final class Turn {
@@ -32,7 +32,7 @@ final class Turn {
     private final StringBuilder reasoning = new StringBuilder();
     private final List<ToolCall> calls = new ArrayList<>();
     private final List<Source> sources = new ArrayList<>();
-    private boolean trained = true;
+    private boolean includedInLoss = true;
     private String callId = "";
     private String toolName = "";
 
@@ -42,7 +42,7 @@ final class Turn {
         this.location = location;
     }
 
-    boolean is(String other) {
+    boolean hasRole(String other) {
         return role.equals(other);
     }
 
@@ -58,42 +58,42 @@ final class Turn {
         return calls.isEmpty() && content().isBlank();
     }
 
-    boolean isTrained() {
-        return trained;
+    boolean isIncludedInLoss() {
+        return includedInLoss;
     }
 
-    Turn append(String text, RowValue from) {
-        content.append(encodable(text, from));
-        sources.add(new Source(from, null, null));
+    Turn append(String text, RowValue sourceField) {
+        content.append(requireEncodable(text, sourceField));
+        sources.add(new Source(sourceField, null, null));
         return this;
     }
 
     /** Appends a text as a new line. */
-    void appendLine(String text, RowValue from) {
+    void appendLine(String text, RowValue sourceField) {
         if (content().isBlank()) {
             content.setLength(0);
         }
-        append(content.isEmpty() ? text : "\n" + text, from);
+        append(content.isEmpty() ? text : "\n" + text, sourceField);
     }
 
     /** Adds reasoning to an assistant turn, unless its content already starts with a reasoning tag. Ignores null. */
-    void addReasoning(RowValue from) {
-        boolean isText = from != null && from.node().isTextual() && !from.isEmpty();
-        if (isText && is(ASSISTANT) && !content().stripLeading().startsWith(Reasoning.OPEN)) {
-            String text = encodable(from.scalar().strip(), from);
+    void addReasoning(RowValue sourceField) {
+        boolean isText = sourceField != null && sourceField.node().isTextual() && !sourceField.isEmpty();
+        if (isText && hasRole(ASSISTANT) && !content().stripLeading().startsWith(Reasoning.OPEN)) {
+            String text = requireEncodable(sourceField.scalar().strip(), sourceField);
             if (reasoning.indexOf(text) != 0) {
                 reasoning.append(reasoning.isEmpty() ? "" : "\n\n").append(text);
             }
-            sources.add(new Source(from, Use.REASONING, text));
+            sources.add(new Source(sourceField, Use.REASONING, text));
         }
     }
 
-    void call(ToolCall call, RowValue name, RowValue arguments) {
-        encodable(call.text(), name);
-        calls.add(call);
-        sources.add(new Source(name, Use.CALL, call.name()));
+    void addToolCall(ToolCall toolCall, RowValue name, RowValue arguments) {
+        requireEncodable(toolCall.text(), name);
+        calls.add(toolCall);
+        sources.add(new Source(name, Use.CALL, toolCall.name()));
         if (arguments != null) {
-            sources.add(new Source(arguments, Use.CALL, call.name()));
+            sources.add(new Source(arguments, Use.CALL, toolCall.name()));
         }
     }
 
@@ -101,38 +101,38 @@ final class Turn {
      * Reads a tool call ID or tool name, or returns an empty string for null. The field counts as used only if the chat
      * template renders it.
      */
-    String reference(RowValue value, Use use) {
+    String readIdentifier(RowValue value, Use use) {
         if (value == null || !value.node().isValueNode()) {
             return "";
         }
         sources.add(new Source(value, use, ""));
-        return encodable(value.scalar(), value);
+        return requireEncodable(value.scalar(), value);
     }
 
     /** Reads the tool call ID and tool name of a tool result message. */
-    void resultOf(RowValue message) {
-        callId = reference(message.field(List.of("tool_call_id", "tool_use_id", "call_id")), Use.CALL_ID);
-        toolName = reference(message.field("name"), Use.TOOL_NAME);
+    void readToolResultIds(RowValue message) {
+        callId = readIdentifier(message.field(List.of("tool_call_id", "tool_use_id", "call_id")), Use.CALL_ID);
+        toolName = readIdentifier(message.field("name"), Use.TOOL_NAME);
     }
 
     /** Tracks a metadata field of the message, such as its role. Ignores null. */
-    void describe(RowValue value, Use use) {
+    void trackMetadata(RowValue value, Use use) {
         if (value != null) {
             // A loss flag on a non-assistant turn matters only for some values of "learn", so the encoder determines
             // whether it counts as used.
-            sources.add(new Source(value, use, use == Use.LOSS && !is(ASSISTANT) ? "" : null));
+            sources.add(new Source(value, use, use == Use.LOSS && !hasRole(ASSISTANT) ? "" : null));
         }
     }
 
     void excludeFromLoss() {
-        trained = false;
+        includedInLoss = false;
     }
 
     /**
      * Merges the next assistant turn into this one if they form one message: consecutive tool calls, text followed by a
      * tool call, or any turn after an empty one. Returns whether they were merged.
      */
-    boolean absorb(Turn next) {
+    boolean tryMerge(Turn next) {
         boolean addsCalls =
                 !next.calls.isEmpty() && (calls.isEmpty() || next.content().isBlank());
         if (!addsCalls && !isEmpty()) {
@@ -145,7 +145,7 @@ final class Turn {
         reasoning.append(next.reasoning);
         calls.addAll(next.calls);
         sources.addAll(next.sources);
-        trained &= next.trained;
+        includedInLoss &= next.includedInLoss;
         return true;
     }
 
@@ -156,20 +156,20 @@ final class Turn {
     /**
      * Builds the message and marks its source fields as used.
      *
-     * @param answer the use to record for the content of an assistant turn
+     * @param assistantUse the use to record for the content of an assistant turn
      */
-    ChatMessage keep(Use answer) {
-        Use text =
+    ChatMessage buildAndMarkUsed(Use assistantUse) {
+        Use contentUse =
                 switch (role) {
                     case SYSTEM -> Use.SYSTEM;
                     case USER -> Use.PROMPT;
                     case TOOL -> Use.RESULT;
-                    default -> answer;
+                    default -> assistantUse;
                 };
         ChatMessage message = message();
         for (Source source : sources) {
             if (source.use() == null) {
-                source.value().use(text, message.content());
+                source.value().use(contentUse, message.content());
             } else {
                 source.value().use(source.use(), source.evidence());
             }
@@ -177,11 +177,11 @@ final class Turn {
         return message;
     }
 
-    private static String encodable(String text, RowValue from) {
+    private static String requireEncodable(String text, RowValue sourceField) {
         if (!StandardCharsets.UTF_8.newEncoder().canEncode(text)) {
             throw new InvalidConversation(
                     InvalidConversation.Cause.NOT_TEXT,
-                    from.location(),
+                    sourceField.location(),
                     "holds half of a surrogate pair",
                     "characters that UTF-8 has");
         }

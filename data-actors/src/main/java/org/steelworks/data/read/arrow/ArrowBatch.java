@@ -61,8 +61,8 @@ final class ArrowBatch {
     private final ArrowMessages file;
     private final RecordBatch batch;
     private final Map<Long, NavigableMap<Integer, Column>> dictionaries;
-    private int nodes;
-    private int buffers;
+    private int nextNodeIndex;
+    private int nextBufferIndex;
     private int views;
     private boolean loadBuffers;
 
@@ -73,9 +73,9 @@ final class ArrowBatch {
         this.dictionaries = dictionaries;
     }
 
-    /** Returns the next column. If {@code wanted} is false, its buffers are skipped and the result must not be used. */
-    Column next(Field field, boolean wanted) throws IOException {
-        loadBuffers = wanted;
+    /** Returns the next column. If {@code selected} is false, its buffers are skipped and the result must not be used. */
+    Column next(Field field, boolean selected) throws IOException {
+        loadBuffers = selected;
         return column(field, field.dictionary() != null, false, 0);
     }
 
@@ -85,30 +85,30 @@ final class ArrowBatch {
         return column(field, false, false, 0);
     }
 
-    private Column column(Field field, boolean encoded, boolean omitsNulls, int depth) throws IOException {
+    private Column column(Field field, boolean dictionaryEncoded, boolean omitsNulls, int depth) throws IOException {
         if (depth > MAX_DEPTH) {
             throw ArrowMessages.damaged();
         }
-        FieldNode node = batch.nodes(Objects.checkIndex(nodes++, batch.nodesLength()));
+        FieldNode node = batch.nodes(Objects.checkIndex(nextNodeIndex++, batch.nodesLength()));
         String name = Objects.requireNonNullElse(field.name(), "");
         int length = Math.toIntExact(node.length());
-        if (field.typeType() == Type.Null && !encoded) {
+        if (field.typeType() == Type.Null && !dictionaryEncoded) {
             return new Column(name, length, index -> true, null);
         }
-        ByteBuffer validity = buffer();
+        ByteBuffer validity = nextBuffer();
         IntPredicate isNull = node.nullCount() == 0 ? index -> false : index -> !bit(validity, index);
-        Values values = encoded ? encoded(field) : values(field, omitsNulls || NullMembers.areOmittedIn(name), depth);
+        Values values = dictionaryEncoded ? dictionaryEncoded(field) : values(field, omitsNulls || NullMembers.areOmittedIn(name), depth);
         return new Column(name, length, isNull, values);
     }
 
     private Values values(Field field, boolean omitsNulls, int depth) throws IOException {
         return switch (field.typeType()) {
-            case Type.Utf8, Type.Binary -> strings(field, bytes(offsets(false), buffer()));
-            case Type.LargeUtf8, Type.LargeBinary -> strings(field, bytes(offsets(true), buffer()));
+            case Type.Utf8, Type.Binary -> strings(field, bytes(offsets(false), nextBuffer()));
+            case Type.LargeUtf8, Type.LargeBinary -> strings(field, bytes(offsets(true), nextBuffer()));
             case Type.Utf8View, Type.BinaryView -> strings(field, views());
             case Type.FixedSizeBinary -> {
                 int width = ((FixedSizeBinary) field.type(new FixedSizeBinary())).byteWidth();
-                yield strings(field, bytes(index -> index * width, buffer()));
+                yield strings(field, bytes(index -> index * width, nextBuffer()));
             }
             case Type.List -> list(offsets(false), child(field, 0, omitsNulls, depth));
             case Type.LargeList -> list(offsets(true), child(field, 0, omitsNulls, depth));
@@ -123,7 +123,7 @@ final class ArrowBatch {
     }
 
     private Values scalars(Field field) throws IOException {
-        ByteBuffer data = buffer();
+        ByteBuffer data = nextBuffer();
         return switch (field.typeType()) {
             case Type.Bool -> (index, row) -> row.literal(Boolean.toString(bit(data, index)));
             case Type.Int -> {
@@ -178,8 +178,8 @@ final class ArrowBatch {
         };
     }
 
-    private Values encoded(Field field) throws IOException {
-        ByteBuffer indices = buffer();
+    private Values dictionaryEncoded(Field field) throws IOException {
+        ByteBuffer indices = nextBuffer();
         Int type = field.dictionary().indexType();
         int bits = type == null ? Integer.SIZE : type.bitWidth();
         NavigableMap<Integer, Column> parts =
@@ -207,31 +207,31 @@ final class ArrowBatch {
     }
 
     private IntFunction<byte[]> views() throws IOException {
-        ByteBuffer heads = buffer();
+        ByteBuffer viewHeaders = nextBuffer();
         List<ByteBuffer> data = new ArrayList<>();
         for (long left = batch.variadicBufferCounts(views++); left > 0; left--) {
-            data.add(buffer());
+            data.add(nextBuffer());
         }
         return index -> {
-            int at = VIEW_BYTES * index;
-            int length = heads.getInt(at);
+            int offset = VIEW_BYTES * index;
+            int length = viewHeaders.getInt(offset);
             return length <= MAX_INLINE_VIEW_BYTES
-                    ? copy(heads, at + 4, length)
-                    : copy(data.get(heads.getInt(at + 8)), heads.getInt(at + 12), length);
+                    ? copy(viewHeaders, offset + 4, length)
+                    : copy(data.get(viewHeaders.getInt(offset + 8)), viewHeaders.getInt(offset + 12), length);
         };
     }
 
     private static Values list(IntUnaryOperator offsets, Column elements) {
         return (index, row) -> {
             int first = offsets.applyAsInt(index);
-            row.mark('[');
+            row.punctuation('[');
             for (int i = first; i < offsets.applyAsInt(index + 1) && !row.isFull(); i++) {
                 if (i > first) {
-                    row.mark(',');
+                    row.punctuation(',');
                 }
                 elements.write(i, row);
             }
-            row.mark(']');
+            row.punctuation(']');
         };
     }
 
@@ -242,22 +242,22 @@ final class ArrowBatch {
         if (entries.children(0).typeType() != Type.Utf8) {
             return list(offsets, child(field, 0, omitsNulls, depth));
         }
-        nodes++;
-        buffer();
+        nextNodeIndex++;
+        nextBuffer();
         Column keys = child(entries, 0, omitsNulls, depth);
         Column values = child(entries, 1, omitsNulls, depth);
         return (index, row) -> {
             int first = offsets.applyAsInt(index);
-            row.mark('{');
+            row.punctuation('{');
             for (int i = first; i < offsets.applyAsInt(index + 1) && !row.isFull(); i++) {
                 if (i > first) {
-                    row.mark(',');
+                    row.punctuation(',');
                 }
                 keys.write(i, row);
-                row.mark(':');
+                row.punctuation(':');
                 values.write(i, row);
             }
-            row.mark('}');
+            row.punctuation('}');
         };
     }
 
@@ -268,18 +268,18 @@ final class ArrowBatch {
         }
         return (index, row) -> {
             boolean first = true;
-            row.mark('{');
+            row.punctuation('{');
             for (Column member : members) {
                 if (!omitsNulls || !member.isNull().test(index)) {
                     if (!first) {
-                        row.mark(',');
+                        row.punctuation(',');
                     }
                     first = false;
-                    row.label(member.name());
+                    row.nestedKey(member.name());
                     member.write(index, row);
                 }
             }
-            row.mark('}');
+            row.punctuation('}');
         };
     }
 
@@ -289,12 +289,12 @@ final class ArrowBatch {
     }
 
     private IntUnaryOperator offsets(boolean large) throws IOException {
-        ByteBuffer offsets = buffer();
+        ByteBuffer offsets = nextBuffer();
         return index -> large ? Math.toIntExact(offsets.getLong(8 * index)) : offsets.getInt(4 * index);
     }
 
-    private ByteBuffer buffer() throws IOException {
-        int number = Objects.checkIndex(buffers++, batch.buffersLength());
+    private ByteBuffer nextBuffer() throws IOException {
+        int number = Objects.checkIndex(nextBufferIndex++, batch.buffersLength());
         return loadBuffers ? file.buffer(batch.buffers(number), batch.compression()) : null;
     }
 

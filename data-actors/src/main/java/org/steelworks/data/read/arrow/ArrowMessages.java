@@ -27,19 +27,19 @@ final class ArrowMessages implements Closeable {
     /** Larger buffers are mapped instead of copied. */
     private static final int MAX_COPY_BYTES = 8 << 20;
     /** The maximum total size of one batch's decompressed buffers, which are all in memory at once. */
-    private static final long BATCH_MEMORY = 1L << 30;
+    private static final long MAX_BATCH_BYTES = 1L << 30;
 
     private final FileChannel file;
     private final long size;
     private long position;
-    private long body;
-    private long expansionLeft;
-    private long memoryLeft;
+    private long bodyOffset;
+    private long decompressionBudget;
+    private long batchMemoryBudget;
 
     ArrowMessages(Path path) throws IOException {
         this.file = FileChannel.open(path);
         this.size = file.size();
-        this.expansionLeft = ExpansionLimit.of(size);
+        this.decompressionBudget = ExpansionLimit.of(size);
     }
 
     /** The next message, or null after the last one. */
@@ -65,12 +65,12 @@ final class ArrowMessages implements Closeable {
             throw damaged();
         }
         Message message = Message.getRootAsMessage(bytes(position, length));
-        body = position + length;
-        if (message.bodyLength() < 0 || message.bodyLength() > size - body) {
+        bodyOffset = position + length;
+        if (message.bodyLength() < 0 || message.bodyLength() > size - bodyOffset) {
             throw truncated();
         }
-        position = body + message.bodyLength();
-        memoryLeft = Math.min(BATCH_MEMORY, Runtime.getRuntime().maxMemory() / 2);
+        position = bodyOffset + message.bodyLength();
+        batchMemoryBudget = Math.min(MAX_BATCH_BYTES, Runtime.getRuntime().maxMemory() / 2);
         return message;
     }
 
@@ -81,10 +81,10 @@ final class ArrowMessages implements Closeable {
 
     /** @param compression null for none */
     ByteBuffer buffer(Buffer location, BodyCompression compression) throws IOException {
-        if (location.offset() < 0 || location.length() < 0 || location.length() > position - body - location.offset()) {
+        if (location.offset() < 0 || location.length() < 0 || location.length() > position - bodyOffset - location.offset()) {
             throw damaged();
         }
-        ByteBuffer stored = bytes(body + location.offset(), location.length());
+        ByteBuffer stored = bytes(bodyOffset + location.offset(), location.length());
         if (compression == null || location.length() == 0) {
             return stored;
         }
@@ -92,14 +92,14 @@ final class ArrowMessages implements Closeable {
         if (length == -1) {
             return stored.slice().order(ByteOrder.LITTLE_ENDIAN);
         }
-        if (length < 0 || length > expansionLeft) {
+        if (length < 0 || length > decompressionBudget) {
             throw tooLarge();
         }
-        if (length > memoryLeft) {
+        if (length > batchMemoryBudget) {
             throw batchTooLarge();
         }
-        expansionLeft -= length;
-        memoryLeft -= length;
+        decompressionBudget -= length;
+        batchMemoryBudget -= length;
         byte[] compressed = new byte[stored.remaining()];
         stored.get(compressed);
         try (InputStream in = compression.codec() == CompressionType.ZSTD

@@ -28,37 +28,37 @@ public final class ArrowSource implements RecordSource {
     private static final int MAX_FIELDS = 1 << 16;
 
     private final ArrowMessages file;
-    private final Predicate<String> wanted;
+    private final Predicate<String> columnFilter;
     private final int maxRowBytes;
     private final RowBytes row;
     private final List<Field> fields = new ArrayList<>();
     private final List<String> names = new ArrayList<>();
-    private final Map<Long, Field> encodedFields = new HashMap<>();
+    private final Map<Long, Field> dictionaryFields = new HashMap<>();
     private final Map<Long, NavigableMap<Integer, ArrowBatch.Column>> dictionaries = new HashMap<>();
     private final List<ArrowBatch.Column> columns = new ArrayList<>();
     private int batchRows;
     private int index;
     private long rows;
-    private long bytesLeft;
+    private long outputBudget;
     private boolean ended;
 
-    private ArrowSource(ArrowMessages file, Predicate<String> wanted, int maxRowBytes) {
+    private ArrowSource(ArrowMessages file, Predicate<String> columnFilter, int maxRowBytes) {
         this.file = file;
-        this.wanted = wanted;
+        this.columnFilter = columnFilter;
         this.maxRowBytes = maxRowBytes;
         this.row = new RowBytes(maxRowBytes);
-        this.bytesLeft = ExpansionLimit.of(file.size());
+        this.outputBudget = ExpansionLimit.of(file.size());
     }
 
     /**
      * Opens a file and reads its schema.
      *
-     * @param wanted which columns to read
+     * @param columnFilter which columns to read
      * @param maxRowBytes the maximum row size, in bytes
      * @throws DamagedInput if nothing can be read
      */
-    public static ArrowSource open(Path path, Predicate<String> wanted, int maxRowBytes) throws IOException {
-        ArrowSource source = new ArrowSource(new ArrowMessages(path), wanted, maxRowBytes);
+    public static ArrowSource open(Path path, Predicate<String> columnFilter, int maxRowBytes) throws IOException {
+        ArrowSource source = new ArrowSource(new ArrowMessages(path), columnFilter, maxRowBytes);
         try {
             source.readSchema();
             return source;
@@ -94,7 +94,7 @@ public final class ArrowSource implements RecordSource {
                 all.add(field.children(child));
             }
             if (field.dictionary() != null) {
-                encodedFields.put(field.dictionary().id(), field);
+                dictionaryFields.put(field.dictionary().id(), field);
             }
         }
     }
@@ -133,8 +133,8 @@ public final class ArrowSource implements RecordSource {
         index++;
         boolean tooLong = row.isFull();
         byte[] bytes = row.end();
-        bytesLeft -= Math.max(bytes.length, row.length());
-        if (bytesLeft < 0) {
+        outputBudget -= Math.max(bytes.length, row.length());
+        if (outputBudget < 0) {
             throw ArrowMessages.tooLarge();
         }
         return tooLong
@@ -162,12 +162,12 @@ public final class ArrowSource implements RecordSource {
                     parts.isEmpty()
                             ? 0
                             : parts.lastKey() + parts.lastEntry().getValue().length(),
-                    new ArrowBatch(file, batch.data(), dictionaries).dictionary(encodedFields.get(batch.id())));
+                    new ArrowBatch(file, batch.data(), dictionaries).dictionary(dictionaryFields.get(batch.id())));
         } else if (message.headerType() == MessageHeader.RecordBatch) {
             RecordBatch header = (RecordBatch) message.header(new RecordBatch());
             ArrowBatch batch = new ArrowBatch(file, header, dictionaries);
             for (int i = 0; i < fields.size(); i++) {
-                boolean isWanted = wanted.test(names.get(i));
+                boolean isWanted = columnFilter.test(names.get(i));
                 ArrowBatch.Column column = batch.next(fields.get(i), isWanted);
                 if (isWanted) {
                     columns.add(column);

@@ -23,14 +23,14 @@ public enum FieldRule {
     /** A document. */
     public record Text(String text) implements Row {}
 
-    /** A row without a document. Steel-LLM aborts on it if {@code stops} is true, and otherwise skips it. */
-    public record Unusable(String reason, boolean stops) implements Row {}
+    /** A row without a document. Steel-LLM aborts on it if {@code fatalInSteelLlm} is true, and otherwise skips it. */
+    public record Unusable(String reason, boolean fatalInSteelLlm) implements Row {}
 
-    private static final List<String> QUESTION =
+    private static final List<String> QUESTION_FIELDS =
             List.of("q_main", "option_a", "option_b", "option_c", "option_d", "option_e");
 
     /** The fields that make up the text of an exam question. */
-    static final List<String> EXAM = Stream.concat(QUESTION.stream(), Stream.of("std_ans", "answer_detail"))
+    static final List<String> EXAM_FIELDS = Stream.concat(QUESTION_FIELDS.stream(), Stream.of("std_ans", "answer_detail"))
             .toList();
 
     /** Matches Python's parser: NaN and Infinity are numbers, and strings have no length limit. */
@@ -77,7 +77,7 @@ public enum FieldRule {
             return new Unusable("there is neither 'content' nor 'q_main' " + keys(row), true);
         }
         StringBuilder text = new StringBuilder();
-        for (String key : QUESTION) {
+        for (String key : QUESTION_FIELDS) {
             if (!row.path(key).isTextual()) {
                 return missing(row, key);
             }

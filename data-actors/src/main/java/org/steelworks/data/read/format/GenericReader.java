@@ -46,7 +46,7 @@ public final class GenericReader implements RawReader {
                     "answer",
                     "system"));
 
-    private static final String END = ChatTemplate.END + "\n";
+    private static final String TURN_END = ChatTemplate.END + "\n";
 
     private final TextField field;
 
@@ -57,9 +57,9 @@ public final class GenericReader implements RawReader {
 
     @Override
     public RawRecord read(JsonNode record) throws MalformedRecord {
-        Optional<JsonNode> named = field.in(record);
-        if (named.isPresent() && isText(named.get())) {
-            return new RawRecord.Text(named.get().textValue());
+        Optional<JsonNode> configuredValue = field.findIn(record);
+        if (configuredValue.isPresent() && isText(configuredValue.get())) {
+            return new RawRecord.Text(configuredValue.get().textValue());
         }
         NormalizedKeys keys = NormalizedKeys.of(record);
         JsonNode text = keys.first(TEXT_KEYS);
@@ -70,17 +70,17 @@ public final class GenericReader implements RawReader {
         if (turns.isPresent() && !turns.get().isEmpty()) {
             String chat = ChatTemplate.STEEL.render(turns.get());
             // Packing appends the final end-of-turn token.
-            return new RawRecord.Text(chat.substring(0, chat.length() - END.length()));
+            return new RawRecord.Text(chat.substring(0, chat.length() - TURN_END.length()));
         }
-        JsonNode other = keys.first(FALLBACK_KEYS);
-        if (isText(other)) {
-            return new RawRecord.Text(other.textValue());
+        JsonNode fallbackValue = keys.first(FALLBACK_KEYS);
+        if (isText(fallbackValue)) {
+            return new RawRecord.Text(fallbackValue.textValue());
         }
         if (turns.isPresent()) {
             return new RawRecord.Skipped("no turn has text");
         }
-        if (named.isPresent() || keys.hasAny(TEXT_KEYS) || keys.hasAny(FALLBACK_KEYS)) {
-            return blank(named.isPresent() ? field.name() : "text", named.orElse(text == null ? other : text));
+        if (configuredValue.isPresent() || keys.hasAny(TEXT_KEYS) || keys.hasAny(FALLBACK_KEYS)) {
+            return blank(configuredValue.isPresent() ? field.name() : "text", configuredValue.orElse(text == null ? fallbackValue : text));
         }
         throw new MalformedRecord("no field holds a text (" + names(record) + "); name it with --text-field");
     }
@@ -89,7 +89,7 @@ public final class GenericReader implements RawReader {
     public static boolean isKnown(String normalizedName) {
         return TEXT_KEYS.contains(normalizedName)
                 || FALLBACK_KEYS.contains(normalizedName)
-                || Turns.isKnown(normalizedName);
+                || Turns.isKnownField(normalizedName);
     }
 
     @SafeVarargs

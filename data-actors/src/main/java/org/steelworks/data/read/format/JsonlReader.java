@@ -18,7 +18,7 @@ final class JsonlReader implements RawReader {
     @Override
     public RawRecord read(JsonNode record) throws MalformedRecord {
         JsonNode text =
-                field.in(record).orElseThrow(() -> new MalformedRecord("key \"" + field.name() + "\" is missing"));
+                field.findIn(record).orElseThrow(() -> new MalformedRecord("key \"" + field.name() + "\" is missing"));
         if (text.isNull()) {
             return new RawRecord.Skipped("text is null");
         }

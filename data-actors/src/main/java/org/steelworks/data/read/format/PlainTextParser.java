@@ -11,7 +11,7 @@ import org.steelworks.text.StrictUtf8;
 /** Decodes a record as plain UTF-8 text and strips surrounding whitespace. Thread-safe. */
 final class PlainTextParser implements RawParser {
     @Override
-    public RawRecord parse(RawLine record, Consumer<String> leftOut) {
+    public RawRecord parse(RawLine record, Consumer<String> onOmittedField) {
         if (!record.problem().isEmpty()) {
             return new RawRecord.Malformed(record.problem());
         }

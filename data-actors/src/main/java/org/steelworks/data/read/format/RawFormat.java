@@ -102,7 +102,7 @@ public enum RawFormat {
             case JSONL -> json(new JsonlReader(field), rules);
             case RECORDS -> json(new GenericReader(field), rules);
             case TXT, TXT_LINES, DOCUMENT, PAGE, OFFICE, WARC -> new PlainTextParser();
-            case AUTO -> throw undecided();
+            case AUTO -> throw formatNotDetected();
         };
     }
 
@@ -140,7 +140,7 @@ public enum RawFormat {
                 Stream.concat(field.columns().stream(), GenericReader.COLUMNS.stream())
                         .distinct()
                         .toList();
-            case AUTO -> throw undecided();
+            case AUTO -> throw formatNotDetected();
         };
     }
 
@@ -148,7 +148,7 @@ public enum RawFormat {
         return new RecordParser(reader, rules);
     }
 
-    private static IllegalStateException undecided() {
+    private static IllegalStateException formatNotDetected() {
         return new IllegalStateException("the format is decided before a file is read");
     }
 }

@@ -24,6 +24,6 @@ final class WanjuanReader implements RawReader {
     public List<String> omittedFields(JsonNode record) {
         return record.has("content")
                 ? Fields.nonEmptyExcept(record, "content")
-                : Fields.nonEmptyExcept(record, FieldRule.EXAM.toArray(String[]::new));
+                : Fields.nonEmptyExcept(record, FieldRule.EXAM_FIELDS.toArray(String[]::new));
     }
 }

@@ -32,25 +32,25 @@ record DatasetCard(List<JsonNode> configs) {
     private static final Pattern CONFIGS = Pattern.compile("(?m)^configs:");
 
     /** Reads a folder's README.md. A header that is not valid YAML is reported and not used. */
-    static DatasetCard in(Path folder, SkippedFiles passedOver) throws IOException {
+    static DatasetCard in(Path folder, SkippedFiles skippedFiles) throws IOException {
         Path file = folder.resolve(NAME);
-        List<JsonNode> all = new ArrayList<>();
+        List<JsonNode> allConfigs = new ArrayList<>();
         if (Files.isRegularFile(file) && Files.isReadable(file)) {
             try (InputStream in = Files.newInputStream(file)) {
                 Matcher header = HEADER.matcher(new String(in.readNBytes(MAX_BYTES), StandardCharsets.UTF_8));
                 if (header.find() && CONFIGS.matcher(header.group(1)).find()) {
-                    new YAMLMapper().readTree(header.group(1)).path("configs").forEach(all::add);
+                    new YAMLMapper().readTree(header.group(1)).path("configs").forEach(allConfigs::add);
                 }
             } catch (JsonProcessingException e) {
-                passedOver.addPart(file, "skipped its configs, because its header is not valid YAML");
+                skippedFiles.addPartialSkip(file, "skipped its configs, because its header is not valid YAML");
             }
         }
-        all.removeIf(config -> !config.isObject());
-        List<JsonNode> defaults = all.stream()
+        allConfigs.removeIf(config -> !config.isObject());
+        List<JsonNode> defaults = allConfigs.stream()
                 .filter(config -> config.path("default").asBoolean()
                         || config.path("config_name").asText().equals("default"))
                 .toList();
-        return new DatasetCard(defaults.isEmpty() ? all : defaults);
+        return new DatasetCard(defaults.isEmpty() ? allConfigs : defaults);
     }
 
     /** Maps each given path that the configs list to its split name. Patterns only select among the given paths. */
@@ -68,10 +68,10 @@ record DatasetCard(List<JsonNode> configs) {
                     }
                 }
             } else if (files.isObject()) {
-                files.properties().forEach(split -> add(splits, paths, prefix, split.getKey(), split.getValue()));
+                files.properties().forEach(split -> assignMatches(splits, paths, prefix, split.getKey(), split.getValue()));
             } else {
-                for (JsonNode entry : each(files)) {
-                    add(
+                for (JsonNode entry : asIterable(files)) {
+                    assignMatches(
                             splits,
                             paths,
                             prefix,
@@ -83,13 +83,13 @@ record DatasetCard(List<JsonNode> configs) {
         return splits;
     }
 
-    private static Iterable<JsonNode> each(JsonNode oneOrList) {
+    private static Iterable<JsonNode> asIterable(JsonNode oneOrList) {
         return oneOrList.isArray() ? oneOrList : List.of(oneOrList);
     }
 
-    private static void add(
+    private static void assignMatches(
             Map<String, String> splits, List<String> paths, String prefix, String split, JsonNode patterns) {
-        for (JsonNode pattern : each(patterns)) {
+        for (JsonNode pattern : asIterable(patterns)) {
             String glob = prefix + pattern.asText().replaceFirst("^\\./", "");
             for (String path : paths) {
                 if (matches(glob, path)) {
@@ -101,32 +101,32 @@ record DatasetCard(List<JsonNode> configs) {
 
     /** Matches {@code *}, {@code **}, {@code ?} and {@code [0-9]}, without backtracking. */
     static boolean matches(String glob, String path) {
-        boolean[] reached = new boolean[path.length() + 1];
-        reached[0] = true;
-        int at = 0;
-        boolean any = true;
-        while (at < glob.length() && any) {
-            int close = glob.charAt(at) == '[' ? glob.indexOf(']', at) : -1;
-            int length = glob.startsWith("**/", at) ? 3 : glob.startsWith("**", at) ? 2 : Math.max(1, close + 1 - at);
-            String token = glob.substring(at, at + length);
-            at += length;
-            boolean[] next = new boolean[reached.length];
-            boolean earlier = false;
-            any = false;
-            for (int i = 0; i < next.length; i++) {
+        boolean[] prefixMatches = new boolean[path.length() + 1];
+        prefixMatches[0] = true;
+        int globIndex = 0;
+        boolean anyPrefixMatches = true;
+        while (globIndex < glob.length() && anyPrefixMatches) {
+            int closingBracket = glob.charAt(globIndex) == '[' ? glob.indexOf(']', globIndex) : -1;
+            int length = glob.startsWith("**/", globIndex) ? 3 : glob.startsWith("**", globIndex) ? 2 : Math.max(1, closingBracket + 1 - globIndex);
+            String token = glob.substring(globIndex, globIndex + length);
+            globIndex += length;
+            boolean[] nextPrefixMatches = new boolean[prefixMatches.length];
+            boolean shorterPrefixMatches = false;
+            anyPrefixMatches = false;
+            for (int i = 0; i < nextPrefixMatches.length; i++) {
                 char c = i == 0 ? '\0' : path.charAt(i - 1);
-                next[i] = switch (token) {
-                    case "**/" -> reached[i] || (earlier && c == '/');
-                    case "**" -> reached[i] || earlier;
-                    case "*" -> reached[i] || (i > 0 && next[i - 1] && c != '/');
-                    default -> i > 0 && reached[i - 1] && matchesChar(token, c);
+                nextPrefixMatches[i] = switch (token) {
+                    case "**/" -> prefixMatches[i] || (shorterPrefixMatches && c == '/');
+                    case "**" -> prefixMatches[i] || shorterPrefixMatches;
+                    case "*" -> prefixMatches[i] || (i > 0 && nextPrefixMatches[i - 1] && c != '/');
+                    default -> i > 0 && prefixMatches[i - 1] && matchesChar(token, c);
                 };
-                earlier |= reached[i];
-                any |= next[i];
+                shorterPrefixMatches |= prefixMatches[i];
+                anyPrefixMatches |= nextPrefixMatches[i];
             }
-            reached = next;
+            prefixMatches = nextPrefixMatches;
         }
-        return reached[path.length()];
+        return prefixMatches[path.length()];
     }
 
     private static boolean matchesChar(String token, char c) {

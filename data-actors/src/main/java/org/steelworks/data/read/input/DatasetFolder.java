@@ -26,11 +26,11 @@ import org.steelworks.data.read.record.Split;
  * folder names.
  */
 public final class DatasetFolder {
-    private static final NameRule ROWS = NameRule.ofRows();
-    private static final String DICTIONARY = "dataset_dict.json";
-    private static final String STATE = "state.json";
+    private static final NameRule DATA_FILE_NAMES = NameRule.ofRows();
+    private static final String DATASET_DICT_FILE = "dataset_dict.json";
+    private static final String STATE_FILE = "state.json";
     private static final Set<String> METADATA =
-            Set.of("dataset_info.json", "dataset_infos.json", "config.json", DICTIONARY);
+            Set.of("dataset_info.json", "dataset_infos.json", "config.json", DATASET_DICT_FILE);
     private static final int MAX_METADATA_BYTES = 16 << 20;
 
     private final Map<Path, Split> splits = new LinkedHashMap<>();
@@ -40,7 +40,7 @@ public final class DatasetFolder {
     private final SkippedFiles skippedFiles;
     private Split folderSplit = Split.OTHER;
     /** Whether metadata or shard names identify the folder as a data set, rather than keywords alone. */
-    private boolean declared;
+    private boolean isDeclaredDataset;
 
     private DatasetFolder(SkippedFiles skippedFiles) {
         this.skippedFiles = skippedFiles;
@@ -53,7 +53,7 @@ public final class DatasetFolder {
      */
     public static DatasetFolder of(Path root, SkippedFiles skippedFiles) throws IOException {
         DatasetFolder folder = new DatasetFolder(skippedFiles);
-        folder.assign(root, FolderFiles.of(root, ROWS, skippedFiles));
+        folder.assignSplits(root, FolderFiles.of(root, DATA_FILE_NAMES, skippedFiles));
         folder.excluded.forEach(skippedFiles::add);
         return folder;
     }
@@ -65,7 +65,7 @@ public final class DatasetFolder {
      */
     public static List<Path> dataFiles(Path root, int depth, SkippedFiles skippedFiles) throws IOException {
         DatasetFolder folder = new DatasetFolder(skippedFiles);
-        List<Path> files = folder.withoutMetadata(FolderFiles.of(root, depth, ROWS, skippedFiles));
+        List<Path> files = folder.withoutMetadata(FolderFiles.of(root, depth, DATA_FILE_NAMES, skippedFiles));
         folder.excluded.forEach(skippedFiles::add);
         return files;
     }
@@ -80,13 +80,13 @@ public final class DatasetFolder {
             return files;
         }
         DatasetFolder folder = new DatasetFolder(skippedFiles);
-        folder.assign(
-                root, files.stream().filter(file -> ROWS.accepts(name(file))).toList());
-        if (!folder.declared && !folder.has(Split.TRAIN)) {
+        folder.assignSplits(
+                root, files.stream().filter(file -> DATA_FILE_NAMES.accepts(name(file))).toList());
+        if (!folder.isDeclaredDataset && !folder.has(Split.TRAIN)) {
             return files;
         }
         Map<Path, String> skipped = new HashMap<>(folder.excluded);
-        if (folder.declared) {
+        if (folder.isDeclaredDataset) {
             skipped.put(root.resolve(DatasetCard.NAME), "it describes the data set");
         }
         folder.splits.forEach((file, split) -> {
@@ -98,17 +98,17 @@ public final class DatasetFolder {
         return files.stream().filter(file -> !skipped.containsKey(file)).toList();
     }
 
-    private void assign(Path root, List<Path> listed) throws IOException {
+    private void assignSplits(Path root, List<Path> listed) throws IOException {
         Map<String, Path> files = new LinkedHashMap<>();
         for (Path file : withoutMetadata(listed)) {
             files.put(root.relativize(file).toString().replace('\\', '/'), file);
         }
-        Map<String, String> names = files.isEmpty() ? Map.of() : declaredSplits(root, List.copyOf(files.keySet()));
-        declared |= !names.isEmpty();
-        boolean hasPlainTrain = names.containsValue("train");
+        Map<String, String> splitNameByPath = files.isEmpty() ? Map.of() : declaredSplits(root, List.copyOf(files.keySet()));
+        isDeclaredDataset |= !splitNameByPath.isEmpty();
+        boolean hasPlainTrain = splitNameByPath.containsValue("train");
         files.forEach((path, file) -> {
-            String name = names.get(path);
-            if (names.isEmpty()) {
+            String name = splitNameByPath.get(path);
+            if (splitNameByPath.isEmpty()) {
                 splits.put(file, SplitRule.byKeyword(path));
             } else if (name == null) {
                 excluded.put(file, "it is not in the data set's default splits; name the file to read it");
@@ -117,28 +117,28 @@ public final class DatasetFolder {
                 splits.put(file, split == Split.TRAIN && hasPlainTrain && !name.equals("train") ? Split.OTHER : split);
             }
         });
-        Path last = root.toAbsolutePath().normalize().getFileName();
-        boolean isKeyword = last != null && Split.words(last.toString()).size() == 1;
-        folderSplit = isKeyword && !has(Split.TRAIN) ? Split.of(last.toString()) : Split.OTHER;
+        Path folderName = root.toAbsolutePath().normalize().getFileName();
+        boolean isKeyword = folderName != null && Split.words(folderName.toString()).size() == 1;
+        folderSplit = isKeyword && !has(Split.TRAIN) ? Split.of(folderName.toString()) : Split.OTHER;
     }
 
     private Map<String, String> declaredSplits(Path root, List<String> paths) throws IOException {
         DatasetCard card = DatasetCard.in(root, skippedFiles);
-        Map<String, String> names = card.splits(paths);
-        if (!names.isEmpty() && card.configs().size() > 1) {
-            skippedFiles.addPart(
+        Map<String, String> splitNameByPath = card.splits(paths);
+        if (!splitNameByPath.isEmpty() && card.configs().size() > 1) {
+            skippedFiles.addPartialSkip(
                     root.resolve(DatasetCard.NAME),
                     "none of its " + card.configs().size()
                             + " configs is the default, so all are read; name a subfolder or a file to read only one");
         }
-        if (names.isEmpty()) {
-            for (JsonNode split : json(root.resolve(DICTIONARY)).path("splits")) {
+        if (splitNameByPath.isEmpty()) {
+            for (JsonNode split : readJson(root.resolve(DATASET_DICT_FILE)).path("splits")) {
                 paths.stream()
                         .filter(path -> path.startsWith(split.asText() + "/"))
-                        .forEach(path -> names.put(path, split.asText()));
+                        .forEach(path -> splitNameByPath.put(path, split.asText()));
             }
         }
-        return names.isEmpty() ? SplitRule.ofShards(paths) : names;
+        return splitNameByPath.isEmpty() ? SplitRule.ofShards(paths) : splitNameByPath;
     }
 
     /**
@@ -146,21 +146,21 @@ public final class DatasetFolder {
      * in state.json are data.
      */
     private List<Path> withoutMetadata(List<Path> files) throws IOException {
-        Map<Path, Set<String>> saved = new LinkedHashMap<>();
+        Map<Path, Set<String>> dataFilesByFolder = new LinkedHashMap<>();
         for (Path file : files) {
-            JsonNode listed = name(file).equals(STATE) ? json(file).get("_data_files") : null;
+            JsonNode listed = name(file).equals(STATE_FILE) ? readJson(file).get("_data_files") : null;
             if (listed != null) {
-                saved.put(file.getParent(), new HashSet<>(listed.findValuesAsText("filename")));
-                declared = true;
+                dataFilesByFolder.put(file.getParent(), new HashSet<>(listed.findValuesAsText("filename")));
+                isDeclaredDataset = true;
             }
         }
         List<Path> data = new ArrayList<>();
         for (Path file : files) {
-            Set<String> listed = saved.get(file.getParent());
+            Set<String> listed = dataFilesByFolder.get(file.getParent());
             if (name(file).startsWith(".")) {
                 excluded.put(file, "it is hidden");
             } else if (METADATA.contains(name(file))
-                    || (listed != null && name(file).equals(STATE))) {
+                    || (listed != null && name(file).equals(STATE_FILE))) {
                 excluded.put(file, "it describes the data set");
             } else if (listed != null && !listed.remove(name(file))) {
                 excluded.put(file, "state.json does not list it");
@@ -168,9 +168,9 @@ public final class DatasetFolder {
                 data.add(file);
             }
         }
-        for (Map.Entry<Path, Set<String>> folder : saved.entrySet()) {
+        for (Map.Entry<Path, Set<String>> folder : dataFilesByFolder.entrySet()) {
             if (!folder.getValue().isEmpty()) {
-                throw new IOException(folder.getKey().resolve(STATE) + " lists "
+                throw new IOException(folder.getKey().resolve(STATE_FILE) + " lists "
                         + ShownName.of(
                                 folder.getValue().stream().sorted().findFirst().orElseThrow())
                         + ", which is missing; copy or save the data set again");
@@ -180,7 +180,7 @@ public final class DatasetFolder {
     }
 
     /** Parses a JSON file. Returns a {@code MissingNode} if the file is absent or invalid. */
-    private static JsonNode json(Path file) throws IOException {
+    private static JsonNode readJson(Path file) throws IOException {
         if (!Files.isRegularFile(file)) {
             return MissingNode.getInstance();
         }
@@ -207,15 +207,15 @@ public final class DatasetFolder {
      * because the user selected it explicitly. The keyword "train" alone excludes other files only if a held-out split
      * also exists.
      *
-     * @param validates whether the caller uses the validation split, which is then not reported as skipped
+     * @param usesValidation whether the caller uses the validation split, which is then not reported as skipped
      */
-    public List<Path> forTraining(boolean validates) {
-        boolean isDivided = declared || has(Split.TEST) || has(Split.VALIDATION);
-        Predicate<Split> used = has(Split.TRAIN) && isDivided
+    public List<Path> forTraining(boolean usesValidation) {
+        boolean hasSplits = isDeclaredDataset || has(Split.TEST) || has(Split.VALIDATION);
+        Predicate<Split> used = has(Split.TRAIN) && hasSplits
                 ? split -> split == Split.TRAIN
                 : split -> !split.isHeldOut() || split == folderSplit;
         splits.forEach((file, split) -> {
-            if (!used.test(split) && !(validates && split == Split.VALIDATION)) {
+            if (!used.test(split) && !(usesValidation && split == Split.VALIDATION)) {
                 skippedFiles.add(file, skipReason(split));
             }
         });
@@ -224,26 +224,26 @@ public final class DatasetFolder {
 
     /** Returns the files of the validation split, falling back to the test split and then to all files. */
     public List<Path> forValidation() {
-        Split first = has(Split.VALIDATION) ? Split.VALIDATION : Split.TEST;
-        Predicate<Split> used = split -> split == first || !has(first) || (split == Split.OTHER && !has(Split.TRAIN));
+        Split preferredSplit = has(Split.VALIDATION) ? Split.VALIDATION : Split.TEST;
+        Predicate<Split> used = split -> split == preferredSplit || !has(preferredSplit) || (split == Split.OTHER && !has(Split.TRAIN));
         of(used.negate()).forEach(file -> skippedFiles.add(file, "it is not in the split that is used for validation"));
         return of(used);
     }
 
     /** The files of one split. */
     public List<Path> of(Split split) {
-        return of(each -> each == split);
+        return of(candidate -> candidate == split);
     }
 
     private boolean has(Split split) {
         return splits.containsValue(split);
     }
 
-    private List<Path> of(Predicate<Split> wanted) {
-        Set<Split> taken = EnumSet.allOf(Split.class);
-        taken.removeIf(wanted.negate());
+    private List<Path> of(Predicate<Split> filter) {
+        Set<Split> selectedSplits = EnumSet.allOf(Split.class);
+        selectedSplits.removeIf(filter.negate());
         return splits.keySet().stream()
-                .filter(file -> taken.contains(splits.get(file)))
+                .filter(file -> selectedSplits.contains(splits.get(file)))
                 .toList();
     }
 

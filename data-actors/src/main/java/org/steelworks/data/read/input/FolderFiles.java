@@ -21,7 +21,7 @@ public final class FolderFiles {
 
     private static final Pattern ARCHIVE = Pattern.compile("(?i)\\.(zip|7z|rar|tar|tgz|tar\\.[a-z0-9]+)\\z");
 
-    private static final Pattern OTHER_WORKBOOK = Pattern.compile("(?i)\\.(xls|xlsb|ods|numbers)\\z");
+    private static final Pattern UNSUPPORTED_SPREADSHEET = Pattern.compile("(?i)\\.(xls|xlsb|ods|numbers)\\z");
 
     private FolderFiles() {}
 
@@ -32,12 +32,12 @@ public final class FolderFiles {
      * @param skippedFiles collects the skipped files
      * @throws NoSuchFileException if the root does not exist
      */
-    public static List<Path> of(Path root, NameRule names, SkippedFiles skippedFiles) throws IOException {
-        return of(root, Integer.MAX_VALUE, names, skippedFiles);
+    public static List<Path> of(Path root, NameRule nameFilter, SkippedFiles skippedFiles) throws IOException {
+        return of(root, Integer.MAX_VALUE, nameFilter, skippedFiles);
     }
 
     /** Lists the matching files down to {@code depth}. Depth 1 covers only the folder's direct children. */
-    static List<Path> of(Path root, int depth, NameRule names, SkippedFiles skippedFiles) throws IOException {
+    static List<Path> of(Path root, int depth, NameRule nameFilter, SkippedFiles skippedFiles) throws IOException {
         if (!Files.exists(root)) {
             throw new NoSuchFileException(root.toString());
         }
@@ -71,16 +71,16 @@ public final class FolderFiles {
                 }
                 if (!Files.isRegularFile(path)) {
                     skippedFiles.add(path, nonFileReason(path, attributes));
-                } else if (names.accepts(path.getFileName().toString())) {
+                } else if (nameFilter.accepts(path.getFileName().toString())) {
                     found.add(path);
-                } else if (OTHER_WORKBOOK.matcher(path.toString()).find()) {
+                } else if (UNSUPPORTED_SPREADSHEET.matcher(path.toString()).find()) {
                     skippedFiles.add(path, "this spreadsheet format is not supported; save it as .xlsx or CSV");
                 } else {
                     skippedFiles.add(
                             path,
                             ARCHIVE.matcher(path.toString()).find()
                                     ? "it is an archive; extract it to have its files read"
-                                    : "its name does not " + names.describe());
+                                    : "its name does not " + nameFilter.describe());
                 }
                 return FileVisitResult.CONTINUE;
             }

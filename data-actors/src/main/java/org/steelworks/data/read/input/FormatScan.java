@@ -28,11 +28,11 @@ import org.steelworks.text.encoding.EncodingSample;
  * Detects a file's encoding and format from its content. Only one record is in memory at a time.
  *
  * @param source the file name, whose extension selects the compression
- * @param texts the options for text files
+ * @param textOptions the options for text files
  * @param maxRecordBytes the maximum record size in bytes. It matches the reader's limit, so that any readable record can be
  *     detected
  */
-public record FormatScan(String source, Path path, TextField field, TextFiles texts, int maxRecordBytes) {
+public record FormatScan(String source, Path path, TextField field, TextFiles textOptions, int maxRecordBytes) {
     private static final String UNKNOWN_ENCODING_HINT = "name the encoding with --encoding";
     private static final String AMBIGUOUS_ENCODING_HINT = "say which with --encoding, or save it as UTF-8";
 
@@ -52,38 +52,38 @@ public record FormatScan(String source, Path path, TextField field, TextFiles te
     private record Probe(Optional<RawFormat> format, int readable, int unreadable) {}
 
     /** Detects the container and encoding of a file of JSON objects or rows, without inspecting their fields. */
-    public Detection ofObjects() throws IOException, NotRead {
-        Container first = Container.of(source, path, RawFormat.AUTO, Encoding.UTF_8, ReadingRules.CORRECTED);
-        Encoding encoding = first.isBinaryTable() || first == Container.ARCHIVE
+    public Detection detectContainer() throws IOException, NotRead {
+        Container initialContainer = Container.of(source, path, RawFormat.AUTO, Encoding.UTF_8, ReadingRules.CORRECTED);
+        Encoding encoding = initialContainer.isBinaryTable() || initialContainer == Container.ARCHIVE
                 ? Encoding.UTF_8
                 : encoding("save it as UTF-8", "save it as UTF-8");
         Container container = encoding == Encoding.UTF_8
-                ? first
+                ? initialContainer
                 : Container.of(source, path, RawFormat.AUTO, encoding, ReadingRules.CORRECTED);
         return new Detection(RawFormat.RECORDS, container, encoding);
     }
 
-    public Detection found() throws IOException, NotRead {
+    public Detection detect() throws IOException, NotRead {
         if (hasExactExtension("docx?|odt|rtf|epub|pdf")) {
             return new Detection(RawFormat.OFFICE, Container.OFFICE, Encoding.UTF_8);
         }
-        Container first = Container.of(source, path, RawFormat.AUTO, Encoding.UTF_8, ReadingRules.CORRECTED);
-        if (first.isBinaryTable()) {
-            RawFormat format = first == Container.WORKBOOK ? ofRecords(first, Encoding.UTF_8) : ofTable(first);
-            return new Detection(format, first, Encoding.UTF_8);
+        Container initialContainer = Container.of(source, path, RawFormat.AUTO, Encoding.UTF_8, ReadingRules.CORRECTED);
+        if (initialContainer.isBinaryTable()) {
+            RawFormat format = initialContainer == Container.WORKBOOK ? detectRecordFormat(initialContainer, Encoding.UTF_8) : detectTableFormat(initialContainer);
+            return new Detection(format, initialContainer, Encoding.UTF_8);
         }
-        if (first == Container.WARC) {
-            return new Detection(RawFormat.WARC, first, Encoding.UTF_8);
+        if (initialContainer == Container.WARC) {
+            return new Detection(RawFormat.WARC, initialContainer, Encoding.UTF_8);
         }
         if (hasExtension("html?|xhtml")) {
-            return ofPage();
+            return detectHtml();
         }
         Encoding encoding =
-                first == Container.ARCHIVE ? Encoding.UTF_8 : encoding(UNKNOWN_ENCODING_HINT, AMBIGUOUS_ENCODING_HINT);
+                initialContainer == Container.ARCHIVE ? Encoding.UTF_8 : encoding(UNKNOWN_ENCODING_HINT, AMBIGUOUS_ENCODING_HINT);
         Container container = encoding == Encoding.UTF_8
-                ? first
+                ? initialContainer
                 : Container.of(source, path, RawFormat.AUTO, encoding, ReadingRules.CORRECTED);
-        RawFormat format = ofRecords(container, encoding);
+        RawFormat format = detectRecordFormat(container, encoding);
         return new Detection(
                 format,
                 format.isPlainText() ? Container.of(source, path, format, encoding, ReadingRules.CORRECTED) : container,
@@ -91,14 +91,14 @@ public record FormatScan(String source, Path path, TextField field, TextFiles te
     }
 
     /** Detects the encoding of a web page, which may declare it. */
-    public Detection ofPage() throws IOException, NotRead {
-        if (texts.encoding() != null) {
-            return new Detection(RawFormat.PAGE, Container.HTML, texts.encoding());
+    public Detection detectHtml() throws IOException, NotRead {
+        if (textOptions.encoding() != null) {
+            return new Detection(RawFormat.PAGE, Container.HTML, textOptions.encoding());
         }
-        try (InputStream in = RawFile.beforeDamage(source, path)) {
+        try (InputStream in = RawFile.openUntilCorruption(source, path)) {
             EncodingRule.Decision decision = PageEncoding.decide(in.readNBytes(maxRecordBytes), "");
             return new Detection(
-                    RawFormat.PAGE, Container.HTML, decided(decision, UNKNOWN_ENCODING_HINT, AMBIGUOUS_ENCODING_HINT));
+                    RawFormat.PAGE, Container.HTML, requireEncoding(decision, UNKNOWN_ENCODING_HINT, AMBIGUOUS_ENCODING_HINT));
         }
     }
 
@@ -109,15 +109,15 @@ public record FormatScan(String source, Path path, TextField field, TextFiles te
      * @param ambiguousHint the hint for the user if several are likely
      */
     private Encoding encoding(String unknownHint, String ambiguousHint) throws IOException, NotRead {
-        if (texts.encoding() != null) {
-            return texts.encoding();
+        if (textOptions.encoding() != null) {
+            return textOptions.encoding();
         }
-        try (InputStream in = RawFile.beforeDamage(source, path)) {
-            return decided(EncodingRule.decide(EncodingSample.of(in)), unknownHint, ambiguousHint);
+        try (InputStream in = RawFile.openUntilCorruption(source, path)) {
+            return requireEncoding(EncodingRule.decide(EncodingSample.of(in)), unknownHint, ambiguousHint);
         }
     }
 
-    private static Encoding decided(EncodingRule.Decision decision, String unknownHint, String ambiguousHint)
+    private static Encoding requireEncoding(EncodingRule.Decision decision, String unknownHint, String ambiguousHint)
             throws NotRead {
         if (decision.encoding() != null) {
             return decision.encoding();
@@ -133,47 +133,47 @@ public record FormatScan(String source, Path path, TextField field, TextFiles te
                                 + ": " + ambiguousHint);
     }
 
-    private RawFormat ofTable(Container container) throws IOException, NotRead {
+    private RawFormat detectTableFormat(Container container) throws IOException, NotRead {
         Optional<List<String>> columns =
                 container == Container.ARROW ? FormatDetection.arrowColumns(path) : FormatDetection.columns(path);
         if (columns.isEmpty()) {
             return unreadable();
         }
         return FormatDetection.ofColumns(columns.get(), field)
-                .orElseThrow(() -> unknown("the columns " + columns.get() + " are not those of a known table, with "));
+                .orElseThrow(() -> unknownFormat("the columns " + columns.get() + " are not those of a known table, with "));
     }
 
-    private RawFormat ofRecords(Container container, Encoding encoding) throws IOException, NotRead {
+    private RawFormat detectRecordFormat(Container container, Encoding encoding) throws IOException, NotRead {
         if (hasExtension("txt|text|md|markdown|rst|log|tex|org")) {
-            return ofText(container, encoding);
+            return detectTextFormat(container, encoding);
         }
-        Probe first = first(container, encoding);
-        if (first.format().isPresent()) {
-            return first.format().get();
+        Probe probe = probeRecords(container, encoding);
+        if (probe.format().isPresent()) {
+            return probe.format().get();
         }
-        if (first.readable() == 0 && first.unreadable() > 0) {
+        if (probe.readable() == 0 && probe.unreadable() > 0) {
             return unreadable();
         }
         if (container == Container.CSV || container == Container.WORKBOOK) {
             throw new NotRead(
-                    first.readable() == 0
+                    probe.readable() == 0
                             ? "the table has no rows below its header"
-                            : "the table's first " + first.readable()
+                            : "the table's first " + probe.readable()
                                     + " rows have no text in a column that is known for"
                                     + " texts, such as \"text\" or \"content\"; name the column with --text-field");
         }
-        throw unknown("none of the first " + first.readable() + " records is a JSON object with ");
+        throw unknownFormat("none of the first " + probe.readable() + " records is a JSON object with ");
     }
 
     /** Describes the skipped content at the start of a CSV file or workbook, such as title rows and other sheets. */
-    public List<String> notes(Detection found) throws IOException {
-        if (found.container() != Container.CSV && found.container() != Container.WORKBOOK) {
+    public List<String> notes(Detection detection) throws IOException {
+        if (detection.container() != Container.CSV && detection.container() != Container.WORKBOOK) {
             return List.of();
         }
-        ReadOptions reading =
-                ReadOptions.whole(maxRecordBytes, ReadingRules.CORRECTED).withEncoding(found.encoding());
+        ReadOptions readOptions =
+                ReadOptions.whole(maxRecordBytes, ReadingRules.CORRECTED).withEncoding(detection.encoding());
         try (RecordSource records = OpenRecords.open(
-                        path, source, found.container(), found.format().columns(field), reading)
+                        path, source, detection.container(), detection.format().columns(field), readOptions)
                 .records()) {
             records.next();
             return records.notes();
@@ -184,29 +184,29 @@ public record FormatScan(String source, Path path, TextField field, TextFiles te
      * Distinguishes prose from records in a text file. Prose may quote a record, so most lines must be JSON objects
      * (all lines, in markup files).
      */
-    private RawFormat ofText(Container container, Encoding encoding) throws IOException {
-        ReadOptions reading =
+    private RawFormat detectTextFormat(Container container, Encoding encoding) throws IOException {
+        ReadOptions readOptions =
                 ReadOptions.whole(maxRecordBytes, ReadingRules.CORRECTED).withEncoding(encoding);
         boolean markup = !hasExtension("txt|text|log");
         List<RawFormat> formats = new ArrayList<>();
-        int objects = 0;
-        int others = 0;
+        int jsonLines = 0;
+        int proseLines = 0;
         try (RecordSource records =
-                OpenRecords.open(path, source, container, List.of(), reading).records()) {
+                OpenRecords.open(path, source, container, List.of(), readOptions).records()) {
             for (RawLine record = records.next();
-                    record != null && objects + others < FormatDetection.MAX_PROBE_RECORDS;
+                    record != null && jsonLines + proseLines < FormatDetection.MAX_PROBE_RECORDS;
                     record = records.next()) {
                 Optional<RawFormat> format = FormatDetection.of(record, field);
                 format.ifPresent(formats::add);
                 if (format.isPresent() || (record.bytes().length > 0 && record.bytes()[0] == '{')) {
-                    objects++;
+                    jsonLines++;
                 } else {
-                    others++;
+                    proseLines++;
                 }
             }
         }
-        boolean holdsRecords = !formats.isEmpty() && (markup ? others == 0 : objects > others);
-        return holdsRecords ? formats.get(0) : texts.document().format();
+        boolean holdsRecords = !formats.isEmpty() && (markup ? proseLines == 0 : jsonLines > proseLines);
+        return holdsRecords ? formats.get(0) : textOptions.document().format();
     }
 
     private boolean hasExtension(String extensions) {
@@ -224,7 +224,7 @@ public record FormatScan(String source, Path path, TextField field, TextFiles te
         return RawFormat.JSONL;
     }
 
-    private static NotRead unknown(String messagePrefix) {
+    private static NotRead unknownFormat(String messagePrefix) {
         return new NotRead(messagePrefix + FormatDetection.EXPECTED_KEYS + "; name the format or the text field");
     }
 
@@ -232,15 +232,15 @@ public record FormatScan(String source, Path path, TextField field, TextFiles te
      * Probes the first records. Unreadable records, such as oversized ones, are skipped and counted against a separate
      * limit.
      */
-    private Probe first(Container container, Encoding encoding) throws IOException {
-        ReadOptions reading =
+    private Probe probeRecords(Container container, Encoding encoding) throws IOException {
+        ReadOptions readOptions =
                 ReadOptions.whole(maxRecordBytes, ReadingRules.CORRECTED).withEncoding(encoding);
         List<String> columns =
                 container == Container.CSV || container == Container.WORKBOOK ? field.columns() : List.of();
         int readable = 0;
         int unreadable = 0;
         try (RecordSource records =
-                OpenRecords.open(path, source, container, columns, reading).records()) {
+                OpenRecords.open(path, source, container, columns, readOptions).records()) {
             for (RawLine record = records.next(); record != null; record = records.next()) {
                 Optional<RawFormat> format = FormatDetection.of(record, field);
                 if (record.problem().isEmpty()) {

@@ -61,25 +61,25 @@ public final class RowFile {
      */
     public static RowFile of(Path path, TableLayout layout) throws IOException {
         String name = path.getFileName().toString();
-        String start;
+        String prefix;
         try (InputStream in = Files.newInputStream(path)) {
-            start = new String(in.readNBytes(LFS_POINTER.length()), StandardCharsets.ISO_8859_1);
+            prefix = new String(in.readNBytes(LFS_POINTER.length()), StandardCharsets.ISO_8859_1);
         }
-        if (start.equals(LFS_POINTER)) {
+        if (prefix.equals(LFS_POINTER)) {
             throw new DamagedInput(path + " is a Git LFS pointer instead of the data; run git lfs pull in its folder");
         }
         try {
-            FormatScan.Detection found =
-                    new FormatScan(name, path, TextField.TEXT, TextFiles.DEFAULT, MAX_ROW_BYTES).ofObjects();
+            FormatScan.Detection detection =
+                    new FormatScan(name, path, TextField.TEXT, TextFiles.DEFAULT, MAX_ROW_BYTES).detectContainer();
             String lowerName = name.toLowerCase(Locale.ROOT);
-            Container container = found.container();
+            Container container = detection.container();
             if (lowerName.endsWith(".parquet")) {
                 container = Container.TABLE;
             } else if (lowerName.endsWith(".txt") && container == Container.LINES) {
                 // Excel saves tab-separated tables as .txt.
-                container = JSON_START.matcher(start).lookingAt() ? container : Container.CSV;
+                container = JSON_START.matcher(prefix).lookingAt() ? container : Container.CSV;
             }
-            return new RowFile(path, layout, container, found.encoding());
+            return new RowFile(path, layout, container, detection.encoding());
         } catch (FormatScan.NotRead e) {
             throw new DamagedInput(path + " cannot be read: " + e.getMessage());
         }
@@ -104,27 +104,27 @@ public final class RowFile {
     }
 
     /** @throws DamagedInput naming file and row, if a part of the file cannot be read */
-    public void forEach(Rows rows) throws IOException {
-        forFirst(Long.MAX_VALUE, rows);
+    public void forEach(Rows consumer) throws IOException {
+        forFirst(Long.MAX_VALUE, consumer);
     }
 
     /** Reads at most {@code limit} rows, and returns the number read. */
-    public long forFirst(long limit, Rows rows) throws IOException {
+    public long forFirst(long limit, Rows consumer) throws IOException {
         long count = 0;
-        ReadOptions reading =
+        ReadOptions readOptions =
                 ReadOptions.whole(MAX_ROW_BYTES, ReadingRules.CORRECTED).withEncoding(encoding);
-        OpenRecords open = OpenRecords.open(path, path.getFileName().toString(), container, List.of(), layout, reading);
+        OpenRecords open = OpenRecords.open(path, path.getFileName().toString(), container, List.of(), layout, readOptions);
         try (RecordSource records = open.records()) {
             source = records;
             for (RawLine line = records.next(); line != null && count < limit; line = records.next()) {
                 // One record without bytes stands for the rest of a damaged Parquet row group.
-                if (!line.problem().isEmpty() && (line.last() || line.bytes().length == 0)) {
+                if (!line.problem().isEmpty() && (line.laterRecordsLost() || line.bytes().length == 0)) {
                     boolean hasHint =
                             line.problem().matches(".*; (add|copy|decrypt|export|extract|open|remove|save|shorten) .*");
                     throw new DamagedInput(ShownName.of(location(line.number()) + ": " + line.problem())
                             + (hasHint ? "" : "; repair the file, or leave it out"));
                 }
-                rows.accept(line);
+                consumer.accept(line);
                 count++;
             }
         }
@@ -137,7 +137,7 @@ public final class RowFile {
                 switch (container) {
                     case ARRAY -> "element";
                     case TABLE, ARROW, WORKBOOK -> "row";
-                    case CSV -> layout.exact() ? "line" : "row";
+                    case CSV -> layout.strict() ? "line" : "row";
                     default -> "line";
                 };
         Optional<String> sourceLocation = source == null ? Optional.empty() : source.location(row);

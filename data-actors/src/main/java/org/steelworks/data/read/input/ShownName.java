@@ -12,6 +12,6 @@ public final class ShownName {
     public static String of(Object name) {
         return CONTROL.matcher(name.toString())
                 .replaceAll(
-                        found -> String.format("\\\\x%02x", (int) found.group().charAt(0)));
+                        match -> String.format("\\\\x%02x", (int) match.group().charAt(0)));
     }
 }

@@ -18,7 +18,7 @@ public final class SkippedFiles {
     private record Cause(String why, List<Path> files) {}
 
     private final Map<String, Cause> causes = new LinkedHashMap<>();
-    private final Map<String, Cause> parts = new LinkedHashMap<>();
+    private final Map<String, Cause> partialSkips = new LinkedHashMap<>();
 
     /** @param reason the reason as a clause, such as {@code it is empty} */
     public void add(Path file, String reason) {
@@ -28,8 +28,8 @@ public final class SkippedFiles {
     }
 
     /** Notes a part of a file that is not read, such as {@code skipped sheet "Notes"}. */
-    public void addPart(Path file, String note) {
-        parts.computeIfAbsent(
+    public void addPartialSkip(Path file, String note) {
+        partialSkips.computeIfAbsent(
                         NUMBERS_AND_QUOTES.matcher(note).replaceAll("0"), kind -> new Cause(note, new ArrayList<>()))
                 .files()
                 .add(file);
@@ -40,7 +40,7 @@ public final class SkippedFiles {
         Stream<String> whole = causes.values().stream()
                 .sorted((a, b) -> Integer.compare(b.files().size(), a.files().size()))
                 .map(cause -> summarize(cause.why(), cause.files()));
-        Stream<String> partial = parts.values().stream()
+        Stream<String> partial = partialSkips.values().stream()
                 .map(part -> ShownName.of(part.files().get(0)) + ": " + part.why()
                         + (part.files().size() == 1
                                 ? ""

@@ -34,11 +34,11 @@ final class EpubText {
 
     private EpubText() {}
 
-    static String of(ZipParts parts, List<String> losses) throws IOException {
-        Set<String> chapters = spine(parts, losses);
+    static String extract(ZipParts parts, List<String> warnings) throws IOException {
+        Set<String> chapters = spine(parts, warnings);
         parts.checkSize(chapters);
         if (parts.has(ENCRYPTION)) {
-            for (Element encrypted : parts.tree(ENCRYPTION).select("*|CipherReference")) {
+            for (Element encrypted : parts.parseXml(ENCRYPTION).select("*|CipherReference")) {
                 if (chapters.contains(ZipParts.resolve("", encrypted.attr("URI")))) {
                     throw new DamagedInput("its chapters are encrypted (DRM); use a copy without DRM");
                 }
@@ -47,10 +47,10 @@ final class EpubText {
         PlainLayout text = new PlainLayout();
         for (String chapter : chapters) {
             try {
-                text.verbatim(chapter(chapter, parts.bytes(chapter)));
-                text.paragraph();
+                text.appendVerbatim(chapter(chapter, parts.bytes(chapter)));
+                text.ensureNewParagraph();
             } catch (ZipParts.DamagedPart e) {
-                losses.add(e.getMessage());
+                warnings.add(e.getMessage());
             }
             if (text.length() > OfficeText.MAX_CHARS) {
                 throw OfficeText.tooLong();
@@ -59,20 +59,20 @@ final class EpubText {
         return text.toString();
     }
 
-    private static Set<String> spine(ZipParts parts, List<String> losses) throws IOException {
-        Element root = parts.tree(CONTAINER).selectFirst("*|rootfile[full-path]");
+    private static Set<String> spine(ZipParts parts, List<String> warnings) throws IOException {
+        Element root = parts.parseXml(CONTAINER).selectFirst("*|rootfile[full-path]");
         if (root == null) {
             throw new ZipParts.DamagedPart(CONTAINER, "names no package file");
         }
         String name = ZipParts.resolve("", root.attr("full-path"));
-        Document book = parts.tree(name);
+        Document book = parts.parseXml(name);
         Map<String, Element> items = new HashMap<>();
         book.select("*|item").forEach(item -> items.put(item.id(), item));
         Set<String> chapters = new LinkedHashSet<>();
         for (Element reference : book.select("*|itemref")) {
             Element item = items.get(reference.attr("idref"));
             if (item == null) {
-                losses.add(new ZipParts.DamagedPart(reference.attr("idref"), "is missing").getMessage());
+                warnings.add(new ZipParts.DamagedPart(reference.attr("idref"), "is missing").getMessage());
             } else if (!item.attr("media-type").startsWith("image/")
                     && !item.attr("properties").matches(".*\\bnav\\b.*")) {
                 chapters.add(ZipParts.resolve(name, item.attr("href")));
@@ -85,7 +85,7 @@ final class EpubText {
     }
 
     private static String chapter(String name, byte[] bytes) throws ZipParts.DamagedPart {
-        Encoding encoding = PageEncoding.likeliest(bytes, "");
+        Encoding encoding = PageEncoding.detectOrUtf8(bytes, "");
         String html = expandDeclaredEntities(PageEncoding.decode(bytes, encoding));
         try {
             return PageText.ofChapter(EMPTY_ELEMENT.matcher(html).replaceAll(""), encoding);

@@ -23,13 +23,13 @@ import org.xml.sax.SAXException;
 
 /** The text of .doc and RTF files, read by Tika. */
 final class LegacyWordText {
-    private static final Pattern RTF_ASIDE = Pattern.compile(
+    private static final Pattern RTF_NON_BODY_GROUP = Pattern.compile(
             "\\{\\s*(?:\\\\\\*\\s*)?\\\\(footnote|annotation|atnid|atnauthor|(?:header|footer)[lrf]?|deleted)\\b");
 
     private LegacyWordText() {}
 
-    /** @param start the first bytes of the file */
-    static String of(Path file, String start) throws IOException {
+    /** @param fileHeader the first bytes of the file */
+    static String extract(Path file, String fileHeader) throws IOException {
         Metadata metadata = new Metadata();
         metadata.set(TikaCoreProperties.RESOURCE_NAME_KEY, file.getFileName().toString());
         OfficeParserConfig config = new OfficeParserConfig();
@@ -38,7 +38,7 @@ final class LegacyWordText {
         context.set(OfficeParserConfig.class, config);
         BodyContentHandler handler = new BodyContentHandler(OfficeText.MAX_CHARS);
         try (InputStream in =
-                start.startsWith("{\\rtf") ? TikaInputStream.get(withNotesLast(file)) : TikaInputStream.get(file)) {
+                fileHeader.startsWith("{\\rtf") ? TikaInputStream.get(moveFootnotesToEnd(file)) : TikaInputStream.get(file)) {
             new AutoDetectParser().parse(in, handler, metadata, context);
         } catch (EncryptedDocumentException e) {
             throw new DamagedInput(OfficeText.PROTECTED);
@@ -51,39 +51,39 @@ final class LegacyWordText {
             throw new DamagedInput(OfficeText.DAMAGED);
         }
         PlainLayout text = new PlainLayout();
-        text.verbatim(handler.toString());
+        text.appendVerbatim(handler.toString());
         return text.toString().replaceAll("\\n{3,}", "\n\n");
     }
 
     /** Moves RTF footnotes to the end, and removes comments, deleted text, headers and footers. */
-    private static byte[] withNotesLast(Path file) throws IOException {
+    private static byte[] moveFootnotesToEnd(Path file) throws IOException {
         String rtf = Files.readString(file, StandardCharsets.ISO_8859_1);
         StringBuilder body = new StringBuilder();
-        StringBuilder notes = new StringBuilder();
-        Matcher aside = RTF_ASIDE.matcher(rtf);
-        int at = 0;
-        while (aside.find(at)) {
-            int end = groupEnd(rtf, aside.start());
+        StringBuilder footnotes = new StringBuilder();
+        Matcher groupMatcher = RTF_NON_BODY_GROUP.matcher(rtf);
+        int position = 0;
+        while (groupMatcher.find(position)) {
+            int end = groupEnd(rtf, groupMatcher.start());
             // The empty group ends a control word before it.
-            body.append(rtf, at, aside.start()).append("{}");
-            if (aside.group(1).equals("footnote")) {
-                notes.append("\\par{").append(rtf, aside.end(), end);
+            body.append(rtf, position, groupMatcher.start()).append("{}");
+            if (groupMatcher.group(1).equals("footnote")) {
+                footnotes.append("\\par{").append(rtf, groupMatcher.end(), end);
             }
-            at = end;
+            position = end;
         }
-        body.append(rtf, at, rtf.length());
+        body.append(rtf, position, rtf.length());
         int close = body.lastIndexOf("}");
-        return body.insert(close < 0 ? body.length() : close, notes).toString().getBytes(StandardCharsets.ISO_8859_1);
+        return body.insert(close < 0 ? body.length() : close, footnotes).toString().getBytes(StandardCharsets.ISO_8859_1);
     }
 
     private static int groupEnd(String rtf, int start) {
         int depth = 0;
-        int at = start;
+        int position = start;
         do {
-            char c = rtf.charAt(at);
+            char c = rtf.charAt(position);
             depth += c == '{' ? 1 : c == '}' ? -1 : 0;
-            at += c == '\\' ? 2 : 1;
-        } while (depth > 0 && at < rtf.length());
-        return Math.min(at, rtf.length());
+            position += c == '\\' ? 2 : 1;
+        } while (depth > 0 && position < rtf.length());
+        return Math.min(position, rtf.length());
     }
 }

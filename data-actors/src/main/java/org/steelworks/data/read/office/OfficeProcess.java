@@ -19,7 +19,7 @@ import org.steelworks.data.read.record.DamagedInput;
  */
 public final class OfficeProcess {
     static final byte TEXT = 0;
-    static final byte REASON = 1;
+    static final byte ERROR = 1;
     /** Sent before the reply, once for each page read. */
     static final byte PROGRESS = 2;
 
@@ -40,24 +40,24 @@ public final class OfficeProcess {
             }
             OfficeText text;
             try {
-                text = OfficeText.of(file, () -> progress(replies));
+                text = OfficeText.extract(file, () -> sendProgress(replies));
             } catch (IOException | RuntimeException | StackOverflowError e) {
-                replies.writeByte(REASON);
-                write(reason(e), replies);
+                replies.writeByte(ERROR);
+                write(errorMessage(e), replies);
                 replies.flush();
                 continue;
             }
             replies.writeByte(TEXT);
             write(text.text(), replies);
-            replies.writeInt(text.losses().size());
-            for (String loss : text.losses()) {
-                write(loss, replies);
+            replies.writeInt(text.warnings().size());
+            for (String warning : text.warnings()) {
+                write(warning, replies);
             }
             replies.flush();
         }
     }
 
-    private static void progress(DataOutputStream replies) {
+    private static void sendProgress(DataOutputStream replies) {
         try {
             replies.writeByte(PROGRESS);
             replies.flush();
@@ -70,7 +70,7 @@ public final class OfficeProcess {
      * Returns a user-facing error message. Parser library messages are replaced, because they describe library
      * internals.
      */
-    private static String reason(Throwable failure) {
+    private static String errorMessage(Throwable failure) {
         if (failure instanceof FileSystemException) {
             return "it cannot be opened; check that it exists and may be read";
         }

@@ -78,15 +78,15 @@ public final class OfficeReader {
                 }
                 kind = replies.readByte();
             }
-            String answer = nextText();
-            if (kind == OfficeProcess.REASON) {
-                throw new NoText(answer);
+            String reply = readString();
+            if (kind == OfficeProcess.ERROR) {
+                throw new NoText(reply);
             }
-            List<String> losses = new ArrayList<>();
-            for (int left = replies.readInt(); left > 0; left--) {
-                losses.add(nextText());
+            List<String> warnings = new ArrayList<>();
+            for (int remaining = replies.readInt(); remaining > 0; remaining--) {
+                warnings.add(readString());
             }
-            return new OfficeText(answer, losses);
+            return new OfficeText(reply, warnings);
         } catch (IOException e) {
             boolean stalled = watchdog.getDelay(TimeUnit.NANOSECONDS) <= 0;
             throw new NoText(
@@ -98,7 +98,7 @@ public final class OfficeReader {
         }
     }
 
-    private String nextText() throws IOException {
+    private String readString() throws IOException {
         return new String(replies.readNBytes(replies.readInt()), StandardCharsets.UTF_8);
     }
 

@@ -21,23 +21,23 @@ final class OpenDocumentText implements XmlEvents {
             Set.of("annotation", "tracked-changes", "note-citation", "ruby-text", "desc", "binary-data");
 
     /** A stack with the body at the bottom, and the open notes and text boxes above it. */
-    private final Deque<Paragraphs> texts = new ArrayDeque<>(List.of(new Paragraphs()));
+    private final Deque<Paragraphs> textStack = new ArrayDeque<>(List.of(new Paragraphs()));
 
-    private final Deque<Character> scripts = new ArrayDeque<>(List.of(Paragraphs.BASELINE));
+    private final Deque<Character> scriptMarkers = new ArrayDeque<>(List.of(Paragraphs.BASELINE));
     private final Map<String, Character> scriptStyles = new HashMap<>();
     private final StringBuilder notes = new StringBuilder();
     private String style = "";
-    private int paragraphs;
+    private int paragraphDepth;
 
     private OpenDocumentText() {}
 
-    static String of(ZipParts parts) throws IOException {
-        if (parts.has(MANIFEST) && parts.tree(MANIFEST).selectFirst("*|encryption-data") != null) {
+    static String extract(ZipParts parts) throws IOException {
+        if (parts.has(MANIFEST) && parts.parseXml(MANIFEST).selectFirst("*|encryption-data") != null) {
             throw new DamagedInput(OfficeText.PROTECTED);
         }
         OpenDocumentText text = new OpenDocumentText();
         parts.stream(CONTENT, text);
-        return (text.texts.element() + "\n\n" + text.notes).strip();
+        return (text.textStack.element() + "\n\n" + text.notes).strip();
     }
 
     @Override
@@ -50,18 +50,18 @@ final class OpenDocumentText implements XmlEvents {
                     scriptStyles.put(style, position.matches("(sub|-).*") ? '_' : '^');
                 }
             }
-            case "p", "h" -> paragraphs++;
-            case "span" -> scripts.push(scriptStyles.getOrDefault(attribute(xml, "style-name"), scripts.element()));
+            case "p", "h" -> paragraphDepth++;
+            case "span" -> scriptMarkers.push(scriptStyles.getOrDefault(attribute(xml, "style-name"), scriptMarkers.element()));
             case "s" -> {
                 String count = attribute(xml, "c");
                 add(" ".repeat(count.matches("\\d{1,2}") ? Integer.parseInt(count) : 1));
             }
             case "tab" -> add("\t");
             case "line-break" -> add("\n");
-            case "table-cell" -> texts.element().beginCell();
+            case "table-cell" -> textStack.element().beginCell();
             case "note-body", "text-box" -> {
-                texts.push(new Paragraphs());
-                scripts.push(Paragraphs.BASELINE);
+                textStack.push(new Paragraphs());
+                scriptMarkers.push(Paragraphs.BASELINE);
             }
             default -> {}
         }
@@ -70,7 +70,7 @@ final class OpenDocumentText implements XmlEvents {
 
     @Override
     public void characters(String text) throws DamagedInput {
-        if (paragraphs > 0) {
+        if (paragraphDepth > 0) {
             add(text.replaceAll("\\s+", " "));
         }
     }
@@ -79,18 +79,18 @@ final class OpenDocumentText implements XmlEvents {
     public void end(String name) {
         switch (name) {
             case "p", "h" -> {
-                paragraphs--;
-                texts.element().endParagraph();
+                paragraphDepth--;
+                textStack.element().endParagraph();
             }
-            case "span" -> scripts.pop();
-            case "table-cell" -> texts.element().endCell();
-            case "table-row" -> texts.element().endRow();
-            case "table" -> texts.element().endParagraph();
+            case "span" -> scriptMarkers.pop();
+            case "table-cell" -> textStack.element().endCell();
+            case "table-row" -> textStack.element().endRow();
+            case "table" -> textStack.element().endParagraph();
             case "note-body", "text-box" -> {
-                scripts.pop();
-                String inner = texts.pop().toString();
+                scriptMarkers.pop();
+                String inner = textStack.pop().toString();
                 if (name.equals("text-box")) {
-                    texts.element().addFloating(inner);
+                    textStack.element().addTextBox(inner);
                 } else {
                     notes.append(inner).append("\n\n");
                 }
@@ -100,6 +100,6 @@ final class OpenDocumentText implements XmlEvents {
     }
 
     private void add(String text) throws DamagedInput {
-        texts.element().add(text, scripts.element());
+        textStack.element().appendChecked(text, scriptMarkers.element());
     }
 }

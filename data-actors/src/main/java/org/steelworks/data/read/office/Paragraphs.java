@@ -10,55 +10,55 @@ final class Paragraphs {
 
     private final PlainLayout text = new PlainLayout();
     /** The content of text boxes, buffered until the enclosing paragraph or table ends. */
-    private final StringBuilder floating = new StringBuilder();
+    private final StringBuilder pendingTextBoxes = new StringBuilder();
 
-    private int cells;
+    private int cellDepth;
     private char script = BASELINE;
-    private int scriptFrom;
+    private int scriptStart;
 
     /** Appends text. The marker is {@code ^} for superscript, {@code _} for subscript, or {@link #BASELINE}. */
-    void append(String words, char mark) {
-        setScript(mark);
-        text.verbatim(cells > 0 ? words.replace('\n', ' ').replace('\t', ' ') : words);
+    void append(String content, char scriptMarker) {
+        setScript(scriptMarker);
+        text.appendVerbatim(cellDepth > 0 ? content.replace('\n', ' ').replace('\t', ' ') : content);
     }
 
     /** Like {@link #append}, but throws if the document becomes too long. */
-    void add(String words, char mark) throws DamagedInput {
-        append(words, mark);
-        if (text.length() + floating.length() > OfficeText.MAX_CHARS) {
+    void appendChecked(String content, char scriptMarker) throws DamagedInput {
+        append(content, scriptMarker);
+        if (text.length() + pendingTextBoxes.length() > OfficeText.MAX_CHARS) {
             throw OfficeText.tooLong();
         }
     }
 
-    void addFloating(String paragraphs) {
-        floating.append(paragraphs).append("\n\n");
+    void addTextBox(String paragraphs) {
+        pendingTextBoxes.append(paragraphs).append("\n\n");
     }
 
     void endParagraph() {
         setScript(BASELINE);
-        if (cells > 0) {
+        if (cellDepth > 0) {
             text.space();
             return;
         }
-        text.paragraph();
-        if (!floating.isEmpty()) {
-            text.verbatim(floating.toString().strip());
-            text.paragraph();
-            floating.setLength(0);
+        text.ensureNewParagraph();
+        if (!pendingTextBoxes.isEmpty()) {
+            text.appendVerbatim(pendingTextBoxes.toString().strip());
+            text.ensureNewParagraph();
+            pendingTextBoxes.setLength(0);
         }
     }
 
     void beginCell() {
-        cells++;
+        cellDepth++;
     }
 
     void endCell() {
-        cells--;
+        cellDepth--;
         text.tab();
     }
 
     void endRow() {
-        text.line();
+        text.ensureNewLine();
     }
 
     @Override
@@ -70,13 +70,13 @@ final class Paragraphs {
      * Switches between baseline, superscript and subscript. Adjacent runs with the same mark are merged, because Word
      * splits them arbitrarily.
      */
-    private void setScript(char mark) {
-        if (mark != script) {
+    private void setScript(char scriptMarker) {
+        if (scriptMarker != script) {
             if (script != BASELINE) {
-                text.script(scriptFrom, script);
+                text.markSuperOrSubscript(scriptStart, script);
             }
-            script = mark;
-            scriptFrom = text.length();
+            script = scriptMarker;
+            scriptStart = text.length();
         }
     }
 }

@@ -30,7 +30,7 @@ final class PdfPages extends PDFTextStripper {
     /** Some fonts map Chinese characters to the Kangxi radicals that look the same. */
     private static final Pattern RADICAL = Pattern.compile("[\u2F00-\u2FD5]");
 
-    private static final Pattern LEADER = Pattern.compile("(?: ?\\.){6,}+ ?");
+    private static final Pattern DOT_LEADER = Pattern.compile("(?: ?\\.){6,}+ ?");
     /** The gap in ems above which words belong to separate columns. Spaces in justified text are narrower. */
     private static final float COLUMN_GAP = 1.8f;
 
@@ -39,13 +39,13 @@ final class PdfPages extends PDFTextStripper {
     private final List<PdfLine.Page> pages = new ArrayList<>();
     private final List<Word> words = new ArrayList<>();
     private final Map<PDFont, Boolean> monospacedFonts = new IdentityHashMap<>();
-    private final List<String> losses;
+    private final List<String> warnings;
     private final Runnable progress;
     private List<PdfLine> lines = new ArrayList<>();
     private long characters;
 
-    private PdfPages(List<String> losses, Runnable progress) {
-        this.losses = losses;
+    private PdfPages(List<String> warnings, Runnable progress) {
+        this.warnings = warnings;
         this.progress = progress;
         // The default of 0.3 misses the tight spaces of justified lines before a wide letter.
         setAverageCharTolerance(0.2f);
@@ -54,11 +54,11 @@ final class PdfPages extends PDFTextStripper {
     /**
      * Extracts the text of all pages, followed by the form field values.
      *
-     * @param losses receives a warning for each damaged page
+     * @param warnings receives a warning for each damaged page
      * @param progress runs after each page
      */
-    static String read(Path file, List<String> losses, Runnable progress) throws IOException {
-        PdfPages reader = new PdfPages(losses, progress);
+    static String read(Path file, List<String> warnings, Runnable progress) throws IOException {
+        PdfPages reader = new PdfPages(warnings, progress);
         String fields;
         try (PDDocument document = Loader.loadPDF(file.toFile())) {
             reader.writeText(document, Writer.nullWriter());
@@ -79,12 +79,12 @@ final class PdfPages extends PDFTextStripper {
                 String value = value(field);
                 if (!value.isBlank()) {
                     String label = field.getAlternateFieldName();
-                    text.verbatim(label == null || label.isBlank() ? value : label + ": " + value);
-                    text.line();
+                    text.appendVerbatim(label == null || label.isBlank() ? value : label + ": " + value);
+                    text.ensureNewLine();
                 }
             }
         } catch (RuntimeException e) {
-            losses.add("its form fields are damaged and were left out; download or export the file again");
+            warnings.add("its form fields are damaged and were left out; download or export the file again");
         }
         return text.toString();
     }
@@ -93,7 +93,7 @@ final class PdfPages extends PDFTextStripper {
         if (field instanceof PDChoice choice) {
             return String.join(", ", choice.getValue());
         }
-        return field instanceof PDTextField typed && !typed.isPassword() ? typed.getValue() : "";
+        return field instanceof PDTextField textField && !textField.isPassword() ? textField.getValue() : "";
     }
 
     @Override
@@ -106,7 +106,7 @@ final class PdfPages extends PDFTextStripper {
             super.processPage(page);
             writeLineSeparator();
         } catch (IOException | RuntimeException e) {
-            losses.add(
+            warnings.add(
                     "page " + getCurrentPageNo() + " is damaged and was left out; download or export the file again");
         }
         if (characters > OfficeText.MAX_CHARS) {
@@ -139,7 +139,7 @@ final class PdfPages extends PDFTextStripper {
                 .toList();
         if (!glyphs.isEmpty()) {
             List<TextPosition> bySize = new ArrayList<>(glyphs);
-            bySize.sort((a, b) -> Float.compare(size(a), size(b)));
+            bySize.sort((a, b) -> Float.compare(fontSize(a), fontSize(b)));
             TextPosition typicalGlyph = bySize.get(bySize.size() * 2 / 3);
             String text = text(typicalGlyph);
             characters += text.length();
@@ -155,7 +155,7 @@ final class PdfPages extends PDFTextStripper {
                                 .max()
                                 .orElseThrow(),
                         typicalGlyph.getY(),
-                        size(typicalGlyph),
+                        fontSize(typicalGlyph),
                         glyphs.stream().filter(this::isMonospaced).count() * 10 >= glyphs.size() * 9L));
             }
         }
@@ -164,44 +164,44 @@ final class PdfPages extends PDFTextStripper {
 
     private String text(TextPosition typicalGlyph) {
         Paragraphs text = new Paragraphs();
-        TextPosition before = null;
+        TextPosition previousGlyph = null;
         for (Word word : words) {
             TextPosition first = word.glyphs().get(0);
-            float gap = before == null ? 0 : (first.getXDirAdj() - right(before)) / size(typicalGlyph);
-            if (before != null && !isJoined(before, first, gap)) {
-                boolean code = isMonospaced(before) && isMonospaced(first);
+            float gap = previousGlyph == null ? 0 : (first.getXDirAdj() - right(previousGlyph)) / fontSize(typicalGlyph);
+            if (previousGlyph != null && !isJoined(previousGlyph, first, gap)) {
+                boolean code = isMonospaced(previousGlyph) && isMonospaced(first);
                 int spaces = code ? Math.max(1, Math.min(40, Math.round(gap / 0.55f))) : 1;
                 text.append(gap > COLUMN_GAP && !code ? "\t" : " ".repeat(spaces), Paragraphs.BASELINE);
             }
             // PDFBox has expanded ligatures and reordered right-to-left text in the word, but not in its glyphs.
-            if (word.glyphs().stream().allMatch(glyph -> script(glyph, typicalGlyph) == Paragraphs.BASELINE)) {
+            if (word.glyphs().stream().allMatch(glyph -> scriptMarker(glyph, typicalGlyph) == Paragraphs.BASELINE)) {
                 text.append(word.text().replace('\u00AD', '\u2010'), Paragraphs.BASELINE);
             } else {
-                word.glyphs().forEach(glyph -> text.append(normalize(glyph.getUnicode()), script(glyph, typicalGlyph)));
+                word.glyphs().forEach(glyph -> text.append(normalize(glyph.getUnicode()), scriptMarker(glyph, typicalGlyph)));
             }
-            before = word.glyphs().get(word.glyphs().size() - 1);
+            previousGlyph = word.glyphs().get(word.glyphs().size() - 1);
         }
         text.endParagraph();
-        String line = LEADER.matcher(text.toString()).replaceAll("\t");
+        String line = DOT_LEADER.matcher(text.toString()).replaceAll("\t");
         return RADICAL.matcher(line).replaceAll(radical -> normalize(radical.group()));
     }
 
     /**
      * Whether no space should be inserted between two glyphs. Justification adds small gaps between Chinese characters.
      */
-    private static boolean isJoined(TextPosition before, TextPosition after, float gap) {
-        return before.getUnicode().isBlank()
+    private static boolean isJoined(TextPosition previousGlyph, TextPosition nextGlyph, float gap) {
+        return previousGlyph.getUnicode().isBlank()
                 ? gap <= COLUMN_GAP
-                : gap < 0.5f && isUnspaced(before) && isUnspaced(after);
+                : gap < 0.5f && isUnspaced(previousGlyph) && isUnspaced(nextGlyph);
     }
 
     private static boolean isUnspaced(TextPosition glyph) {
         return glyph.getUnicode().codePoints().anyMatch(PlainLayout::isUnspaced);
     }
 
-    private static char script(TextPosition glyph, TextPosition typicalGlyph) {
-        float rise = (typicalGlyph.getYDirAdj() - glyph.getYDirAdj()) / size(typicalGlyph);
-        if (size(glyph) > 0.85f * size(typicalGlyph) || Math.abs(rise) < 0.1f) {
+    private static char scriptMarker(TextPosition glyph, TextPosition typicalGlyph) {
+        float rise = (typicalGlyph.getYDirAdj() - glyph.getYDirAdj()) / fontSize(typicalGlyph);
+        if (fontSize(glyph) > 0.85f * fontSize(typicalGlyph) || Math.abs(rise) < 0.1f) {
             return Paragraphs.BASELINE;
         }
         return rise > 0 ? '^' : '_';
@@ -229,7 +229,7 @@ final class PdfPages extends PDFTextStripper {
      * The font size, rounded to a tenth of a point so that equal sizes compare equal. Bitmap fonts often declare no
      * usable size.
      */
-    private static float size(TextPosition glyph) {
+    private static float fontSize(TextPosition glyph) {
         float declared = Math.abs(glyph.getYScale());
         return declared < 2 ? 10 : Math.round(declared * 10) / 10f;
     }

@@ -24,7 +24,7 @@ final class RunningLineRule {
      * The fraction of the page height, at the top and bottom, that is searched for headers and footers. Typeset books
      * have wide margins.
      */
-    private static final float MARGIN = 0.22f;
+    private static final float MARGIN_FRACTION = 0.22f;
 
     private static final float SAME_HEIGHT_POINTS = 3;
     private static final String ROMAN = "(?=[ivxl])(?:xl|l?x{0,3})(?:ix|iv|v?i{0,3})";
@@ -38,11 +38,11 @@ final class RunningLineRule {
      * The lines at one height near the top or bottom of a page.
      *
      * @param rank the position from the page edge, starting at 0
-     * @param apart whether a gap wider than the line spacing lies between this row and the body text
+     * @param separatedFromBody whether a gap wider than the line spacing lies between this row and the body text
      * @param keys the keys that match this row to its repetitions on other pages
      */
     private record Row(
-            int page, boolean top, int rank, boolean apart, List<PdfLine> lines, String text, Set<String> keys) {
+            int page, boolean top, int rank, boolean separatedFromBody, List<PdfLine> lines, String text, Set<String> keys) {
         int band() {
             return Math.round(lines.get(0).y() / SAME_HEIGHT_POINTS);
         }
@@ -51,82 +51,82 @@ final class RunningLineRule {
     private final List<PdfLine.Page> pages;
     private final float bodySize;
     private final float spacing;
-    private final long printedPages;
+    private final long nonEmptyPages;
     /** Row counts by match key and quantized vertical position. */
     private final Map<String, Map<Integer, Integer>> counts = new HashMap<>();
 
     private RunningLineRule(List<PdfLine.Page> pages) {
         this.pages = pages;
-        this.bodySize = PdfLine.bodySize(pages);
-        this.spacing = PdfLine.spacing(pages);
-        this.printedPages =
+        this.bodySize = PdfLine.bodyFontSize(pages);
+        this.spacing = PdfLine.lineSpacing(pages);
+        this.nonEmptyPages =
                 pages.stream().filter(page -> !page.lines().isEmpty()).count();
     }
 
-    static List<PdfLine.Page> without(List<PdfLine.Page> pages) {
-        Set<PdfLine> running = new RunningLineRule(pages).running();
+    static List<PdfLine.Page> removeHeadersAndFooters(List<PdfLine.Page> pages) {
+        Set<PdfLine> headerFooterLines = new RunningLineRule(pages).headerFooterLines();
         return pages.stream()
                 .map(page -> new PdfLine.Page(
                         page.lines().stream()
-                                .filter(line -> !running.contains(line))
+                                .filter(line -> !headerFooterLines.contains(line))
                                 .toList(),
                         page.height()))
                 .toList();
     }
 
-    private Set<PdfLine> running() {
+    private Set<PdfLine> headerFooterLines() {
         List<List<Row>> edges = new ArrayList<>();
         for (int page = 0; page < pages.size(); page++) {
-            edges.add(edge(page, true));
-            edges.add(edge(page, false));
+            edges.add(edgeRows(page, true));
+            edges.add(edgeRows(page, false));
         }
-        edges.forEach(edge -> edge.forEach(row -> row.keys().forEach(key -> count(key, row))));
+        edges.forEach(edgeRows -> edgeRows.forEach(row -> row.keys().forEach(key -> count(key, row))));
         // A header that names the current section does not repeat, but is at the same height as the other headers.
-        edges.forEach(edge -> edge.stream().limit(1).filter(this::isRunning).forEach(row -> count("running", row)));
-        Set<PdfLine> running = Collections.newSetFromMap(new IdentityHashMap<>());
-        for (List<Row> edge : edges) {
-            edge.stream()
+        edges.forEach(edgeRows -> edgeRows.stream().limit(1).filter(this::isHeaderOrFooter).forEach(row -> count("running", row)));
+        Set<PdfLine> headerFooterLines = Collections.newSetFromMap(new IdentityHashMap<>());
+        for (List<Row> edgeRows : edges) {
+            edgeRows.stream()
                     .takeWhile(row ->
-                            isRunning(row) || (row.apart() && !isLarge(row) && isOnMostPages(rows("running", row))))
-                    .forEach(row -> running.addAll(row.lines()));
+                            isHeaderOrFooter(row) || (row.separatedFromBody() && !isHeading(row) && isOnMostPages(rows("running", row))))
+                    .forEach(row -> headerFooterLines.addAll(row.lines()));
         }
-        return running;
+        return headerFooterLines;
     }
 
-    private boolean isRunning(Row row) {
-        int same = rows("=" + row.text(), row);
-        int counting = row.keys().stream()
+    private boolean isHeaderOrFooter(Row row) {
+        int exactMatches = rows("=" + row.text(), row);
+        int pageNumberMatches = row.keys().stream()
                 .filter(key -> key.startsWith("#"))
                 .mapToInt(key -> rows(key, row))
                 .max()
                 .orElse(0);
         if (PAGE_NUMBER.matcher(row.text()).matches()) {
             boolean alone = pages.get(row.page()).lines().size() == 1;
-            return counting > 1 || (row.apart() && row.rank() == 0 && !isLarge(row) && (!alone || printedPages > 1));
+            return pageNumberMatches > 1 || (row.separatedFromBody() && row.rank() == 0 && !isHeading(row) && (!alone || nonEmptyPages > 1));
         }
-        int repeats = isLarge(row) ? same : Math.max(same, counting);
-        if (!row.apart()) {
+        int repeats = isHeading(row) ? exactMatches : Math.max(exactMatches, pageNumberMatches);
+        if (!row.separatedFromBody()) {
             return row.rank() == 0
                     && repeats > 2
                     && isOnMostPages(repeats)
                     && pages.get(row.page()).lines().size() > 2;
         }
         boolean numbered = row.top()
-                && !isLarge(row)
+                && !isHeading(row)
                 && row.keys().stream()
                         .anyMatch(key -> key.startsWith("+") && rows(key, row) > 2 && isOnMostPages(rows(key, row)));
         return numbered
                 || isOnMostPages(repeats)
-                || (repeats > 1 && row.rank() == 0 && (repeats > 2 || printedPages <= 5));
+                || (repeats > 1 && row.rank() == 0 && (repeats > 2 || nonEmptyPages <= 5));
     }
 
     private boolean isOnMostPages(int rows) {
-        return rows > 1 && rows * 2L > printedPages;
+        return rows > 1 && rows * 2L > nonEmptyPages;
     }
 
     /** Whether the row's font is larger than the body font, which indicates a heading. */
-    private boolean isLarge(Row row) {
-        return row.lines().get(0).size() > 1.15f * bodySize;
+    private boolean isHeading(Row row) {
+        return row.lines().get(0).fontSize() > 1.15f * bodySize;
     }
 
     private void count(String key, Row row) {
@@ -141,8 +141,8 @@ final class RunningLineRule {
     }
 
     /** The outermost rows of a page, from the edge inward. */
-    private List<Row> edge(int number, boolean top) {
-        PdfLine.Page page = pages.get(number);
+    private List<Row> edgeRows(int pageIndex, boolean top) {
+        PdfLine.Page page = pages.get(pageIndex);
         List<PdfLine> sorted = new ArrayList<>(page.lines());
         sorted.sort(Comparator.comparingDouble(line -> top ? line.y() : -line.y()));
         List<List<PdfLine>> rows = new ArrayList<>();
@@ -152,7 +152,7 @@ final class RunningLineRule {
             }
             rows.get(rows.size() - 1).add(line);
         }
-        int gap = -1;
+        int lastRowBeforeGap = -1;
         for (int i = 0; i < Math.min(MAX_ROWS, rows.size()); i++) {
             float distance = i + 1 == rows.size()
                     ? 0
@@ -161,12 +161,12 @@ final class RunningLineRule {
             boolean wide = distance > Math.min(1.35f * spacing, spacing + 0.5f) * bodySize;
             boolean onlyNumber = rows.size() == 1
                     && PAGE_NUMBER.matcher(rows.get(0).get(0).text()).matches();
-            gap = (wide && !toOtherEdge) || onlyNumber ? i : gap;
+            lastRowBeforeGap = (wide && !toOtherEdge) || onlyNumber ? i : lastRowBeforeGap;
         }
-        List<Row> edge = new ArrayList<>();
+        List<Row> edgeRows = new ArrayList<>();
         for (int i = 0; i < Math.min(MAX_ROWS, rows.size()); i++) {
             float y = rows.get(i).get(0).y();
-            if ((top ? y : page.height() - y) > MARGIN * page.height()) {
+            if ((top ? y : page.height() - y) > MARGIN_FRACTION * page.height()) {
                 break;
             }
             String text = rows.get(i).stream()
@@ -174,9 +174,9 @@ final class RunningLineRule {
                     .collect(Collectors.joining(" "))
                     .replaceAll("\\s+", " ")
                     .toLowerCase(Locale.ROOT);
-            edge.add(new Row(number, top, i, i <= gap, rows.get(i), text, keys(text, number)));
+            edgeRows.add(new Row(pageIndex, top, i, i <= lastRowBeforeGap, rows.get(i), text, keys(text, pageIndex)));
         }
-        return edge;
+        return edgeRows;
     }
 
     /**

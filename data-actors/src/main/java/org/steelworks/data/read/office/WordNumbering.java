@@ -22,7 +22,7 @@ final class WordNumbering {
 
     /** @param definitions the content of {@code numbering.xml} */
     WordNumbering(Element definitions) {
-        Map<String, Level[]> shared = new HashMap<>();
+        Map<String, Level[]> abstractNumberings = new HashMap<>();
         for (Element list : definitions.select("w|abstractNum")) {
             Level[] levels = new Level[LEVELS];
             Arrays.fill(levels, new Level("none", "", 1));
@@ -33,15 +33,15 @@ final class WordNumbering {
                         value(level, "lvlText"),
                         start.matches("\\d{1,4}") ? Integer.parseInt(start) : 1);
             }
-            shared.put(list.attr("w:abstractNumId"), levels);
+            abstractNumberings.put(list.attr("w:abstractNumId"), levels);
         }
         for (Element list : definitions.select("w|num")) {
-            lists.put(list.attr("w:numId"), shared.get(value(list, "abstractNumId")));
+            lists.put(list.attr("w:numId"), abstractNumberings.get(value(list, "abstractNumId")));
         }
     }
 
     /** The label of the next item with a space after it. It is empty for bullets and for paragraphs outside of lists. */
-    String next(String list, String levelName) {
+    String nextLabel(String list, String levelName) {
         Level[] levels = lists.get(list);
         if (levels == null || !levelName.matches("[0-8]")) {
             return "";

@@ -23,10 +23,10 @@ final class WordText implements XmlEvents {
     private static final String DEFAULT_BODY = "word/document.xml";
     private static final Set<String> SKIPPED_ELEMENTS =
             Set.of("del", "moveFrom", "rt", "Fallback", "tabs", "pPrChange", "rPrChange", "sectPr");
-    private static final Set<String> OFF = Set.of("0", "false", "off");
+    private static final Set<String> FALSE_VALUES = Set.of("0", "false", "off");
 
     /** The prefix and suffix to write for each equation element. */
-    private static final Map<String, List<String>> EQUATION = Map.of(
+    private static final Map<String, List<String>> EQUATION_DELIMITERS = Map.of(
             "num", List.of("(", ")/"),
             "den", List.of("(", ")"),
             "d", List.of("(", ")"),
@@ -34,12 +34,12 @@ final class WordText implements XmlEvents {
 
     private final WordNumbering numbering;
     /** A stack with the body at the bottom, and the open text boxes above it. */
-    private final Deque<Paragraphs> texts = new ArrayDeque<>(List.of(new Paragraphs()));
+    private final Deque<Paragraphs> textStack = new ArrayDeque<>(List.of(new Paragraphs()));
     /**
      * The footnotes and endnotes that the text references. Word keeps a note in the file after its reference is
      * deleted.
      */
-    private final Set<String> referenced = new HashSet<>();
+    private final Set<String> referencedNotes = new HashSet<>();
 
     private boolean inText;
     private boolean hidden;
@@ -49,8 +49,8 @@ final class WordText implements XmlEvents {
     /** The symbol of the current n-ary operator (sum, product or integral). Word omits the symbol for an integral. */
     private String operator = "";
 
-    private String list = "";
-    private String level = "0";
+    private String numberingId = "";
+    private String listLevel = "0";
 
     private WordText(WordNumbering numbering) {
         this.numbering = numbering;
@@ -62,24 +62,24 @@ final class WordText implements XmlEvents {
             throw new DamagedInput("it is a zip archive, but not a Word, OpenDocument or EPUB file; check its name");
         }
         Map<String, String> related = related(parts, body);
-        String numbers = related.getOrDefault("numbering", "");
-        WordText text = new WordText(new WordNumbering(parts.has(numbers) ? parts.tree(numbers) : new Element("none")));
+        String numberingPart = related.getOrDefault("numbering", "");
+        WordText text = new WordText(new WordNumbering(parts.has(numberingPart) ? parts.parseXml(numberingPart) : new Element("none")));
         parts.stream(body, text);
         for (String kind : List.of("footnote", "endnote")) {
-            if (text.referenced.stream().anyMatch(note -> note.startsWith(kind))) {
+            if (text.referencedNotes.stream().anyMatch(note -> note.startsWith(kind))) {
                 parts.stream(related.getOrDefault(kind + "s", "word/" + kind + "s.xml"), text);
             }
         }
-        return text.texts.element().toString();
+        return text.textStack.element().toString();
     }
 
     /** Returns the targets of a part's relationships, keyed by the last segment of the relationship type URI. */
     private static Map<String, String> related(ZipParts parts, String part) throws IOException {
-        int name = part.lastIndexOf('/') + 1;
-        String relationships = part.substring(0, name) + "_rels/" + part.substring(name) + ".rels";
+        int nameStart = part.lastIndexOf('/') + 1;
+        String relationships = part.substring(0, nameStart) + "_rels/" + part.substring(nameStart) + ".rels";
         Map<String, String> related = new HashMap<>();
         if (parts.has(relationships)) {
-            for (Element relationship : parts.tree(relationships).select("*|Relationship")) {
+            for (Element relationship : parts.parseXml(relationships).select("*|Relationship")) {
                 String type = relationship.attr("Type");
                 related.put(
                         type.substring(type.lastIndexOf('/') + 1), ZipParts.resolve(part, relationship.attr("Target")));
@@ -97,7 +97,7 @@ final class WordText implements XmlEvents {
             }
             case "t" -> inText = true;
             case "footnoteRef", "endnoteRef" -> afterNoteMark = true;
-            case "vanish" -> hidden = !OFF.contains(attribute(xml, "val"));
+            case "vanish" -> hidden = !FALSE_VALUES.contains(attribute(xml, "val"));
             case "vertAlign" ->
                 script = switch (attribute(xml, "val")) {
                     case "superscript" -> '^';
@@ -112,16 +112,16 @@ final class WordText implements XmlEvents {
             case "symEx" -> addEmoji(attribute(xml, "char"));
             case "naryPr" -> operator = "∫";
             case "chr" -> operator = attribute(xml, "val");
-            case "numId" -> list = attribute(xml, "val");
-            case "ilvl" -> level = attribute(xml, "val");
-            case "tc" -> texts.element().beginCell();
-            case "txbxContent" -> texts.push(new Paragraphs());
+            case "numId" -> numberingId = attribute(xml, "val");
+            case "ilvl" -> listLevel = attribute(xml, "val");
+            case "tc" -> textStack.element().beginCell();
+            case "txbxContent" -> textStack.push(new Paragraphs());
             case "footnoteReference", "endnoteReference" ->
-                referenced.add(name.replace("Reference", "") + attribute(xml, "id"));
+                referencedNotes.add(name.replace("Reference", "") + attribute(xml, "id"));
             case "footnote", "endnote" -> {
-                return referenced.contains(name + attribute(xml, "id"));
+                return referencedNotes.contains(name + attribute(xml, "id"));
             }
-            default -> equation(name, 0);
+            default -> addEquationDelimiter(name, 0);
         }
         return !SKIPPED_ELEMENTS.contains(name);
     }
@@ -129,7 +129,7 @@ final class WordText implements XmlEvents {
     @Override
     public void characters(String text) throws DamagedInput {
         if (inText && !hidden) {
-            texts.element().add(afterNoteMark ? text.stripLeading() : text, script);
+            textStack.element().appendChecked(afterNoteMark ? text.stripLeading() : text, script);
             afterNoteMark &= text.isBlank();
         }
     }
@@ -139,20 +139,20 @@ final class WordText implements XmlEvents {
         switch (name) {
             case "t" -> inText = false;
             case "sup", "sub" -> equationScript = Paragraphs.BASELINE;
-            case "naryPr" -> texts.element().add(operator, equationScript);
+            case "naryPr" -> textStack.element().appendChecked(operator, equationScript);
             case "pPr" -> {
-                add(numbering.next(list, level));
-                list = "";
-                level = "0";
+                add(numbering.nextLabel(numberingId, listLevel));
+                numberingId = "";
+                listLevel = "0";
             }
-            case "p", "tbl" -> texts.element().endParagraph();
-            case "tc" -> texts.element().endCell();
-            case "tr" -> texts.element().endRow();
+            case "p", "tbl" -> textStack.element().endParagraph();
+            case "tc" -> textStack.element().endCell();
+            case "tr" -> textStack.element().endRow();
             case "txbxContent" -> {
-                String box = texts.pop().toString();
-                texts.element().addFloating(box);
+                String box = textStack.pop().toString();
+                textStack.element().addTextBox(box);
             }
-            default -> equation(name, 1);
+            default -> addEquationDelimiter(name, 1);
         }
     }
 
@@ -163,13 +163,13 @@ final class WordText implements XmlEvents {
         }
     }
 
-    private void equation(String name, int side) throws DamagedInput {
-        if (EQUATION.containsKey(name)) {
-            texts.element().add(EQUATION.get(name).get(side), equationScript);
+    private void addEquationDelimiter(String name, int side) throws DamagedInput {
+        if (EQUATION_DELIMITERS.containsKey(name)) {
+            textStack.element().appendChecked(EQUATION_DELIMITERS.get(name).get(side), equationScript);
         }
     }
 
     private void add(String text) throws DamagedInput {
-        texts.element().add(text, Paragraphs.BASELINE);
+        textStack.element().appendChecked(text, Paragraphs.BASELINE);
     }
 }

@@ -15,16 +15,16 @@ interface XmlEvents extends ZipParts.XmlReader {
 
     @Override
     default void read(XMLStreamReader xml) throws XMLStreamException, DamagedInput {
-        int skipping = 0;
+        int skipDepth = 0;
         while (xml.hasNext()) {
             xml.next();
             if (xml.isStartElement()) {
-                skipping += skipping > 0 || !start(xml.getLocalName(), xml) ? 1 : 0;
-            } else if (xml.isEndElement() && skipping > 0) {
-                skipping--;
+                skipDepth += skipDepth > 0 || !start(xml.getLocalName(), xml) ? 1 : 0;
+            } else if (xml.isEndElement() && skipDepth > 0) {
+                skipDepth--;
             } else if (xml.isEndElement()) {
                 end(xml.getLocalName());
-            } else if (xml.isCharacters() && skipping == 0) {
+            } else if (xml.isCharacters() && skipDepth == 0) {
                 characters(xml.getText());
             }
         }

@@ -53,11 +53,11 @@ final class ZipParts implements Closeable {
 
     private final ZipFile zip;
     private final Map<String, ZipArchiveEntry> entries = new HashMap<>();
-    private long expanded;
+    private long decompressedBytes;
 
     private ZipParts(ZipFile zip) {
         this.zip = zip;
-        Collections.list(zip.getEntries()).forEach(entry -> entries.putIfAbsent(key(entry.getName()), entry));
+        Collections.list(zip.getEntries()).forEach(entry -> entries.putIfAbsent(normalizeName(entry.getName()), entry));
     }
 
     static ZipParts open(Path file) throws DamagedInput {
@@ -109,7 +109,7 @@ final class ZipParts implements Closeable {
     }
 
     /** A small XML part, parsed leniently. */
-    Document tree(String name) throws IOException {
+    Document parseXml(String name) throws IOException {
         return Jsoup.parse(new ByteArrayInputStream(bytes(name)), null, "", Parser.xmlParser());
     }
 
@@ -141,22 +141,22 @@ final class ZipParts implements Closeable {
         if (entry.getSize() > maxMib << 20) {
             throw tooLarge("its part " + name, maxMib);
         }
-        expanded += entry.getSize();
-        if (expanded > MAX_TOTAL_MIB << 20) {
+        decompressedBytes += entry.getSize();
+        if (decompressedBytes > MAX_TOTAL_MIB << 20) {
             throw tooLarge("its text", MAX_TOTAL_MIB);
         }
         // Decompress at most the declared size, so that a forged size cannot bypass the limits.
         byte[] bytes = new byte[(int) entry.getSize()];
         CRC32 checksum = new CRC32();
-        boolean larger;
+        boolean exceedsDeclaredSize;
         try (InputStream in = zip.getInputStream(entry)) {
             checksum.update(bytes, 0, in.readNBytes(bytes, 0, bytes.length));
-            larger = in.read() >= 0;
+            exceedsDeclaredSize = in.read() >= 0;
         } catch (IOException e) {
             throw new DamagedPart(name, "is damaged");
         }
-        if (larger || checksum.getValue() != entry.getCrc()) {
-            throw new DamagedPart(name, larger ? "expands beyond its declared size" : "is damaged");
+        if (exceedsDeclaredSize || checksum.getValue() != entry.getCrc()) {
+            throw new DamagedPart(name, exceedsDeclaredSize ? "expands beyond its declared size" : "is damaged");
         }
         return bytes;
     }
@@ -167,10 +167,10 @@ final class ZipParts implements Closeable {
      */
     private ZipArchiveEntry entry(String name) {
         ZipArchiveEntry exact = zip.getEntry(name);
-        return exact == null ? entries.get(key(name)) : exact;
+        return exact == null ? entries.get(normalizeName(name)) : exact;
     }
 
-    private static String key(String name) {
+    private static String normalizeName(String name) {
         return Normalizer.normalize(name, Normalizer.Form.NFC).toLowerCase(Locale.ROOT);
     }
 

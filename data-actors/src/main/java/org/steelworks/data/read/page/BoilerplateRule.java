@@ -13,7 +13,7 @@ import org.steelworks.data.read.page.Measures.Measure;
  * because a restaurant has a menu and a recipe has cookies, so most names also need matching content.
  */
 final class BoilerplateRule {
-    private static final Set<String> ROLES = words("banner contentinfo dialog alertdialog search menu menubar toolbar");
+    private static final Set<String> BOILERPLATE_ROLES = words("banner contentinfo dialog alertdialog search menu menubar toolbar");
 
     /** Class or ID keywords that mark an element as boilerplate if its text is mostly links. */
     private static final Set<String> LINK_NAMES = words("nav navbar navigation navheader navfooter navbox menu menubar"
@@ -26,7 +26,7 @@ final class BoilerplateRule {
             + " breadcrumb breadcrumbs skiplink printfooter sharedaddy respond commentform relatedposts");
 
     /** Class or ID keywords that mark an element as boilerplate outside an article. */
-    private static final Set<String> FRAME_NAMES =
+    private static final Set<String> SITE_LAYOUT_NAMES =
             words("footer foot copyright colophon sidebar masthead banner topbar nav navigation modal subscribe");
 
     /**
@@ -36,7 +36,7 @@ final class BoilerplateRule {
             Pattern.compile("related (posts?|articles?|stories)|share (buttons?|this)|social share|comment respond");
 
     /** Words that are ignored when matching a class name or ID. */
-    private static final Set<String> FILLERS = words("site page main global top bottom left right primary secondary js"
+    private static final Set<String> IGNORED_WORDS = words("site page main global top bottom left right primary secondary js"
             + " wrapper wrap container inner outer area box bar block section widget notice notification message law"
             + " info signup form links text slot unit sdk overlay dialog warning alert is");
 
@@ -47,9 +47,9 @@ final class BoilerplateRule {
             Pattern.compile("(?i)^(copyright\\s*)?(©|\\(c\\) ?\\d{4})|^copyright \\d{4}|all rights reserved|版权所有|ICP备");
     private static final Pattern CONSENT = Pattern.compile("(?i)\\b(we|(web)?site) uses? (\\w+ )?cookies|使用\\s*cookie");
 
-    private static final int NOTICE_CHARACTERS = 600;
-    private static final int LINE_CHARACTERS = 200;
-    private static final int NOTICE_BLOCKS = 8;
+    private static final int MAX_NOTICE_CHARS = 600;
+    private static final int MAX_LINE_CHARS = 200;
+    private static final int MAX_NOTICE_BLOCKS = 8;
 
     /**
      * An element's position in the page.
@@ -68,28 +68,28 @@ final class BoilerplateRule {
         return element.nameIs("nav") || element.attr("role").equals("navigation");
     }
 
-    static boolean matches(Element element, Measure measure, Position position) {
+    static boolean matches(Element element, Measure stats, Position position) {
         String tag = element.normalName();
         if (tag.equals("a")) {
             return element.attr("href").startsWith("#")
-                    && measure.text() < LINE_CHARACTERS
+                    && stats.text() < MAX_LINE_CHARS
                     && (position.before() == 0 || element.className().contains("skip"))
                     && (element.className().contains("skip")
                             || SKIP_LINK.matcher(element.text()).lookingAt());
         }
         if (tag.equals("button")) {
-            return isControl(element, measure);
+            return isControl(element, stats);
         }
-        if (Measures.isMain(element) || isMostOfPage(measure, position)) {
+        if (Measures.isMain(element) || isMostOfPage(stats, position)) {
             return false;
         }
         if (isNavigation(element)) {
             return true;
         }
-        boolean hasOnlyTitle =
-                measure.titles() > 0 && measure.titles() == position.page().titles();
-        if (ROLES.contains(element.attr("role"))) {
-            return !hasOnlyTitle || measure.links() > 1;
+        boolean containsAllTitles =
+                stats.titles() > 0 && stats.titles() == position.page().titles();
+        if (BOILERPLATE_ROLES.contains(element.attr("role"))) {
+            return !containsAllTitles || stats.links() > 1;
         }
         if (isNote(element)) {
             return false;
@@ -98,41 +98,41 @@ final class BoilerplateRule {
             return !Set.of("blockquote", "figure").contains(element.parent().normalName());
         }
         if (tag.equals("header")) {
-            boolean titleBlock = measure.titles() > 0 && measure.links() <= (hasOnlyTitle ? 1 : 0);
-            return !position.inSection() && !titleBlock && measure.landmarks() == 0 && !isHeadOfPost(element, measure);
+            boolean titleBlock = stats.titles() > 0 && stats.links() <= (containsAllTitles ? 1 : 0);
+            return !position.inSection() && !titleBlock && stats.landmarks() == 0 && !isPostHeader(element, stats);
         }
         if (tag.equals("aside") || element.attr("role").equals("complementary")) {
-            if (!position.inSection() || isLinks(measure)) {
-                return !hasOnlyTitle;
+            if (!position.inSection() || isMostlyLinks(stats)) {
+                return !containsAllTitles;
             }
         }
-        if (tag.equals("form") && measure.buttons() > 0 && measure.text() < NOTICE_CHARACTERS) {
-            return measure.prose() * 3L < position.page().prose();
+        if (tag.equals("form") && stats.buttons() > 0 && stats.text() < MAX_NOTICE_CHARS) {
+            return stats.proseChars() * 3L < position.page().proseChars();
         }
         return CONTAINERS.contains(tag)
-                && measure.landmarks() == 0
-                && !hasOnlyTitle
-                && (isNamed(element, measure, position)
-                        || (!position.inArticle() && isUnnamed(element, measure, position)));
+                && stats.landmarks() == 0
+                && !containsAllTitles
+                && (hasBoilerplateName(element, stats, position)
+                        || (!position.inArticle() && isBoilerplateByContent(element, stats, position)));
     }
 
     /**
      * Returns whether the element holds most of the page's prose. Such an element is kept, since it is a wrapper with a
      * misleading name or lacks its end tag.
      */
-    private static boolean isMostOfPage(Measure measure, Position position) {
-        return measure.prose() > NOTICE_CHARACTERS
-                && measure.prose() * 3L > position.page().prose() * 2L
-                && measure.landmarks() == position.page().landmarks();
+    private static boolean isMostOfPage(Measure stats, Position position) {
+        return stats.proseChars() > MAX_NOTICE_CHARS
+                && stats.proseChars() * 3L > position.page().proseChars() * 2L
+                && stats.landmarks() == position.page().landmarks();
     }
 
     /**
      * Returns whether a {@code header} element belongs to a post or chapter rather than to the site. A site header
      * contains links or is the first element of the body.
      */
-    private static boolean isHeadOfPost(Element header, Measure measure) {
+    private static boolean isPostHeader(Element header, Measure stats) {
         Element first = header.firstElementChild();
-        return measure.links() == 0
+        return stats.links() == 0
                 && first != null
                 && first.normalName().matches("h[2-6]")
                 && !(header.parent().nameIs("body") && header.previousElementSibling() == null);
@@ -147,19 +147,19 @@ final class BoilerplateRule {
      * Returns whether a button is a UI control. Buttons inside a paragraph or heading, and expandable FAQ questions,
      * count as content.
      */
-    private static boolean isControl(Element button, Measure measure) {
+    private static boolean isControl(Element button, Measure stats) {
         String parent = button.parent().normalName();
         if (parent.equals("p") || parent.matches("h[1-6]|dt|summary|th")) {
             return false;
         }
-        return measure.text() > LINE_CHARACTERS || !button.text().matches(".*[?？]");
+        return stats.text() > MAX_LINE_CHARS || !button.text().matches(".*[?？]");
     }
 
-    private static boolean isLinks(Measure measure) {
-        return measure.links() > 0 && measure.linked() * 2L >= measure.text();
+    private static boolean isMostlyLinks(Measure stats) {
+        return stats.links() > 0 && stats.linked() * 2L >= stats.text();
     }
 
-    private static boolean isNamed(Element element, Measure measure, Position position) {
+    private static boolean hasBoilerplateName(Element element, Measure stats, Position position) {
         if (element.attributesSize() == 0 || (element.nameIs("span") && position.inArticle())) {
             return false;
         }
@@ -171,28 +171,28 @@ final class BoilerplateRule {
             List<String> words = WORD_BOUNDARY
                     .splitAsStream(name)
                     .map(word -> word.toLowerCase(Locale.ROOT))
-                    .filter(word -> !word.isEmpty() && !FILLERS.contains(word))
+                    .filter(word -> !word.isEmpty() && !IGNORED_WORDS.contains(word))
                     .toList();
-            if (isLinks(measure) && words.stream().anyMatch(LINK_NAMES::contains)) {
+            if (isMostlyLinks(stats) && words.stream().anyMatch(LINK_NAMES::contains)) {
                 return true;
             }
-            if (measure.links() + measure.buttons() > 0
+            if (stats.links() + stats.buttons() > 0
                     && WIDGET.matcher(String.join(" ", words)).find()) {
                 return true;
             }
-            if (measure.buttons() > 0 && (words.contains("cookie") || words.contains("consent"))) {
-                return measure.text() < 2 * NOTICE_CHARACTERS;
+            if (stats.buttons() > 0 && (words.contains("cookie") || words.contains("consent"))) {
+                return stats.text() < 2 * MAX_NOTICE_CHARS;
             }
             boolean notice = words.stream().anyMatch(NOTICE_NAMES::contains);
             if (!words.isEmpty()
                     && (notice || !position.inArticle())
-                    && words.stream().allMatch(word -> NOTICE_NAMES.contains(word) || FRAME_NAMES.contains(word))) {
+                    && words.stream().allMatch(word -> NOTICE_NAMES.contains(word) || SITE_LAYOUT_NAMES.contains(word))) {
                 return true;
             }
             if (words.equals(List.of("header"))
                     && position.before() == 0
                     && !position.inSection()
-                    && measure.links() > 0) {
+                    && stats.links() > 0) {
                 return true;
             }
         }
@@ -215,41 +215,41 @@ final class BoilerplateRule {
     /**
      * Detects menus, cookie notices and copyright lines that lack a descriptive name, at the start or end of a page.
      */
-    private static boolean isUnnamed(Element element, Measure measure, Position position) {
-        int after = position.page().prose() - position.before() - measure.prose();
-        if (measure.text() == 0 || element.nameIs("span") || position.before() + after == 0) {
+    private static boolean isBoilerplateByContent(Element element, Measure stats, Position position) {
+        int proseAfter = position.page().proseChars() - position.before() - stats.proseChars();
+        if (stats.text() == 0 || element.nameIs("span") || position.before() + proseAfter == 0) {
             return false;
         }
-        boolean atEdge = position.before() * 10L <= after || after * 10L <= position.before();
-        if (measure.links() >= 2 && measure.prose() <= 2L * measure.links() && measure.linked() > measure.prose()) {
+        boolean atEdge = position.before() * 10L <= proseAfter || proseAfter * 10L <= position.before();
+        if (stats.links() >= 2 && stats.proseChars() <= 2L * stats.links() && stats.linked() > stats.proseChars()) {
             boolean partOfTable = element.nameIs("tr")
                     || element.nameIs("td")
                     || element.parent().nameIs("li");
-            boolean outside = Math.min(position.before(), after) < LINE_CHARACTERS && atEdge;
-            return (partOfTable ? position.before() == 0 || after == 0 : outside) && !isIntroduced(element);
+            boolean outside = Math.min(position.before(), proseAfter) < MAX_LINE_CHARS && atEdge;
+            return (partOfTable ? position.before() == 0 || proseAfter == 0 : outside) && !followsHeadingOrColon(element);
         }
         // The limit on blocks keeps the search linear in deeply nested pages.
-        if (measure.text() > NOTICE_CHARACTERS || measure.blocks() > NOTICE_BLOCKS) {
+        if (stats.text() > MAX_NOTICE_CHARS || stats.blocks() > MAX_NOTICE_BLOCKS) {
             return false;
         }
-        if (measure.cookies() > 0 && measure.buttons() + measure.links() > 0 && measure.blocks() > 0) {
-            return !element.nameIs("p") && measure.titles() == 0 && isConsent(element, measure);
+        if (stats.cookies() > 0 && stats.buttons() + stats.links() > 0 && stats.blocks() > 0) {
+            return !element.nameIs("p") && stats.titles() == 0 && isCookieNotice(element, stats);
         }
-        return after == 0
-                && measure.blocks() == 1
-                && measure.text() < LINE_CHARACTERS
+        return proseAfter == 0
+                && stats.blocks() == 1
+                && stats.text() < MAX_LINE_CHARS
                 && COPYRIGHT.matcher(element.text()).find();
     }
 
-    private static boolean isConsent(Element element, Measure measure) {
-        return measure.blocks() <= 4 && CONSENT.matcher(element.text()).find();
+    private static boolean isCookieNotice(Element element, Measure stats) {
+        return stats.blocks() <= 4 && CONSENT.matcher(element.text()).find();
     }
 
     /**
      * Returns whether the element follows a heading, or a paragraph that ends in a colon. A link list in that position
      * is content.
      */
-    private static boolean isIntroduced(Element element) {
+    private static boolean followsHeadingOrColon(Element element) {
         Element previous = element.previousElementSibling();
         return previous != null
                 && (previous.normalName().matches("h[2-6]")

@@ -12,21 +12,21 @@ import org.jsoup.nodes.Element;
  * of a formula (source, MathML and rendered output), of which only one is emitted.
  */
 public final class Formulas {
-    private static final Set<String> WRAPPERS = Set.of("katex", "katex-display", "mwe-math-element");
-    private static final Set<String> IMAGES = Set.of("math", "tex", "latex", "mwe-math-fallback-image-inline");
+    private static final Set<String> WRAPPER_CLASSES = Set.of("katex", "katex-display", "mwe-math-element");
+    private static final Set<String> FORMULA_IMAGE_CLASSES = Set.of("math", "tex", "latex", "mwe-math-fallback-image-inline");
     private static final String WIKI_STYLE = "{\\displaystyle";
     private static final int MAX_DEPTH = 100;
 
     private Formulas() {}
 
     /** Formats a superscript or subscript as plain text, such as {@code ^3} or {@code ^(n+1)}. */
-    public static String script(char mark, String text) {
+    public static String formatSuperOrSubscript(char mark, String text) {
         String plain = text.strip();
         if (plain.codePoints().noneMatch(Character::isLetterOrDigit) && !plain.matches("[+−-]+")) {
             return text;
         }
-        String written = mark + (plain.matches("[+−-]?[\\p{L}\\p{N}.]*[+−-]?") ? plain : "(" + plain + ")");
-        return text.endsWith(" ") ? written + " " : written;
+        String formatted = mark + (plain.matches("[+−-]?[\\p{L}\\p{N}.]*[+−-]?") ? plain : "(" + plain + ")");
+        return text.endsWith(" ") ? formatted + " " : formatted;
     }
 
     /**
@@ -34,22 +34,22 @@ public final class Formulas {
      *
      * @param before the character that precedes the superscript
      */
-    public static boolean isSuffix(char before, String text) {
+    public static boolean isOrdinalOrTrademark(char before, String text) {
         String plain = text.strip();
         return plain.equals("TM") || (Character.isDigit(before) && plain.matches("st|nd|rd|th|er|re|e|ème|º|ª"));
     }
 
     /** Whether the element holds the source of a MathJax 2 formula. */
-    static boolean isScript(Element element) {
+    static boolean isMathJaxScript(Element element) {
         return element.nameIs("script") && element.attr("type").startsWith("math/");
     }
 
     /** Returns whether the element is a MathJax preview or rendering that duplicates a following sibling. */
-    static boolean isCopy(Element element) {
+    static boolean isDuplicateRendering(Element element) {
         Element next = element;
         for (int i = 0; i < 3 && next != null && isMathJax(next); i++) {
             next = next.nextElementSibling();
-            if (next != null && (isScript(next) || (element.hasClass("MathJax_Preview") && isMathJax(next)))) {
+            if (next != null && (isMathJaxScript(next) || (element.hasClass("MathJax_Preview") && isMathJax(next)))) {
                 return true;
             }
         }
@@ -58,29 +58,29 @@ public final class Formulas {
 
     /** Returns the element's formula as text, or empty if it is not a formula. */
     static Optional<String> of(Element element) {
-        if (isScript(element)) {
+        if (isMathJaxScript(element)) {
             String source = element.data();
             return Optional.of(
                     element.attr("type").startsWith("math/mml")
-                            ? ofMath(Jsoup.parseBodyFragment(source).body(), false)
+                            ? fromMathMl(Jsoup.parseBodyFragment(source).body(), false)
                             : tex(source, element.attr("type").contains("display")));
         }
         if (name(element).equals("math")) {
-            return Optional.of(ofMath(element, false));
+            return Optional.of(fromMathMl(element, false));
         }
         if (element.nameIs("img")) {
-            boolean formula = element.classNames().stream().anyMatch(IMAGES::contains)
+            boolean formula = element.classNames().stream().anyMatch(FORMULA_IMAGE_CLASSES::contains)
                     || element.parent().hasClass("math");
             return formula ? Optional.of(tex(element.attr("alt"), false)) : Optional.empty();
         }
-        if (!isMathJax(element) && element.classNames().stream().noneMatch(WRAPPERS::contains)) {
+        if (!isMathJax(element) && element.classNames().stream().noneMatch(WRAPPER_CLASSES::contains)) {
             return Optional.empty();
         }
         boolean display =
                 element.hasClass("katex-display") || element.attr("display").equals("true");
         Element math = element.selectFirst("math");
         if (math != null) {
-            return Optional.of(ofMath(math, display));
+            return Optional.of(fromMathMl(math, display));
         }
         Element image = element.selectFirst("img[alt]");
         String label = image == null ? element.attr("aria-label") : image.attr("alt");
@@ -93,7 +93,7 @@ public final class Formulas {
                 || element.hasClass("mjx-chtml");
     }
 
-    private static String ofMath(Element math, boolean display) {
+    private static String fromMathMl(Element math, boolean display) {
         String source = math.stream()
                 .filter(part ->
                         name(part).equals("annotation") && part.attr("encoding").matches("(?i).*tex"))

@@ -19,7 +19,7 @@ final class HiddenElements implements Predicate<Element> {
      * CSS classes of screen-reader text, hidden elements, and decorations that site generators add to headings and
      * code.
      */
-    private static final Set<String> CLASSES = Set.of(
+    private static final Set<String> HIDDEN_CLASSES = Set.of(
             "sr-only visually-hidden visuallyhidden screen-reader-text hidden d-none is-hidden headerlink hash-link mw-editsection mw-cite-backlink footnote-back footnote-backref viewcode-link pagenum"
                     .split(" "));
 
@@ -27,27 +27,27 @@ final class HiddenElements implements Predicate<Element> {
      * CSS classes of line numbers and anchor symbols. They hide an element only if it contains no letters, because
      * layout grids, listings and headings use the same names.
      */
-    private static final Set<String> MARK_CLASSES = Set.of("linenos", "lineno", "linenodiv", "gutter", "header-anchor");
+    private static final Set<String> DECORATION_CLASSES = Set.of("linenos", "lineno", "linenodiv", "gutter", "header-anchor");
 
     /** The maximum number of nodes searched for letters, which keeps the total time linear in deeply nested pages. */
-    private static final int MARK_NODES = 200;
+    private static final int MAX_SEARCHED_NODES = 200;
 
-    private static final Pattern HIDING =
+    private static final Pattern HIDING_DECLARATION =
             Pattern.compile("(?i)(?:^|[;\\s])(?:display\\s*+:\\s*+none|visibility\\s*+:\\s*+(?:hidden|collapse))\\b");
     /** Classes that show an element again on a wide screen. */
     private static final Pattern RESPONSIVE =
             Pattern.compile("(?:sm|md|lg|xl):(?:block|flex|grid|inline|table)|d-(?:sm|md|lg|xl)-(?!none)");
 
     private static final Pattern SIMPLE_SELECTOR = Pattern.compile("[a-z0-9]*[.#][\\w-]+");
-    private static final Pattern NAME = Pattern.compile("[.#][\\w-]+");
+    private static final Pattern CLASS_OR_ID = Pattern.compile("[.#][\\w-]+");
 
     /**
      * The selectors that the page's style sheets hide. Only a single class or ID, with an optional tag name, is
      * supported.
      */
-    private final Set<String> selectors = new HashSet<>();
+    private final Set<String> hiddenSelectors = new HashSet<>();
     /** The classes and IDs that another CSS rule makes visible, as with tab panels. */
-    private final Set<String> revealed = new HashSet<>();
+    private final Set<String> visibleSelectors = new HashSet<>();
 
     private HiddenElements() {}
 
@@ -55,19 +55,19 @@ final class HiddenElements implements Predicate<Element> {
         HiddenElements hidden = new HiddenElements();
         for (Element style : page.getElementsByTag("style")) {
             if (!style.attr("media").contains("print")) {
-                hidden.read(style.data());
+                hidden.parseCss(style.data());
             }
         }
         return hidden;
     }
 
     static boolean isNeverText(Element element) {
-        return NEVER_TEXT.contains(element.normalName()) && !Formulas.isScript(element);
+        return NEVER_TEXT.contains(element.normalName()) && !Formulas.isMathJaxScript(element);
     }
 
     @Override
     public boolean test(Element element) {
-        if (isNeverText(element) || Formulas.isCopy(element)) {
+        if (isNeverText(element) || Formulas.isDuplicateRendering(element)) {
             return true;
         }
         String tag = element.normalName();
@@ -76,58 +76,58 @@ final class HiddenElements implements Predicate<Element> {
         }
         return (element.hasAttr("hidden") && !element.attr("hidden").equals("until-found"))
                 || (tag.equals("dialog") && !element.hasAttr("open"))
-                || HIDING.matcher(element.attr("style")).find()
+                || HIDING_DECLARATION.matcher(element.attr("style")).find()
                 || element.attr("role").equals("doc-pagebreak")
                 || element.attr("epub:type").contains("pagebreak")
-                || isSelected(tag, "#" + element.id())
+                || isHiddenByCss(tag, "#" + element.id())
                 || hasHidingClass(element);
     }
 
     private boolean hasHidingClass(Element element) {
         for (String name : element.classNames()) {
-            if (CLASSES.contains(name)
-                    || (MARK_CLASSES.contains(name) && !hasWords(element))
-                    || isSelected(element.normalName(), "." + name)) {
+            if (HIDDEN_CLASSES.contains(name)
+                    || (DECORATION_CLASSES.contains(name) && !containsLetters(element))
+                    || isHiddenByCss(element.normalName(), "." + name)) {
                 return !RESPONSIVE.matcher(element.className()).find();
             }
         }
         return false;
     }
 
-    private static boolean hasWords(Element element) {
+    private static boolean containsLetters(Element element) {
         return element.nodeStream()
-                .limit(MARK_NODES)
-                .anyMatch(node -> node instanceof TextNode words
-                        && words.getWholeText().codePoints().anyMatch(Character::isLetter));
+                .limit(MAX_SEARCHED_NODES)
+                .anyMatch(node -> node instanceof TextNode textNode
+                        && textNode.getWholeText().codePoints().anyMatch(Character::isLetter));
     }
 
-    private boolean isSelected(String tag, String name) {
-        return !selectors.isEmpty()
-                && (selectors.contains(name) || selectors.contains(tag + name))
-                && !revealed.contains(name);
+    private boolean isHiddenByCss(String tag, String name) {
+        return !hiddenSelectors.isEmpty()
+                && (hiddenSelectors.contains(name) || hiddenSelectors.contains(tag + name))
+                && !visibleSelectors.contains(name);
     }
 
     /**
      * Parses a style sheet. Only top-level rules hide an element, so rules inside {@code @media} and other blocks do
      * not.
      */
-    private void read(String css) {
+    private void parseCss(String css) {
         StringBuilder part = new StringBuilder();
         String selector = "";
         int depth = 0;
-        int at = 0;
-        while (at < css.length()) {
-            if (css.startsWith("/*", at)) {
-                int end = css.indexOf("*/", at + 2);
-                at = end < 0 ? css.length() : end + 2;
+        int index = 0;
+        while (index < css.length()) {
+            if (css.startsWith("/*", index)) {
+                int end = css.indexOf("*/", index + 2);
+                index = end < 0 ? css.length() : end + 2;
                 continue;
             }
-            char c = css.charAt(at++);
+            char c = css.charAt(index++);
             if (c == '{') {
                 selector = part.toString();
                 depth++;
             } else if (c == '}') {
-                rule(selector, part.toString(), depth == 1);
+                addRule(selector, part.toString(), depth == 1);
                 selector = "";
                 depth = Math.max(0, depth - 1);
             } else if (c != ';' || depth > 0) {
@@ -138,15 +138,15 @@ final class HiddenElements implements Predicate<Element> {
         }
     }
 
-    private void rule(String selector, String declarations, boolean unconditional) {
-        if (!HIDING.matcher(declarations).find()) {
+    private void addRule(String selector, String declarations, boolean unconditional) {
+        if (!HIDING_DECLARATION.matcher(declarations).find()) {
             if (declarations.toLowerCase(Locale.ROOT).contains("display")) {
-                NAME.matcher(selector).results().forEach(name -> revealed.add(name.group()));
+                CLASS_OR_ID.matcher(selector).results().forEach(name -> visibleSelectors.add(name.group()));
             }
         } else if (unconditional) {
             for (String item : selector.split(",", -1)) {
                 if (SIMPLE_SELECTOR.matcher(item.strip()).matches()) {
-                    selectors.add(item.strip());
+                    hiddenSelectors.add(item.strip());
                 }
             }
         }

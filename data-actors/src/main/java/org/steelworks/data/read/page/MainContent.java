@@ -37,19 +37,19 @@ record MainContent(List<Element> roots, Predicate<Element> skipped, boolean hasO
         List<Element> mains = new ArrayList<>();
         List<Element> titles = new ArrayList<>();
         List<Element> articles = new ArrayList<>();
-        Deque<Visit> open = new ArrayDeque<>();
-        open.push(new Visit(body, new Position(false, false, 0, measures.of(body)), false, 0));
-        int dropped = 0;
-        while (!open.isEmpty()) {
-            Visit visit = open.pop();
+        Deque<Visit> stack = new ArrayDeque<>();
+        stack.push(new Visit(body, new Position(false, false, 0, measures.of(body)), false, 0));
+        int removedProseChars = 0;
+        while (!stack.isEmpty()) {
+            Visit visit = stack.pop();
             Element element = visit.element();
-            Position at = visit.position();
+            Position rawPosition = visit.position();
             // Exclude the boilerplate removed so far from the prose counts.
-            Measures.Measure rest = at.page().plus(new Measures.Measure(-dropped, 0, 0, 0, 0, 0, 0, 0));
-            Position position = new Position(at.inArticle(), at.inSection(), at.before() - dropped, rest);
+            Measures.Measure remainingPageStats = rawPosition.page().plus(new Measures.Measure(-removedProseChars, 0, 0, 0, 0, 0, 0, 0));
+            Position position = new Position(rawPosition.inArticle(), rawPosition.inSection(), rawPosition.before() - removedProseChars, remainingPageStats);
             if (visit.depth() > 0 && BoilerplateRule.matches(element, measures.of(element), position)) {
                 boilerplate.add(element);
-                dropped += measures.of(element).prose();
+                removedProseChars += measures.of(element).proseChars();
                 continue;
             }
             if (!visit.inMain() && Measures.isMain(element)) {
@@ -64,7 +64,7 @@ record MainContent(List<Element> roots, Predicate<Element> skipped, boolean hasO
             if (visit.depth() < MAX_DEPTH && !CODE.contains(element.normalName())) {
                 List<Visit> children = children(visit, hidden, measures);
                 Collections.reverse(children);
-                children.forEach(open::push);
+                children.forEach(stack::push);
             }
         }
         Predicate<Element> skipped = element -> boilerplate.contains(element) || hidden.test(element);
@@ -76,16 +76,16 @@ record MainContent(List<Element> roots, Predicate<Element> skipped, boolean hasO
         boolean inMain = parent.inMain() || Measures.isMain(element);
         boolean inArticle = parent.position().inArticle() || inMain || element.nameIs("article");
         boolean inSection = parent.position().inSection() || inArticle || SECTIONS.contains(element.normalName());
-        int before = parent.position().before();
+        int proseBefore = parent.position().before();
         List<Visit> children = new ArrayList<>();
         for (Node node : element.childNodes()) {
-            if (node instanceof TextNode words && !element.nameIs("a")) {
-                before += Measures.visible(words.getWholeText());
+            if (node instanceof TextNode textNode && !element.nameIs("a")) {
+                proseBefore += Measures.visibleChars(textNode.getWholeText());
             } else if (node instanceof Element child && !hidden.test(child)) {
                 Position position = new Position(
-                        inArticle, inSection, before, parent.position().page());
+                        inArticle, inSection, proseBefore, parent.position().page());
                 children.add(new Visit(child, position, inMain, parent.depth() + 1));
-                before += measures.of(child).prose();
+                proseBefore += measures.of(child).proseChars();
             }
         }
         return children;
@@ -98,20 +98,20 @@ record MainContent(List<Element> roots, Predicate<Element> skipped, boolean hasO
             List<Element> titles,
             Predicate<Element> skipped,
             Predicate<Element> hidden) {
-        Measures kept = Measures.of(body, skipped);
-        if (kept.of(body).text() == 0) {
+        Measures keptStats = Measures.of(body, skipped);
+        if (keptStats.of(body).text() == 0) {
             return new MainContent(List.of(body), hidden.or(BoilerplateRule::isNavigation), false);
         }
         if (articles.size() == 1
-                && kept.of(articles.get(0)).prose() * 3L >= kept.of(body).prose() * 2L) {
+                && keptStats.of(articles.get(0)).proseChars() * 3L >= keptStats.of(body).proseChars() * 2L) {
             // One article holds most of the prose, so treat everything else as teasers and comments.
             return new MainContent(articles, skipped, true);
         }
-        long inMain = mains.stream().mapToLong(main -> kept.of(main).text()).sum();
-        if (inMain == 0 || inMain * MAX_PAGE_TO_MAIN_RATIO < kept.of(body).prose()) {
+        long mainTextChars = mains.stream().mapToLong(main -> keptStats.of(main).text()).sum();
+        if (mainTextChars == 0 || mainTextChars * MAX_PAGE_TO_MAIN_RATIO < keptStats.of(body).proseChars()) {
             return new MainContent(List.of(body), skipped, false);
         }
-        boolean titled = mains.stream().anyMatch(main -> kept.of(main).titles() > 0);
+        boolean titled = mains.stream().anyMatch(main -> keptStats.of(main).titles() > 0);
         if (!titled && !titles.isEmpty()) {
             mains.add(0, titles.get(titles.size() - 1));
         }

@@ -15,7 +15,7 @@ import org.jsoup.select.NodeTraversor;
 
 /** Content statistics for each visible element of a page, computed in one traversal. */
 final class Measures {
-    private static final Set<String> STRUCTURE =
+    private static final Set<String> BLOCK_TAGS =
             Set.of("p", "div", "ul", "ol", "dl", "table", "pre", "blockquote", "h1", "h2", "h3", "h4", "h5", "h6");
 
     /**
@@ -31,7 +31,7 @@ final class Measures {
     record Measure(int text, int linked, int links, int blocks, int titles, int landmarks, int buttons, int cookies) {
         static final Measure NONE = new Measure(0, 0, 0, 0, 0, 0, 0, 0);
 
-        int prose() {
+        int proseChars() {
             return text - linked;
         }
 
@@ -54,19 +54,19 @@ final class Measures {
 
     static Measures of(Element root, Predicate<Element> skipped) {
         Measures all = new Measures();
-        Deque<Measure> open = new ArrayDeque<>();
-        open.push(Measure.NONE);
+        Deque<Measure> stack = new ArrayDeque<>();
+        stack.push(Measure.NONE);
         NodeTraversor.filter(
                 new NodeFilter() {
                     @Override
                     public FilterResult head(Node node, int depth) {
-                        if (node instanceof TextNode words) {
-                            open.push(open.pop().plus(ofText(words.getWholeText())));
+                        if (node instanceof TextNode textNode) {
+                            stack.push(stack.pop().plus(ofText(textNode.getWholeText())));
                         } else if (node instanceof Element element) {
                             if (skipped.test(element)) {
                                 return FilterResult.SKIP_ENTIRELY;
                             }
-                            open.push(Measure.NONE);
+                            stack.push(Measure.NONE);
                         }
                         return FilterResult.CONTINUE;
                     }
@@ -74,9 +74,9 @@ final class Measures {
                     @Override
                     public FilterResult tail(Node node, int depth) {
                         if (node instanceof Element element) {
-                            Measure total = open.peek().plus(ofElement(element, open.pop()));
+                            Measure total = stack.peek().plus(ofElement(element, stack.pop()));
                             all.measures.put(element, total);
-                            open.push(open.pop().plus(total));
+                            stack.push(stack.pop().plus(total));
                         }
                         return FilterResult.CONTINUE;
                     }
@@ -94,21 +94,21 @@ final class Measures {
     }
 
     /** The number of characters other than white space. */
-    static int visible(String text) {
-        int visible = 0;
+    static int visibleChars(String text) {
+        int visibleChars = 0;
         for (int i = 0; i < text.length(); i++) {
-            visible += text.charAt(i) > ' ' && text.charAt(i) != '\u00A0' ? 1 : 0;
+            visibleChars += text.charAt(i) > ' ' && text.charAt(i) != '\u00A0' ? 1 : 0;
         }
-        return visible;
+        return visibleChars;
     }
 
     private static Measure ofText(String text) {
-        int visible = visible(text);
-        boolean cookies = visible > 0 && text.toLowerCase(Locale.ROOT).contains("cookie");
-        return new Measure(visible, 0, 0, 0, 0, 0, 0, cookies ? 1 : 0);
+        int visibleChars = visibleChars(text);
+        boolean cookies = visibleChars > 0 && text.toLowerCase(Locale.ROOT).contains("cookie");
+        return new Measure(visibleChars, 0, 0, 0, 0, 0, 0, cookies ? 1 : 0);
     }
 
-    private static Measure ofElement(Element element, Measure inside) {
+    private static Measure ofElement(Element element, Measure descendantStats) {
         String tag = element.normalName();
         boolean link = tag.equals("a") && element.hasAttr("href");
         boolean button = tag.equals("button")
@@ -116,10 +116,10 @@ final class Measures {
                 || (tag.equals("input") && Set.of("button", "submit").contains(element.attr("type")));
         return new Measure(
                 0,
-                link ? inside.prose() : 0,
+                link ? descendantStats.proseChars() : 0,
                 link ? 1 : 0,
-                STRUCTURE.contains(tag) ? 1 : 0,
-                tag.equals("h1") && inside.prose() > 0 ? 1 : 0,
+                BLOCK_TAGS.contains(tag) ? 1 : 0,
+                tag.equals("h1") && descendantStats.proseChars() > 0 ? 1 : 0,
                 isMain(element) || tag.equals("article") || tag.equals("pre") ? 1 : 0,
                 button ? 1 : 0,
                 0);

@@ -27,9 +27,9 @@ public final class PageEncoding {
      */
     private static final int HEAD_BYTES = 1 << 16;
 
-    private static final int NON_ASCII_PER_BROKEN = 20;
+    private static final int MIN_NON_ASCII_BYTES_PER_ERROR = 20;
     /** The minimum number of non-ASCII bytes needed for detection to override a declared encoding. */
-    private static final int CONVINCING_BYTES = 20;
+    private static final int MIN_BYTES_TO_OVERRIDE = 20;
 
     private static final Pattern CHARSET = Pattern.compile("(?i)charset\\s*=\\s*[\"']?\\s*([\\w:.-]+)");
     private static final Pattern XML = Pattern.compile("\\s*<\\?xml[^>]{0,100}encoding\\s*=\\s*[\"']([\\w:.-]+)");
@@ -78,30 +78,30 @@ public final class PageEncoding {
                     : EncodingRule.Decision.certain(page[0] == 0 ? Encoding.UTF_16BE : Encoding.UTF_16LE);
         }
         // ISO-2022-JP consists of ASCII bytes and escapes.
-        if (nonAscii == 0 ? latin.indexOf('\u001B') < 0 : fits(page, Encoding.UTF_8, nonAscii)) {
+        if (nonAscii == 0 ? latin.indexOf('\u001B') < 0 : decodesWithFewErrors(page, Encoding.UTF_8, nonAscii)) {
             return EncodingRule.Decision.certain(Encoding.UTF_8);
         }
-        int first = 0;
-        while (first < page.length && page[first] >= 0) {
-            first++;
+        int firstNonAscii = 0;
+        while (firstNonAscii < page.length && page[firstNonAscii] >= 0) {
+            firstNonAscii++;
         }
-        EncodingRule.Decision detected = EncodingRule.decide(sample(page, latin.lastIndexOf('>', first) + 1));
+        EncodingRule.Decision detected = EncodingRule.decide(sample(page, latin.lastIndexOf('>', firstNonAscii) + 1));
         for (String label : labels(latin.substring(0, Math.min(latin.length(), HEAD_BYTES)), contentType)) {
-            Optional<Encoding> declared = named(label).filter(encoding -> fits(page, encoding, nonAscii));
+            Optional<Encoding> declared = forLabel(label).filter(encoding -> decodesWithFewErrors(page, encoding, nonAscii));
             if (declared.isPresent()) {
                 // Site templates often declare Latin-1 regardless of the actual encoding.
-                boolean template = declared.get() == Encoding.WINDOWS_1252
+                boolean isWrongLatin1Declaration = declared.get() == Encoding.WINDOWS_1252
                         && detected.encoding() != null
                         && detected.encoding() != Encoding.UTF_8
-                        && isOtherScript(page, nonAscii);
-                return template ? detected : EncodingRule.Decision.certain(declared.get());
+                        && isNonLatinScript(page, nonAscii);
+                return isWrongLatin1Declaration ? detected : EncodingRule.Decision.certain(declared.get());
             }
         }
         return detected;
     }
 
     /** Like {@link #decide}, but falls back to UTF-8 if the encoding is uncertain. */
-    public static Encoding likeliest(byte[] page, String contentType) {
+    public static Encoding detectOrUtf8(byte[] page, String contentType) {
         Encoding decided = decide(page, contentType).encoding();
         return decided == null ? Encoding.UTF_8 : decided;
     }
@@ -134,13 +134,13 @@ public final class PageEncoding {
     }
 
     private static void addCharset(String contentType, List<String> labels) {
-        Matcher found = CHARSET.matcher(contentType);
-        if (found.find()) {
-            labels.add(found.group(1));
+        Matcher matcher = CHARSET.matcher(contentType);
+        if (matcher.find()) {
+            labels.add(matcher.group(1));
         }
     }
 
-    private static Optional<Encoding> named(String label) {
+    private static Optional<Encoding> forLabel(String label) {
         String name = label.toLowerCase(Locale.ROOT).replaceFirst("^x-", "").replaceFirst("^iso_?8859-?", "iso-8859-");
         try {
             return Optional.of(LABELS.containsKey(name) ? LABELS.get(name) : Encoding.of(name));
@@ -149,25 +149,25 @@ public final class PageEncoding {
         }
     }
 
-    private static boolean fits(byte[] page, Encoding encoding, int nonAscii) {
+    private static boolean decodesWithFewErrors(byte[] page, Encoding encoding, int nonAscii) {
         CharBuffer text = encoding.charset().decode(ByteBuffer.wrap(page));
-        long broken = text.chars().filter(c -> c == '\uFFFD').count();
-        if (broken > 0 && encoding == Encoding.UTF_8) {
+        long decodeErrors = text.chars().filter(c -> c == '\uFFFD').count();
+        if (decodeErrors > 0 && encoding == Encoding.UTF_8) {
             // The page may contain the replacement character itself.
-            broken -= Pattern.compile("\u00EF\u00BF\u00BD")
+            decodeErrors -= Pattern.compile("\u00EF\u00BF\u00BD")
                     .matcher(new String(page, StandardCharsets.ISO_8859_1))
                     .results()
                     .count();
         }
-        return broken * NON_ASCII_PER_BROKEN <= nonAscii;
+        return decodeErrors * MIN_NON_ASCII_BYTES_PER_ERROR <= nonAscii;
     }
 
     /** Accented Latin letters occur between ASCII letters, whereas other scripts produce runs of non-ASCII bytes. */
-    private static boolean isOtherScript(byte[] page, int nonAscii) {
+    private static boolean isNonLatinScript(byte[] page, int nonAscii) {
         int inRuns = 0;
         for (int i = 1; i < page.length; i++) {
             inRuns += page[i] < 0 && page[i - 1] < 0 ? 1 : 0;
         }
-        return nonAscii >= CONVINCING_BYTES && inRuns * 2 > nonAscii;
+        return nonAscii >= MIN_BYTES_TO_OVERRIDE && inRuns * 2 > nonAscii;
     }
 }

@@ -14,14 +14,14 @@ public final class PageText {
      * More than one replacement character per this many characters indicates the wrong encoding, rather than a few
      * invalid bytes.
      */
-    private static final int CHARACTERS_PER_BROKEN = 50;
+    private static final int MIN_CHARS_PER_DECODE_ERROR = 50;
 
     /**
      * If a page has at most this many visible prose characters, a longer hidden element may be treated as its content.
      */
-    private static final int SHORT_PAGE = 600;
+    private static final int SHORT_PAGE_CHARS = 600;
 
-    private static final int HIDDEN_PER_VISIBLE = 4;
+    private static final int MIN_HIDDEN_TO_VISIBLE_RATIO = 4;
 
     private PageText() {}
 
@@ -43,30 +43,30 @@ public final class PageText {
             // Nothing is visible, so assume that JavaScript reveals the hidden elements.
             hidden = HiddenElements::isNeverText;
             measures = Measures.of(page.body(), hidden);
-        } else if (measures.of(page.body()).prose() <= SHORT_PAGE) {
+        } else if (measures.of(page.body()).proseChars() <= SHORT_PAGE_CHARS) {
             hidden = hidden.and(
-                    awaitsScript(page.body(), measures.of(page.body()).prose()).negate());
+                    revealedByScript(page.body(), measures.of(page.body()).proseChars()).negate());
             measures = Measures.of(page.body(), hidden);
         }
         MainContent content = MainContent.of(page.body(), hidden, measures);
         String text = PageWriter.write(content.roots(), content.skipped());
         String title = page.title().strip();
         String firstLine = text.lines().findFirst().orElse("");
-        boolean repeats = text.startsWith(title) || (!firstLine.isEmpty() && title.contains(firstLine));
-        return text.isEmpty() || repeats || content.hasOwnTitle() ? text : (title + "\n\n" + text).strip();
+        boolean titleIsRedundant = text.startsWith(title) || (!firstLine.isEmpty() && title.contains(firstLine));
+        return text.isEmpty() || titleIsRedundant || content.hasOwnTitle() ? text : (title + "\n\n" + text).strip();
     }
 
     /**
      * Matches elements that probably hold an article that JavaScript reveals. Some sites show only a heading or
      * placeholder until their script has run.
      */
-    private static Predicate<Element> awaitsScript(Element body, int visibleProse) {
-        Measures all = Measures.of(body, HiddenElements::isNeverText);
+    private static Predicate<Element> revealedByScript(Element body, int visibleProse) {
+        Measures statsWithHidden = Measures.of(body, HiddenElements::isNeverText);
         int minProse = Math.max(
-                SHORT_PAGE,
-                Math.max(HIDDEN_PER_VISIBLE * visibleProse, all.of(body).prose() / 2));
-        return element -> all.of(element).prose() > minProse
-                && all.of(element).cookies() == 0
+                SHORT_PAGE_CHARS,
+                Math.max(MIN_HIDDEN_TO_VISIBLE_RATIO * visibleProse, statsWithHidden.of(body).proseChars() / 2));
+        return element -> statsWithHidden.of(element).proseChars() > minProse
+                && statsWithHidden.of(element).cookies() == 0
                 && !element.nameIs("dialog")
                 && !element.attr("role").contains("dialog")
                 && !element.className().contains("modal");
@@ -85,8 +85,8 @@ public final class PageText {
     }
 
     private static String checkEncoding(String text, Encoding encoding) throws DamagedInput {
-        long broken = text.chars().filter(c -> c == '\uFFFD').count();
-        if (broken > 1 && broken * CHARACTERS_PER_BROKEN > text.length()) {
+        long decodeErrors = text.chars().filter(c -> c == '\uFFFD').count();
+        if (decodeErrors > 1 && decodeErrors * MIN_CHARS_PER_DECODE_ERROR > text.length()) {
             throw new DamagedInput("the page is not " + encoding.key() + " text; save it as UTF-8");
         }
         return text;

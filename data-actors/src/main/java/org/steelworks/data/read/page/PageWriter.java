@@ -24,63 +24,63 @@ final class PageWriter implements NodeFilter {
     private static final Set<String> LAYOUT = Set.of("table", "pre", "h1", "h2", "h3", "h4", "h5", "h6");
     private static final Pattern PREFORMATTED = Pattern.compile("white-space\\s*:\\s*pre");
     private static final Pattern ALIGNED = Pattern.compile("vertical-align\\s*:\\s*(super|sub)");
-    private static final Pattern NOTE_MARK = Pattern.compile("[\\[(]?(\\d{1,4}|[a-z*†‡]|note \\d+)[\\])]?");
+    private static final Pattern FOOTNOTE_MARKER = Pattern.compile("[\\[(]?(\\d{1,4}|[a-z*†‡]|note \\d+)[\\])]?");
 
     /** A cell with more nodes or paragraphs than these limits is used for page layout rather than for a value. */
-    private static final int CELL_NODES = 200;
+    private static final int MAX_CELL_NODES = 200;
 
-    private static final int CELL_PARAGRAPHS = 2;
+    private static final int MAX_CELL_PARAGRAPHS = 2;
 
     /**
      * The formatting state of an open element.
      *
-     * @param from the output offset at which the element starts
-     * @param flat whether its content stays on one line
-     * @param listed whether it is inside a list item
+     * @param startOffset the output offset at which the element starts
+     * @param singleLine whether its content stays on one line
+     * @param inListItem whether it is inside a list item
      */
-    private record OpenElement(int from, boolean verbatim, boolean flat, boolean listed) {}
+    private record OpenElement(int startOffset, boolean verbatim, boolean singleLine, boolean inListItem) {}
 
     private final Predicate<Element> skipped;
     private final PlainLayout text = new PlainLayout();
-    private final Deque<OpenElement> open = new ArrayDeque<>();
+    private final Deque<OpenElement> openElements = new ArrayDeque<>();
     /** The next number of each open numbered list. */
-    private final Deque<Integer> numbers = new ArrayDeque<>();
+    private final Deque<Integer> listCounters = new ArrayDeque<>();
     /** The output offset at which the current list item's content starts, or -1. */
-    private int itemFrom = -1;
+    private int listItemStart = -1;
 
     private PageWriter(Predicate<Element> skipped) {
         this.skipped = skipped;
-        open.push(new OpenElement(0, false, false, false));
+        openElements.push(new OpenElement(0, false, false, false));
     }
 
     static String write(List<Element> roots, Predicate<Element> skipped) {
         PageWriter writer = new PageWriter(skipped);
         for (Element root : roots) {
             NodeTraversor.filter(writer, root);
-            writer.text.paragraph();
+            writer.text.ensureNewParagraph();
         }
         return writer.text.toString();
     }
 
     @Override
     public FilterResult head(Node node, int depth) {
-        OpenElement outer = open.element();
-        if (node instanceof TextNode words) {
-            if (outer.verbatim()) {
-                text.verbatim(words.getWholeText());
+        OpenElement parent = openElements.element();
+        if (node instanceof TextNode textNode) {
+            if (parent.verbatim()) {
+                text.appendVerbatim(textNode.getWholeText());
             } else {
-                text.flowing(words.getWholeText());
+                text.appendCollapsed(textNode.getWholeText());
             }
         } else if (node instanceof Element element) {
-            if (skipped.test(element) || isNoteMark(element)) {
+            if (skipped.test(element) || isFootnoteLink(element)) {
                 return FilterResult.SKIP_ENTIRELY;
             }
             Optional<String> formula = Formulas.of(element);
             if (formula.isPresent()) {
-                formula(formula.get(), outer);
+                formula(formula.get(), parent);
                 return FilterResult.SKIP_ENTIRELY;
             }
-            begin(element, outer);
+            begin(element, parent);
         }
         return FilterResult.CONTINUE;
     }
@@ -88,111 +88,111 @@ final class PageWriter implements NodeFilter {
     @Override
     public FilterResult tail(Node node, int depth) {
         if (node instanceof Element element) {
-            OpenElement closed = open.pop();
+            OpenElement closed = openElements.pop();
             switch (element.normalName()) {
-                case "sup" -> text.script(closed.from(), '^');
-                case "sub" -> text.script(closed.from(), '_');
-                case "ol" -> numbers.pop();
-                case "li" -> itemFrom = -1;
+                case "sup" -> text.markSuperOrSubscript(closed.startOffset(), '^');
+                case "sub" -> text.markSuperOrSubscript(closed.startOffset(), '_');
+                case "ol" -> listCounters.pop();
+                case "li" -> listItemStart = -1;
                 case "td", "th" -> {
-                    if (closed.flat()) {
+                    if (closed.singleLine()) {
                         text.tab();
                     } else {
-                        text.paragraph();
+                        text.ensureNewParagraph();
                     }
                 }
                 case "span" -> {
                     Matcher aligned = ALIGNED.matcher(element.attr("style"));
                     if (aligned.find()) {
-                        text.script(closed.from(), aligned.group(1).equals("super") ? '^' : '_');
+                        text.markSuperOrSubscript(closed.startOffset(), aligned.group(1).equals("super") ? '^' : '_');
                     }
                 }
                 default -> {}
             }
-            separate(element, open.element());
+            separate(element, openElements.element());
         }
         return FilterResult.CONTINUE;
     }
 
-    private void formula(String formula, OpenElement outer) {
-        boolean ownLine = formula.startsWith("$$") && !outer.flat();
+    private void formula(String formula, OpenElement parent) {
+        boolean ownLine = formula.startsWith("$$") && !parent.singleLine();
         if (ownLine) {
-            text.line();
+            text.ensureNewLine();
         }
-        text.flowing(formula);
+        text.appendCollapsed(formula);
         if (ownLine) {
-            text.line();
+            text.ensureNewLine();
         }
     }
 
-    private void begin(Element element, OpenElement outer) {
+    private void begin(Element element, OpenElement parent) {
         String tag = element.normalName();
-        separate(element, outer);
-        if (tag.equals("br") && outer.flat()) {
+        separate(element, parent);
+        if (tag.equals("br") && parent.singleLine()) {
             text.space();
         } else if (tag.equals("br")) {
             text.lineBreak();
         } else if (tag.equals("ol")) {
-            numbers.push(element.attr("start").matches("\\d{1,6}") ? Integer.parseInt(element.attr("start")) : 1);
+            listCounters.push(element.attr("start").matches("\\d{1,6}") ? Integer.parseInt(element.attr("start")) : 1);
         } else if (tag.equals("li")) {
-            if (element.parent().nameIs("ol") && !numbers.isEmpty() && !outer.verbatim()) {
-                text.flowing(numbers.element() + ". ");
-                numbers.push(numbers.pop() + 1);
+            if (element.parent().nameIs("ol") && !listCounters.isEmpty() && !parent.verbatim()) {
+                text.appendCollapsed(listCounters.element() + ". ");
+                listCounters.push(listCounters.pop() + 1);
             }
-            itemFrom = text.length();
+            listItemStart = text.length();
         }
         boolean cell = tag.equals("td") || tag.equals("th");
-        boolean value = cell && isValue(element);
-        if (cell && !value) {
-            text.line();
+        boolean dataCell = cell && isDataCell(element);
+        if (cell && !dataCell) {
+            text.ensureNewLine();
         }
-        open.push(new OpenElement(
+        openElements.push(new OpenElement(
                 text.length(),
-                outer.verbatim()
+                parent.verbatim()
                         || tag.equals("pre")
                         || PREFORMATTED.matcher(element.attr("style")).find(),
-                outer.flat() || value,
-                outer.listed() || tag.equals("li")));
+                parent.singleLine() || dataCell,
+                parent.inListItem() || tag.equals("li")));
     }
 
-    private void separate(Element element, OpenElement outer) {
+    private void separate(Element element, OpenElement parent) {
         String tag = element.normalName();
         boolean paragraph = PARAGRAPHS.contains(tag);
-        if ((!paragraph && !LINES.contains(tag)) || (text.length() == itemFrom && !tag.equals("li"))) {
+        if ((!paragraph && !LINES.contains(tag)) || (text.length() == listItemStart && !tag.equals("li"))) {
             return;
         }
-        if (outer.flat()) {
+        if (parent.singleLine()) {
             text.space();
-        } else if (paragraph && !outer.verbatim() && !outer.listed()) {
-            text.paragraph();
+        } else if (paragraph && !parent.verbatim() && !parent.inListItem()) {
+            text.ensureNewParagraph();
         } else {
-            text.line();
+            text.ensureNewLine();
         }
     }
 
-    private static boolean isValue(Element cell) {
-        List<Node> nodes = cell.nodeStream().limit(CELL_NODES).toList();
-        return nodes.size() < CELL_NODES
+    private static boolean isDataCell(Element cell) {
+        List<Node> nodes = cell.nodeStream().limit(MAX_CELL_NODES).toList();
+        return nodes.size() < MAX_CELL_NODES
                 && nodes.stream().noneMatch(node -> LAYOUT.contains(node.normalName()))
                 && nodes.stream()
                                 .filter(node -> node.nameIs("p") || node.nameIs("br"))
                                 .count()
-                        <= CELL_PARAGRAPHS;
+                        <= MAX_CELL_PARAGRAPHS;
     }
 
     /**
      * Returns whether the element is a footnote link. These are dropped, because in plain text they look like an
      * exponent or part of the preceding word.
      */
-    private static boolean isNoteMark(Element element) {
+    private static boolean isFootnoteLink(Element element) {
         if (!element.nameIs("a") || !element.attr("href").contains("#")) {
             return false;
         }
         Element child = element.firstElementChild();
-        boolean raised = element.parent().nameIs("sup") || (child != null && child.nameIs("sup"));
+        boolean superscript = element.parent().nameIs("sup") || (child != null && child.nameIs("sup"));
         return element.attr("role").equals("doc-noteref")
                 || element.attr("epub:type").contains("noteref")
                 || element.hasClass("footnote-reference")
-                || (raised && NOTE_MARK.matcher(element.text()).matches());
+                || (superscript && FOOTNOTE_MARKER.matcher(element.text()).matches());
     }
 }

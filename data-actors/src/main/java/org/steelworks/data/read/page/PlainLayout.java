@@ -17,21 +17,21 @@ public final class PlainLayout {
      * Appends text, collapsing each run of white space to one space. A line break between two Chinese or Japanese
      * characters is removed.
      */
-    void flowing(String words) {
+    void appendCollapsed(String content) {
         boolean space = false;
-        boolean wrapped = false;
-        for (int i = 0; i < words.length(); i++) {
-            char c = words.charAt(i);
+        boolean sawLineBreak = false;
+        for (int i = 0; i < content.length(); i++) {
+            char c = content.charAt(i);
             if (c <= ' ' || c == '\u00A0') {
                 space = true;
-                wrapped |= c == '\n' || c == '\r';
+                sawLineBreak |= c == '\n' || c == '\r';
             } else if (!isInvisible(c)) {
-                if (space && !(wrapped && isUnspaced(last()) && isUnspaced(c))) {
+                if (space && !(sawLineBreak && isUnspaced(last()) && isUnspaced(c))) {
                     space();
                 }
                 text.append(c);
                 space = false;
-                wrapped = false;
+                sawLineBreak = false;
             }
         }
         if (space) {
@@ -40,10 +40,10 @@ public final class PlainLayout {
     }
 
     /** Appends text, preserving its white space. */
-    public void verbatim(String words) {
-        for (int i = 0; i < words.length(); i++) {
-            char c = words.charAt(i);
-            if (c == '\n' || (c == '\r' && !words.startsWith("\n", i + 1))) {
+    public void appendVerbatim(String content) {
+        for (int i = 0; i < content.length(); i++) {
+            char c = content.charAt(i);
+            if (c == '\n' || (c == '\r' && !content.startsWith("\n", i + 1))) {
                 lineBreak();
             } else if (c != '\r' && !isInvisible(c)) {
                 text.append(c == '\u00A0' ? ' ' : c);
@@ -73,7 +73,7 @@ public final class PlainLayout {
     }
 
     /** Starts a line unless one has just begun. */
-    public void line() {
+    public void ensureNewLine() {
         trim(" \t");
         if (last() != '\n') {
             text.append('\n');
@@ -81,25 +81,25 @@ public final class PlainLayout {
     }
 
     /** Starts a paragraph unless one has just begun. */
-    public void paragraph() {
-        line();
+    public void ensureNewParagraph() {
+        ensureNewLine();
         if (text.length() > 1 && text.charAt(text.length() - 2) != '\n') {
             text.append('\n');
         }
     }
 
-    /** Returns the current length, for use as the start offset of {@link #script}. */
+    /** Returns the current length, for use as the start offset of {@link #markSuperOrSubscript}. */
     public int length() {
         return text.length();
     }
 
     /** Marks the text from a position on as a superscript ({@code ^}) or a subscript ({@code _}). */
-    public void script(int from, char mark) {
+    public void markSuperOrSubscript(int from, char mark) {
         // More than 40 characters is assumed to be small print rather than a superscript or subscript.
         if (from < text.length() && text.length() - from <= 40) {
-            String raised = text.substring(from);
-            if (raised.indexOf('\n') < 0 && !Formulas.isSuffix(from == 0 ? ' ' : text.charAt(from - 1), raised)) {
-                text.replace(from, text.length(), Formulas.script(mark, raised));
+            String scriptText = text.substring(from);
+            if (scriptText.indexOf('\n') < 0 && !Formulas.isOrdinalOrTrademark(from == 0 ? ' ' : text.charAt(from - 1), scriptText)) {
+                text.replace(from, text.length(), Formulas.formatSuperOrSubscript(mark, scriptText));
             }
         }
     }

@@ -10,9 +10,9 @@ import java.util.Arrays;
  * @param bytes the content without the line break. A row is encoded as a JSON object. An unreadable record has only an
  *     excerpt
  * @param problem why the record is unreadable, or empty if it is readable
- * @param last whether the problem lost an unknown number of records, usually all that follow
+ * @param laterRecordsLost whether the problem lost an unknown number of records, usually all that follow
  */
-public record RawLine(long number, long index, byte[] bytes, String problem, boolean last) {
+public record RawLine(long number, long index, byte[] bytes, String problem, boolean laterRecordsLost) {
     private static final int EXCERPT_BYTES = 800;
 
     /** Truncates the bytes to the excerpt that an error record carries. */

@@ -38,17 +38,17 @@ public final class RowBytes {
         if (size > 1) {
             put(',');
         }
-        label(name);
+        nestedKey(name);
     }
 
     /** Writes a key, without a preceding comma, as nested objects need. */
-    public void label(String name) {
+    public void nestedKey(String name) {
         writeEscaped(name.getBytes(StandardCharsets.UTF_8));
         put(':');
     }
 
     /** Writes a structural character, such as a bracket or comma. */
-    public void mark(char c) {
+    public void punctuation(char c) {
         put(c);
     }
 

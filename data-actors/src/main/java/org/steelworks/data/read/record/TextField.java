@@ -22,9 +22,9 @@ public record TextField(String name) {
     }
 
     /** Returns the field's value, or empty if it is missing. The value may be JSON null or another non-string. */
-    public Optional<JsonNode> in(JsonNode record) {
+    public Optional<JsonNode> findIn(JsonNode record) {
         for (String candidate : names()) {
-            JsonNode value = in(record, candidate);
+            JsonNode value = findIn(record, candidate);
             if (!value.isMissingNode()) {
                 return Optional.of(value);
             }
@@ -32,7 +32,7 @@ public record TextField(String name) {
         return Optional.empty();
     }
 
-    private static JsonNode in(JsonNode record, String name) {
+    private static JsonNode findIn(JsonNode record, String name) {
         if (record.has(name)) {
             return record.get(name);
         }
@@ -46,14 +46,14 @@ public record TextField(String name) {
     private List<String> names() {
         return Stream.of(name.split(","))
                 .map(String::strip)
-                .filter(each -> !each.isEmpty())
+                .filter(fieldName -> !fieldName.isEmpty())
                 .toList();
     }
 
     /** The table columns that may contain the field. */
     public List<String> columns() {
         return names().stream()
-                .flatMap(each -> Stream.of(each, each.split("\\.", -1)[0]))
+                .flatMap(fieldName -> Stream.of(fieldName, fieldName.split("\\.", -1)[0]))
                 .distinct()
                 .toList();
     }

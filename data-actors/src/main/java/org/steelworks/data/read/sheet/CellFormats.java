@@ -31,17 +31,17 @@ final class CellFormats {
     private static final Pattern LITERALS = Pattern.compile("\"[^\"]*\"|\\[[^]]*]|\\\\.");
     private static final Pattern DATE_CODES = Pattern.compile("(?i)[ydhs]|mmm");
 
-    private final Map<Integer, String> custom = new HashMap<>();
-    private final List<Integer> formatOfStyle = new ArrayList<>();
+    private final Map<Integer, String> customFormats = new HashMap<>();
+    private final List<Integer> formatIdByStyle = new ArrayList<>();
     private DataFormatter formatter;
-    private boolean from1904;
+    private boolean uses1904Dates;
 
-    void countFrom1904() {
-        from1904 = true;
+    void use1904Dates() {
+        uses1904Dates = true;
     }
 
     boolean isEmpty() {
-        return formatOfStyle.isEmpty();
+        return formatIdByStyle.isEmpty();
     }
 
     void read(XmlPart styles) throws DamagedInput {
@@ -62,11 +62,11 @@ final class CellFormats {
         while (styles.next(parentDepth)) {
             String id = styles.attribute("numFmtId");
             if (isFormats && styles.attribute("formatCode").length() <= MAX_FORMAT_LENGTH) {
-                custom.put(Integer.parseInt(id), styles.attribute("formatCode"));
+                customFormats.put(Integer.parseInt(id), styles.attribute("formatCode"));
             } else if (styles.is("xf")) {
-                formatOfStyle.add(id.isEmpty() ? 0 : Integer.parseInt(id));
+                formatIdByStyle.add(id.isEmpty() ? 0 : Integer.parseInt(id));
             }
-            if (Math.max(custom.size(), formatOfStyle.size()) > Workbook.MAX_ENTRIES) {
+            if (Math.max(customFormats.size(), formatIdByStyle.size()) > Workbook.MAX_ENTRIES) {
                 throw styles.damaged();
             }
         }
@@ -76,12 +76,12 @@ final class CellFormats {
     String text(String value, int style) {
         double number = Double.parseDouble(value);
         String plain = new BigDecimal(number).round(DIGITS).stripTrailingZeros().toPlainString();
-        int id = style >= 0 && style < formatOfStyle.size() ? formatOfStyle.get(style) : 0;
-        boolean asianDate = !custom.containsKey(id) && ((id >= 27 && id <= 36) || (id >= 50 && id <= 58));
+        int id = style >= 0 && style < formatIdByStyle.size() ? formatIdByStyle.get(style) : 0;
+        boolean asianDate = !customFormats.containsKey(id) && ((id >= 27 && id <= 36) || (id >= 50 && id <= 58));
         if (asianDate) {
             return date(number, plain);
         }
-        String format = custom.containsKey(id) || id == 0 ? custom.get(id) : BuiltinFormats.getBuiltinFormat(id);
+        String format = customFormats.containsKey(id) || id == 0 ? customFormats.get(id) : BuiltinFormats.getBuiltinFormat(id);
         if (format == null || format.matches("(?i)general|@|reserved.*|")) {
             // Programs other than Excel store long integers exactly.
             return value.matches("-?[1-9][0-9]*") ? value : plain;
@@ -94,8 +94,8 @@ final class CellFormats {
             formatter = new DataFormatter(Locale.US);
         }
         try {
-            String shown = formatter.formatRawCellContents(number, id, format, from1904);
-            return shown.isBlank() ? plain : shown.strip();
+            String formatted = formatter.formatRawCellContents(number, id, format, uses1904Dates);
+            return formatted.isBlank() ? plain : formatted.strip();
         } catch (RuntimeException e) {
             // POI does not support every format.
             return plain;
@@ -106,7 +106,7 @@ final class CellFormats {
         if (days < 0 || days >= END_OF_DATES) {
             return fallback;
         }
-        LocalDateTime time = DateUtil.getLocalDateTime(days, from1904, true);
+        LocalDateTime time = DateUtil.getLocalDateTime(days, uses1904Dates, true);
         if (days < 1) {
             return time.toLocalTime().toString();
         }

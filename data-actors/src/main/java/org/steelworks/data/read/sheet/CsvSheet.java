@@ -29,23 +29,23 @@ final class CsvSheet implements Sheet {
      * A placeholder for a carriage return inside a cell, so that the parser does not end the row there. It is outside
      * the byte range.
      */
-    private static final char HIDDEN_CR = '\u0100';
+    private static final char CR_PLACEHOLDER = '\u0100';
     /** The Markdown fence around a table that was copied from a chat or a README. */
     private static final Pattern CODE_FENCE = Pattern.compile("```(csv|tsv)?");
 
     private final Characters in;
     private final CSVParser parser;
     private final Iterator<CSVRecord> rows;
-    private final boolean declared;
-    private final boolean byLine;
+    private final boolean hasSepLine;
+    private final boolean numberByLine;
     private long position;
 
-    private CsvSheet(Characters in, CSVParser parser, boolean declared, boolean byLine) {
+    private CsvSheet(Characters in, CSVParser parser, boolean hasSepLine, boolean numberByLine) {
         this.in = in;
         this.parser = parser;
         this.rows = parser.iterator();
-        this.declared = declared;
-        this.byLine = byLine;
+        this.hasSepLine = hasSepLine;
+        this.numberByLine = numberByLine;
     }
 
     /**
@@ -68,10 +68,10 @@ final class CsvSheet implements Sheet {
             // The error is reported later, when the rows are read.
         }
         in.reset();
-        String start = new String(bytes, 0, length, StandardCharsets.ISO_8859_1);
-        int skipped = start.startsWith(BYTE_ORDER_MARK) ? BYTE_ORDER_MARK.length() : 0;
-        in.skipNBytes(skipped);
-        CsvDialect dialect = CsvDialect.of(start.substring(skipped));
+        String sample = new String(bytes, 0, length, StandardCharsets.ISO_8859_1);
+        int bomLength = sample.startsWith(BYTE_ORDER_MARK) ? BYTE_ORDER_MARK.length() : 0;
+        in.skipNBytes(bomLength);
+        CsvDialect dialect = CsvDialect.of(sample.substring(bomLength));
         CSVFormat format = CSVFormat.Builder.create()
                 .setDelimiter(dialect.separator() == '"' || dialect.separator() == '\r' ? ',' : dialect.separator())
                 .setQuote('"')
@@ -80,13 +80,13 @@ final class CsvSheet implements Sheet {
                 .setIgnoreEmptyLines(false)
                 .get();
         Characters characters = new Characters(in, maxRowBytes, !dialect.crEndsRows());
-        return new CsvSheet(characters, CSVParser.parse(characters, format), dialect.declared(), exact);
+        return new CsvSheet(characters, CSVParser.parse(characters, format), dialect.hasSepLine(), exact);
     }
 
     @Override
     public Row next() throws IOException {
         long before = position;
-        position = byLine ? parser.getCurrentLineNumber() + 1 : position + 1;
+        position = numberByLine ? parser.getCurrentLineNumber() + 1 : position + 1;
         in.beginRow();
         try {
             if (!rows.hasNext()) {
@@ -105,10 +105,10 @@ final class CsvSheet implements Sheet {
     private Row row(CSVRecord record) {
         SortedMap<Integer, String> cells = new TreeMap<>();
         String problem = "";
-        boolean isMarkup = (declared && position == 1)
+        boolean isMarkup = (hasSepLine && position == 1)
                 || (record.size() == 1 && CODE_FENCE.matcher(record.get(0)).matches());
         for (int i = 0; i < record.size() && !isMarkup; i++) {
-            byte[] bytes = record.get(i).replace(HIDDEN_CR, '\r').getBytes(StandardCharsets.ISO_8859_1);
+            byte[] bytes = record.get(i).replace(CR_PLACEHOLDER, '\r').getBytes(StandardCharsets.ISO_8859_1);
             if (bytes.length > 0) {
                 try {
                     cells.put(i, StrictUtf8.decode(bytes));
@@ -154,7 +154,7 @@ final class CsvSheet implements Sheet {
             int count = in.read(bytes, 0, Math.min(length, bytes.length));
             for (int i = 0; i < count; i++) {
                 boolean hidden = hidesCr && bytes[i] == '\r' && !endsLine(i + 1 < count ? bytes[i + 1] & 0xFF : peek());
-                into[from + i] = hidden ? HIDDEN_CR : (char) (bytes[i] & 0xFF);
+                into[from + i] = hidden ? CR_PLACEHOLDER : (char) (bytes[i] & 0xFF);
             }
             rowBytes += Math.max(0, count);
             if (rowBytes > maxRowBytes + (long) PROBE_BYTES) {

@@ -27,22 +27,22 @@ final class HeaderRule {
      * the layout allows headerless tables, or else the first row with more than half as many cells as the fullest row.
      */
     static int findIndex(List<Sheet.Row> rows, TableLayout layout) {
-        int best = NONE;
+        int bestIndex = NONE;
         int bestCount = 0;
         for (int i = 0; i < rows.size(); i++) {
-            int known = known(rows.get(i), layout);
+            int knownNameCount = knownNameCount(rows.get(i), layout);
             // A data row can contain values that look like column names, such as "human" or "story".
-            if (known > bestCount && (best == NONE || !hasProse(rows.get(i)))) {
-                best = i;
-                bestCount = known;
+            if (knownNameCount > bestCount && (bestIndex == NONE || !hasProse(rows.get(i)))) {
+                bestIndex = i;
+                bestCount = knownNameCount;
             }
         }
-        if (best != NONE || !layout.withoutHeader().isEmpty()) {
-            return best;
+        if (bestIndex != NONE || !layout.defaultColumns().isEmpty()) {
+            return bestIndex;
         }
-        int fullest = rows.stream().mapToInt(row -> row.cells().size()).max().orElse(0);
+        int maxCellCount = rows.stream().mapToInt(row -> row.cells().size()).max().orElse(0);
         for (int i = 0; i < rows.size(); i++) {
-            if (2 * rows.get(i).cells().size() > fullest) {
+            if (2 * rows.get(i).cells().size() > maxCellCount) {
                 return i;
             }
         }
@@ -54,8 +54,8 @@ final class HeaderRule {
                 .anyMatch(cell -> PROSE.matcher(cell).matches());
     }
 
-    static int known(Sheet.Row row, TableLayout layout) {
-        return layout.knownNames()
+    static int knownNameCount(Sheet.Row row, TableLayout layout) {
+        return layout.knownNameCounter()
                 .applyAsInt(row.cells().values().stream()
                         .filter(cell -> cell.length() <= MAX_NAME_LENGTH)
                         .map(NormalizedKeys::normalize)
@@ -66,20 +66,20 @@ final class HeaderRule {
      * Returns the column names by index. A duplicate name gets its column number as a suffix, so that no cell is
      * overwritten.
      */
-    static SortedMap<Integer, String> names(Sheet.Row header) {
-        SortedMap<Integer, String> names = new TreeMap<>();
+    static SortedMap<Integer, String> columnNames(Sheet.Row header) {
+        SortedMap<Integer, String> columnNames = new TreeMap<>();
         Set<String> seen = new HashSet<>();
         header.cells().forEach((column, cell) -> {
             String name = cell.replace("\uFEFF", "").replace('\u00A0', ' ').strip();
             if (!name.isEmpty()) {
-                names.put(
-                        column, seen.add(NormalizedKeys.normalize(name)) ? name : name + " (" + unnamed(column) + ")");
+                columnNames.put(
+                        column, seen.add(NormalizedKeys.normalize(name)) ? name : name + " (" + defaultColumnName(column) + ")");
             }
         });
-        return names;
+        return columnNames;
     }
 
-    static String unnamed(int column) {
+    static String defaultColumnName(int column) {
         return "column " + (column + 1);
     }
 }

@@ -7,13 +7,13 @@ import java.util.SortedMap;
 /** The rows of a grid of text cells, in order. Not thread-safe. */
 interface Sheet extends Closeable {
     /** The row width reported for file formats that omit empty cells. */
-    int ANY_WIDTH = -1;
+    int UNKNOWN_WIDTH = -1;
 
     /**
      * A table row.
      *
      * @param number the 1-based row number, as shown in a spreadsheet program
-     * @param width the number of fields including empty ones, or {@link #ANY_WIDTH}
+     * @param width the number of fields including empty ones, or {@link #UNKNOWN_WIDTH}
      * @param cells the non-empty cells, keyed by 0-based column index
      * @param problem an error message, or empty if the row is valid
      */

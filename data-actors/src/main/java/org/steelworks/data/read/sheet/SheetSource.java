@@ -17,9 +17,9 @@ public final class SheetSource implements RecordSource {
     /** The number of non-blank rows searched for the header. */
     private static final int HEADER_SEARCH_ROWS = 20;
     /** The header search stops after buffering this many characters. */
-    private static final int HEADER_CHARACTERS = 1 << 20;
+    private static final int HEADER_SEARCH_CHARS = 1 << 20;
 
-    private static final int EXCERPT = 40;
+    private static final int EXCERPT_LENGTH = 40;
 
     private final Sheet sheet;
     private final TableLayout layout;
@@ -27,13 +27,13 @@ public final class SheetSource implements RecordSource {
     private final RowBytes bytes;
     private final List<Sheet.Row> bufferedRows = new ArrayList<>();
     private final List<String> notes = new ArrayList<>();
-    private SortedMap<Integer, String> names;
+    private SortedMap<Integer, String> columnNames;
     /** The header row, or null if the table has none. */
     private Sheet.Row header;
 
-    private String damage = "";
+    private String readError = "";
     private boolean ended;
-    private long blank;
+    private long blankRows;
     private long records;
     private long repeatedHeaders;
 
@@ -51,19 +51,19 @@ public final class SheetSource implements RecordSource {
      * @param maxRowBytes the maximum row size, in bytes
      */
     public static RecordSource csv(InputStream content, TableLayout layout, int maxRowBytes) throws IOException {
-        return new SheetSource(CsvSheet.open(content, maxRowBytes, layout.exact()), layout, maxRowBytes);
+        return new SheetSource(CsvSheet.open(content, maxRowBytes, layout.strict()), layout, maxRowBytes);
     }
 
     /** The number of header names that the layout recognizes. */
-    int knownNames() throws IOException {
+    int knownNameCount() throws IOException {
         findHeader();
-        return header == null ? 0 : HeaderRule.known(header, layout);
+        return header == null ? 0 : HeaderRule.knownNameCount(header, layout);
     }
 
     /** Whether the sheet has no cells and no read error. Valid before the first record is read. */
     boolean isEmpty() throws IOException {
         findHeader();
-        return header == null && bufferedRows.isEmpty() && damage.isEmpty();
+        return header == null && bufferedRows.isEmpty() && readError.isEmpty();
     }
 
     /** Bytes in the cells of the last record, even if it was too long. */
@@ -74,27 +74,27 @@ public final class SheetSource implements RecordSource {
     @Override
     public RawLine next() throws IOException {
         findHeader();
-        for (Sheet.Row row = take(); row != null; row = take()) {
+        for (Sheet.Row row = nextRow(); row != null; row = nextRow()) {
             if (header == null || header.cells().size() < 2 || !row.cells().equals(header.cells())) {
                 return record(row);
             }
             repeatedHeaders++;
         }
-        String problem = damage;
-        damage = "";
+        String problem = readError;
+        readError = "";
         return problem.isEmpty() ? null : new RawLine(sheet.position(), records++, new byte[0], problem, true);
     }
 
-    private Sheet.Row take() throws IOException {
+    private Sheet.Row nextRow() throws IOException {
         return bufferedRows.isEmpty() ? read() : bufferedRows.remove(0);
     }
 
     private void findHeader() throws IOException {
-        if (names != null) {
+        if (columnNames != null) {
             return;
         }
         long characters = 0;
-        while (bufferedRows.size() < HEADER_SEARCH_ROWS && characters < HEADER_CHARACTERS) {
+        while (bufferedRows.size() < HEADER_SEARCH_ROWS && characters < HEADER_SEARCH_CHARS) {
             Sheet.Row row = read();
             if (row == null) {
                 break;
@@ -103,23 +103,23 @@ public final class SheetSource implements RecordSource {
             characters +=
                     row.cells().values().stream().mapToLong(String::length).sum();
         }
-        int at = HeaderRule.findIndex(bufferedRows, layout);
-        if (at == HeaderRule.NONE) {
-            names = new TreeMap<>();
-            layout.withoutHeader().forEach(name -> names.put(names.size(), name));
+        int headerIndex = HeaderRule.findIndex(bufferedRows, layout);
+        if (headerIndex == HeaderRule.NONE) {
+            columnNames = new TreeMap<>();
+            layout.defaultColumns().forEach(name -> columnNames.put(columnNames.size(), name));
             return;
         }
-        header = bufferedRows.get(at);
-        names = HeaderRule.names(header);
-        if (at > 0) {
+        header = bufferedRows.get(headerIndex);
+        columnNames = HeaderRule.columnNames(header);
+        if (headerIndex > 0) {
             String text = String.join(" ", bufferedRows.get(0).cells().values()).replaceAll("\\p{Cc}", " ");
-            int shown = Math.min(EXCERPT, text.codePointCount(0, text.length()));
-            notes.add(rows(at) + " above the header: \"" + text.substring(0, text.offsetByCodePoints(0, shown)) + "\"");
+            int shown = Math.min(EXCERPT_LENGTH, text.codePointCount(0, text.length()));
+            notes.add(skippedRowsMessage(headerIndex) + " above the header: \"" + text.substring(0, text.offsetByCodePoints(0, shown)) + "\"");
         }
-        bufferedRows.subList(0, at + 1).clear();
+        bufferedRows.subList(0, headerIndex + 1).clear();
     }
 
-    private static String rows(long count) {
+    private static String skippedRowsMessage(long count) {
         return "skipped " + count + (count == 1 ? " row" : " rows");
     }
 
@@ -132,27 +132,27 @@ public final class SheetSource implements RecordSource {
                 if (row != null && !row.isBlank()) {
                     return row;
                 }
-                blank += ended ? 0 : 1;
+                blankRows += ended ? 0 : 1;
             }
         } catch (DamagedInput e) {
             ended = true;
-            damage = e.getMessage();
+            readError = e.getMessage();
         }
         return null;
     }
 
     private RawLine record(Sheet.Row row) {
         SortedMap<Integer, String> cells = row.cells();
-        if (layout.exact()) {
+        if (layout.strict()) {
             cells = new TreeMap<>(cells);
-            for (int column : names.keySet()) {
+            for (int column : columnNames.keySet()) {
                 cells.putIfAbsent(column, "");
             }
         }
         bytes.begin();
         cells.forEach((column, cell) -> {
-            String name = names.get(column);
-            bytes.key(name == null ? HeaderRule.unnamed(column) : name);
+            String name = columnNames.get(column);
+            bytes.key(name == null ? HeaderRule.defaultColumnName(column) : name);
             bytes.string(cell.getBytes(StandardCharsets.UTF_8));
         });
         byte[] json = bytes.end();
@@ -160,7 +160,7 @@ public final class SheetSource implements RecordSource {
                 ? row.problem()
                 : bytes.length() > maxRowBytes
                         ? "the row has " + bytes.length() + " bytes, more than " + maxRowBytes
-                        : wrongWidth(row);
+                        : widthError(row);
         return new RawLine(row.number(), records++, problem.isEmpty() ? json : RawLine.excerpt(json), problem, false);
     }
 
@@ -168,19 +168,19 @@ public final class SheetSource implements RecordSource {
      * Returns an error message if the row has the wrong number of fields, or else an empty string. An unquoted
      * separator shifts the following cells into the wrong columns.
      */
-    private String wrongWidth(Sheet.Row row) {
-        int width = header == null ? names.size() : header.width();
-        boolean known = row.width() != Sheet.ANY_WIDTH;
-        boolean overflows = width != Sheet.ANY_WIDTH
+    private String widthError(Sheet.Row row) {
+        int width = header == null ? columnNames.size() : header.width();
+        boolean widthKnown = row.width() != Sheet.UNKNOWN_WIDTH;
+        boolean overflows = width != Sheet.UNKNOWN_WIDTH
                 && row.cells().tailMap(width).values().stream().anyMatch(cell -> !cell.isBlank());
-        String messagePrefix = "has " + (known ? row.width() : row.cells().lastKey() + 1) + " fields, ";
+        String messagePrefix = "has " + (widthKnown ? row.width() : row.cells().lastKey() + 1) + " fields, ";
         if (header == null) {
-            return overflows || (known && row.width() < width)
-                    ? messagePrefix + "a row is " + String.join(", ", names.values())
+            return overflows || (widthKnown && row.width() < width)
+                    ? messagePrefix + "a row is " + String.join(", ", columnNames.values())
                             + ", or the first row names the columns"
                     : "";
         }
-        return overflows || (layout.exact() && row.width() != width)
+        return overflows || (layout.strict() && row.width() != width)
                 ? messagePrefix + "the first row names " + width + "; quote fields that hold separators"
                 : "";
     }
@@ -189,7 +189,7 @@ public final class SheetSource implements RecordSource {
     public List<String> notes() {
         List<String> all = new ArrayList<>(notes);
         if (repeatedHeaders > 0) {
-            all.add(rows(repeatedHeaders) + " with a copy of the header");
+            all.add(skippedRowsMessage(repeatedHeaders) + " with a copy of the header");
         }
         return all;
     }
@@ -201,7 +201,7 @@ public final class SheetSource implements RecordSource {
 
     @Override
     public long blankLines() {
-        return blank;
+        return blankRows;
     }
 
     @Override

@@ -29,7 +29,7 @@ import org.steelworks.data.read.record.ExpansionLimit;
 final class Workbook implements Closeable {
     private static final String SAVE_HINT = "save it as .xlsx or CSV";
     /** Memory for shared strings, counted as two bytes per character and an overhead per string. */
-    private static final long STRING_MEMORY = 1L << 30;
+    private static final long MAX_STRING_BYTES = 1L << 30;
 
     private static final int STRING_OVERHEAD = 48;
     /** Excel allows about 65,000 cell styles. The same limit applies to sheets and relations. */
@@ -43,7 +43,7 @@ final class Workbook implements Closeable {
     private final ZipFile zip;
     private final Map<String, ZipEntry> parts = new HashMap<>();
     private final List<Tab> tabs = new ArrayList<>();
-    private final List<String> strings = new ArrayList<>();
+    private final List<String> sharedStrings = new ArrayList<>();
     private final CellFormats formats = new CellFormats();
 
     private Workbook(ZipFile zip) {
@@ -57,7 +57,7 @@ final class Workbook implements Closeable {
     static Workbook open(Path path) throws IOException {
         Workbook book = new Workbook(zip(path));
         try {
-            book.list(Files.size(path));
+            book.indexParts(Files.size(path));
             book.load();
             return book;
         } catch (IOException e) {
@@ -67,19 +67,19 @@ final class Workbook implements Closeable {
     }
 
     private static ZipFile zip(Path path) throws IOException {
-        String start;
+        String magic;
         try (InputStream in = Files.newInputStream(path)) {
-            start = new String(in.readNBytes(4), StandardCharsets.ISO_8859_1);
+            magic = new String(in.readNBytes(4), StandardCharsets.ISO_8859_1);
         }
-        if (start.equals("\u00D0\u00CF\u0011\u00E0")) {
+        if (magic.equals("\u00D0\u00CF\u0011\u00E0")) {
             throw new DamagedInput(
                     isEncrypted(path)
                             ? "the workbook is encrypted with a password; save it without a password"
                             : "the file is in the old Excel format (.xls); " + SAVE_HINT);
         }
-        if (!start.startsWith("PK")) {
+        if (!magic.startsWith("PK")) {
             throw new DamagedInput(
-                    start.isEmpty()
+                    magic.isEmpty()
                             ? "the file is empty; export it again"
                             : "the file is not an Excel workbook despite its name; open it in a spreadsheet program and "
                                     + SAVE_HINT);
@@ -104,15 +104,15 @@ final class Workbook implements Closeable {
         return new DamagedInput("the workbook is damaged (" + detail + "); copy it again, or open it and " + SAVE_HINT);
     }
 
-    private void list(long fileBytes) throws DamagedInput {
-        long left = ExpansionLimit.of(fileBytes);
+    private void indexParts(long fileBytes) throws DamagedInput {
+        long remainingBytes = ExpansionLimit.of(fileBytes);
         try {
             for (ZipEntry entry : zip.stream().toList()) {
                 parts.put(entry.getName().replace('\\', '/').toLowerCase(Locale.ROOT), entry);
-                if (entry.getSize() < 0 || entry.getSize() > left) {
+                if (entry.getSize() < 0 || entry.getSize() > remainingBytes) {
                     throw tooLarge();
                 }
-                left -= entry.getSize();
+                remainingBytes -= entry.getSize();
             }
         } catch (IllegalArgumentException e) {
             throw damaged("its list of parts is invalid");
@@ -125,24 +125,24 @@ final class Workbook implements Closeable {
     }
 
     private void load() throws IOException {
-        String main = relations("").values().stream()
+        String workbookPart = relations("").values().stream()
                 .filter(relation -> relation.type().endsWith("/officeDocument"))
                 .map(Relation::part)
                 .findFirst()
                 .orElse("xl/workbook.xml");
-        if (main.endsWith(".bin")) {
+        if (workbookPart.endsWith(".bin")) {
             throw new DamagedInput("the file is a binary Excel workbook (.xlsb); " + SAVE_HINT);
         }
-        if (!parts.containsKey(main)) {
+        if (!parts.containsKey(workbookPart)) {
             throw new DamagedInput(
                     parts.containsKey("content.xml")
                             ? "the file is an OpenDocument file (.ods); " + SAVE_HINT
                             : "the file is a ZIP archive without a workbook; extract it");
         }
-        Map<String, Relation> relations = relations(main);
-        readTabs(main, relations);
+        Map<String, Relation> relations = relations(workbookPart);
+        readTabs(workbookPart, relations);
         for (Relation relation : relations.values()) {
-            if (relation.type().endsWith("/sharedStrings") && strings.isEmpty() && parts.containsKey(relation.part())) {
+            if (relation.type().endsWith("/sharedStrings") && sharedStrings.isEmpty() && parts.containsKey(relation.part())) {
                 readStrings(relation.part());
             } else if (relation.type().endsWith("/styles") && formats.isEmpty() && parts.containsKey(relation.part())) {
                 try (XmlPart styles = part(relation.part())) {
@@ -152,11 +152,11 @@ final class Workbook implements Closeable {
         }
     }
 
-    private void readTabs(String main, Map<String, Relation> relations) throws IOException {
-        try (XmlPart xml = part(main)) {
+    private void readTabs(String workbookPart, Map<String, Relation> relations) throws IOException {
+        try (XmlPart xml = part(workbookPart)) {
             while (xml.next(0)) {
                 if (xml.is("workbookPr") && xml.attribute("date1904").matches("1|true")) {
-                    formats.countFrom1904();
+                    formats.use1904Dates();
                 } else if (xml.is("sheet")) {
                     Relation relation = relations.remove(xml.attribute("id"));
                     if (relation != null && relation.type().endsWith("/worksheet")) {
@@ -173,12 +173,12 @@ final class Workbook implements Closeable {
 
     private void readStrings(String part) throws IOException {
         long memory = 0;
-        long maxMemory = Math.min(STRING_MEMORY, Runtime.getRuntime().maxMemory() / 2);
+        long maxMemory = Math.min(MAX_STRING_BYTES, Runtime.getRuntime().maxMemory() / 2);
         try (XmlPart xml = part(part)) {
             while (xml.next(0)) {
                 if (xml.is("si")) {
                     String text = xml.richText();
-                    strings.add(text);
+                    sharedStrings.add(text);
                     memory += STRING_OVERHEAD + 2L * text.length();
                     if (memory > maxMemory) {
                         throw new DamagedInput("the workbook's text needs more than " + (maxMemory >> 20)
@@ -238,8 +238,8 @@ final class Workbook implements Closeable {
         return tabs;
     }
 
-    List<String> strings() {
-        return strings;
+    List<String> sharedStrings() {
+        return sharedStrings;
     }
 
     CellFormats formats() {

@@ -24,15 +24,15 @@ import org.steelworks.data.read.record.Split;
  */
 public final class WorkbookSource implements RecordSource {
     /** The number of recognized column names that qualifies a sheet. A sheet of notes may contain one by chance. */
-    private static final int ENOUGH_NAMES = 2;
+    private static final int MIN_KNOWN_NAMES = 2;
 
     private final Workbook book;
     private final TableLayout layout;
     private final int maxRowBytes;
-    private final Queue<Workbook.Tab> waiting = new ArrayDeque<>();
+    private final Queue<Workbook.Tab> pendingSheets = new ArrayDeque<>();
     private final List<String> notes = new ArrayList<>();
     /** Names of the sheets that were opened, by the number of rows before them. */
-    private final NavigableMap<Long, String> opened = new TreeMap<>();
+    private final NavigableMap<Long, String> sheetNamesByRowOffset = new TreeMap<>();
 
     private SheetSource current;
     private long bytesLeft;
@@ -67,7 +67,7 @@ public final class WorkbookSource implements RecordSource {
     }
 
     private void chooseSheets() throws IOException {
-        Map<Workbook.Tab, Integer> known = new LinkedHashMap<>();
+        Map<Workbook.Tab, Integer> knownNameCounts = new LinkedHashMap<>();
         for (Workbook.Tab tab : book.tabs()) {
             if (tab.hidden()) {
                 notes.add("skipped " + sheetLabel(tab.name()) + ": it is hidden");
@@ -75,28 +75,28 @@ public final class WorkbookSource implements RecordSource {
             }
             try (SheetSource sheet = new SheetSource(Worksheet.preview(book, tab), layout, maxRowBytes)) {
                 if (!sheet.isEmpty()) {
-                    known.put(tab, sheet.knownNames());
+                    knownNameCounts.put(tab, sheet.knownNameCount());
                 }
             }
         }
-        int needed = Math.min(ENOUGH_NAMES, known.values().stream().reduce(0, Math::max));
+        int requiredCount = Math.min(MIN_KNOWN_NAMES, knownNameCounts.values().stream().reduce(0, Math::max));
         boolean hasTrain =
-                !layout.exact() && known.keySet().stream().anyMatch(tab -> Split.of(tab.name()) == Split.TRAIN);
-        known.forEach((tab, names) -> {
+                !layout.strict() && knownNameCounts.keySet().stream().anyMatch(tab -> Split.of(tab.name()) == Split.TRAIN);
+        knownNameCounts.forEach((tab, nameCount) -> {
             if (hasTrain && Split.of(tab.name()).isHeldOut()) {
                 notes.add(
                         "skipped " + sheetLabel(tab.name()) + ": it is held out; save it as a separate file to use it");
-            } else if (names < needed || (needed == 0 && !waiting.isEmpty())) {
+            } else if (nameCount < requiredCount || (requiredCount == 0 && !pendingSheets.isEmpty())) {
                 notes.add("skipped " + sheetLabel(tab.name()) + ": it has no header with the expected column names");
             } else {
-                waiting.add(tab);
+                pendingSheets.add(tab);
             }
         });
-        if (waiting.size() > 1) {
+        if (pendingSheets.size() > 1) {
             notes.add("read "
                     + String.join(
                             ", ",
-                            waiting.stream().map(tab -> sheetLabel(tab.name())).toList()));
+                            pendingSheets.stream().map(tab -> sheetLabel(tab.name())).toList()));
         }
         if (book.hasCommentsOrImages()) {
             notes.add("skipped its comments and images");
@@ -118,8 +118,8 @@ public final class WorkbookSource implements RecordSource {
                     if (bytesLeft < 0) {
                         throw Workbook.tooLarge();
                     }
-                    ended = row.last();
-                    return new RawLine(rowsBefore + row.number(), records++, row.bytes(), row.problem(), row.last());
+                    ended = row.laterRecordsLost();
+                    return new RawLine(rowsBefore + row.number(), records++, row.bytes(), row.problem(), row.laterRecordsLost());
                 }
                 notes.addAll(currentNotes());
                 rowsBefore += current.lines();
@@ -135,9 +135,9 @@ public final class WorkbookSource implements RecordSource {
     }
 
     private boolean openNext() throws IOException {
-        Workbook.Tab tab = waiting.poll();
+        Workbook.Tab tab = pendingSheets.poll();
         if (tab != null) {
-            opened.put(rowsBefore, tab.name());
+            sheetNamesByRowOffset.put(rowsBefore, tab.name());
             current = new SheetSource(Worksheet.open(book, tab), layout, maxRowBytes);
         }
         return tab != null;
@@ -147,7 +147,7 @@ public final class WorkbookSource implements RecordSource {
         return current == null
                 ? List.of()
                 : current.notes().stream()
-                        .map(note -> sheetLabel(opened.lastEntry().getValue()) + ": " + note)
+                        .map(note -> sheetLabel(sheetNamesByRowOffset.lastEntry().getValue()) + ": " + note)
                         .toList();
     }
 
@@ -160,7 +160,7 @@ public final class WorkbookSource implements RecordSource {
 
     @Override
     public Optional<String> location(long number) {
-        return Optional.ofNullable(opened.lowerEntry(number))
+        return Optional.ofNullable(sheetNamesByRowOffset.lowerEntry(number))
                 .map(sheet -> sheetLabel(sheet.getValue()) + ", row " + (number - sheet.getKey()));
     }
 

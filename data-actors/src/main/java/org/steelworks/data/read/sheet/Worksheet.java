@@ -101,9 +101,9 @@ final class Worksheet implements Sheet {
         }
         if (!cells.isEmpty()) {
             openMerges.values().removeIf(merged -> merged.lastRow() < position);
-            openMerges.forEach((at, merged) -> cells.putIfAbsent(at, merged.value()));
+            openMerges.forEach((mergedColumn, merged) -> cells.putIfAbsent(mergedColumn, merged.value()));
         }
-        return new Row(position, ANY_WIDTH, cells, problem);
+        return new Row(position, UNKNOWN_WIDTH, cells, problem);
     }
 
     private String cell(int column) throws DamagedInput {
@@ -123,17 +123,17 @@ final class Worksheet implements Sheet {
         }
         if (value.isEmpty()) {
             if (formula && !type.equals("str")) {
-                problem = "cell " + name(column) + " has a formula without a saved result; open the workbook in a"
+                problem = "cell " + cellReference(column) + " has a formula without a saved result; open the workbook in a"
                         + " spreadsheet program and save it";
             }
             return "";
         }
         return switch (type) {
-            case "s" -> book.strings().get(Integer.parseInt(value.strip()));
+            case "s" -> book.sharedStrings().get(Integer.parseInt(value.strip()));
             case "b" -> value.equals("0") || value.equals("false") ? "FALSE" : "TRUE";
             case "d" -> value.replaceFirst("T00:00:00(\\.0+)?Z?$", "").replace('T', ' ');
             case "e" -> {
-                problem = "cell " + name(column) + " has the error " + value.replaceAll("\\p{Cc}", " ")
+                problem = "cell " + cellReference(column) + " has the error " + value.replaceAll("\\p{Cc}", " ")
                         + "; correct or clear the cell";
                 yield value;
             }
@@ -155,7 +155,7 @@ final class Worksheet implements Sheet {
         return column - 1;
     }
 
-    private String name(int column) {
+    private String cellReference(int column) {
         StringBuilder letters = new StringBuilder();
         for (int left = column; left >= 0; left = left / 26 - 1) {
             letters.insert(0, (char) ('A' + left % 26));

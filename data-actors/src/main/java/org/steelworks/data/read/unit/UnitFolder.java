@@ -45,7 +45,7 @@ public record UnitFolder(Path folder) {
     }
 
     /** Returns the working folders of other, unfinished plans in the same output folder. */
-    public List<UnitFolder> others() throws IOException {
+    public List<UnitFolder> otherPlanFolders() throws IOException {
         Path self = folder.toAbsolutePath();
         return list(self.getParent()).stream()
                 .filter(path -> NAME.matcher(path.getFileName().toString()).matches())
@@ -55,12 +55,12 @@ public record UnitFolder(Path folder) {
     }
 
     /** Records the version of the preprocessing rules that produce the units. */
-    public void markRules(int version) throws IOException {
+    public void writeRulesVersion(int version) throws IOException {
         Files.write(folder.resolve(RULES_PREFIX + version), new byte[0]);
     }
 
     /** Whether the units were produced by this version of the rules. Folders from the first releases have no marker. */
-    public boolean hasRules(int version) {
+    public boolean hasRulesVersion(int version) {
         return Files.exists(folder.resolve(RULES_PREFIX + version));
     }
 

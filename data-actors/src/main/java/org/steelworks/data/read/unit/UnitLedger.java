@@ -26,7 +26,7 @@ public final class UnitLedger {
 
     private final UnitFolder folder;
     private final UnitStore store;
-    private final Map<Integer, Counts> done = new TreeMap<>();
+    private final Map<Integer, Counts> completedUnits = new TreeMap<>();
 
     /**
      * The subset of a unit's statistics that is kept in memory. Its size does not depend on the recipe or the input.
@@ -47,8 +47,8 @@ public final class UnitLedger {
     /** Opens or creates the ledger of the plan with this digest. */
     public static UnitLedger open(UnitFolder folder, String planDigest, UnitStore store) throws IOException {
         UnitLedger ledger = new UnitLedger(folder, store);
-        cutTornLine(folder.ledger());
-        if (!Files.exists(folder.ledger()) || !read(folder.ledger(), planDigest, ledger::remember)) {
+        truncatePartialLine(folder.ledger());
+        if (!Files.exists(folder.ledger()) || !read(folder.ledger(), planDigest, ledger::recordCounts)) {
             folder.remove();
             Files.createDirectories(folder.folder());
             store.append(folder.ledger(), JSON.writeValueAsString(new Head(planDigest)));
@@ -64,21 +64,21 @@ public final class UnitLedger {
     }
 
     /** Returns the counts of the completed units, keyed by unit number. */
-    public Map<Integer, Counts> done() {
-        return Collections.unmodifiableMap(done);
+    public Map<Integer, Counts> completedUnits() {
+        return Collections.unmodifiableMap(completedUnits);
     }
 
     /** Records that the unit's files are in place. */
     public void append(int unit, UnitTally tally) throws IOException {
         store.append(folder.ledger(), JSON.writeValueAsString(new Entry(unit, tally)));
-        remember(unit, tally);
+        recordCounts(unit, tally);
     }
 
-    private void remember(int unit, UnitTally tally) {
-        done.put(unit, new Counts(tally.documents(), tally.kept()));
+    private void recordCounts(int unit, UnitTally tally) {
+        completedUnits.put(unit, new Counts(tally.documents(), tally.kept()));
     }
 
-    private static void cutTornLine(Path file) throws IOException {
+    private static void truncatePartialLine(Path file) throws IOException {
         if (!Files.exists(file)) {
             return;
         }
@@ -100,16 +100,16 @@ public final class UnitLedger {
      */
     private static boolean read(Path file, String planDigest, BiConsumer<Integer, UnitTally> entries)
             throws IOException {
-        int number = 1;
+        int lineNumber = 1;
         try (BufferedReader lines =
                 new BufferedReader(new InputStreamReader(Files.newInputStream(file), StandardCharsets.UTF_8))) {
-            String head = lines.readLine();
-            if (head == null
-                    || !planDigest.equals(JSON.readValue(head, Head.class).plan())) {
+            String header = lines.readLine();
+            if (header == null
+                    || !planDigest.equals(JSON.readValue(header, Head.class).plan())) {
                 return false;
             }
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                number++;
+                lineNumber++;
                 if (!line.isEmpty()) {
                     Entry entry = JSON.readValue(line, Entry.class);
                     entries.accept(entry.unit(), entry.tally());
@@ -118,7 +118,7 @@ public final class UnitLedger {
             return true;
         } catch (JsonProcessingException e) {
             throw new IOException(
-                    file + " line " + number + " is damaged (" + e.getOriginalMessage() + "); remove the folder "
+                    file + " line " + lineNumber + " is damaged (" + e.getOriginalMessage() + "); remove the folder "
                             + file.getParent() + " to clean everything again",
                     e);
         }

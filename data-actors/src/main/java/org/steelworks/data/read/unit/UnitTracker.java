@@ -20,9 +20,9 @@ import java.util.TreeMap;
  */
 public final class UnitTracker {
     private final String owner;
-    private final Deque<Integer> waiting = new ArrayDeque<>();
+    private final Deque<Integer> queuedUnits = new ArrayDeque<>();
     private final Map<Integer, Integer> failures = new HashMap<>();
-    private final Map<String, Assignment> working = new LinkedHashMap<>();
+    private final Map<String, Assignment> runningAttempts = new LinkedHashMap<>();
     /** The number of running units on each node that accepts work. */
     private final Map<String, Integer> open = new TreeMap<>();
 
@@ -48,7 +48,7 @@ public final class UnitTracker {
     public UnitTracker(String owner, Collection<Integer> units, int maxPerNode) {
         this.owner = owner;
         this.maxPerNode = maxPerNode;
-        waiting.addAll(units);
+        queuedUnits.addAll(units);
     }
 
     /**
@@ -58,7 +58,7 @@ public final class UnitTracker {
         maxPerNode = unitsPerNode;
         failures.clear();
         limits.clear();
-        waiting.addAll(units);
+        queuedUnits.addAll(units);
     }
 
     /**
@@ -83,7 +83,7 @@ public final class UnitTracker {
     }
 
     private int runningOn(String node) {
-        return (int) working.values().stream()
+        return (int) runningAttempts.values().stream()
                 .filter(assignment -> assignment.node().equals(node))
                 .count();
     }
@@ -91,7 +91,7 @@ public final class UnitTracker {
     /** Assigns queued units to nodes with free capacity, least busy first, and marks them as running. */
     public List<Assignment> assign() {
         List<Assignment> assignments = new ArrayList<>();
-        while (!waiting.isEmpty()) {
+        while (!queuedUnits.isEmpty()) {
             String node = open.entrySet().stream()
                     .filter(entry -> entry.getValue() < limits.getOrDefault(entry.getKey(), maxPerNode))
                     .min(Map.Entry.comparingByValue(Comparator.naturalOrder()))
@@ -101,8 +101,8 @@ public final class UnitTracker {
                 break;
             }
             attempts++;
-            Assignment assignment = new Assignment(waiting.removeFirst(), node, owner + "-" + attempts);
-            working.put(assignment.attempt(), assignment);
+            Assignment assignment = new Assignment(queuedUnits.removeFirst(), node, owner + "-" + attempts);
+            runningAttempts.put(assignment.attempt(), assignment);
             open.merge(node, 1, Integer::sum);
             assignments.add(assignment);
         }
@@ -110,9 +110,9 @@ public final class UnitTracker {
     }
 
     /** Records a successful attempt. Returns its unit, or empty if the attempt is not running. */
-    public OptionalInt done(String attempt) {
+    public OptionalInt markDone(String attempt) {
         limits.computeIfPresent(node(attempt), (node, limit) -> Math.min(maxPerNode, limit + 1));
-        return end(attempt);
+        return endAttempt(attempt);
     }
 
     /**
@@ -120,8 +120,8 @@ public final class UnitTracker {
      *
      * @return the unit's failure count, or empty if the attempt is not running
      */
-    public OptionalInt failed(String attempt) {
-        OptionalInt unit = end(attempt);
+    public OptionalInt markFailed(String attempt) {
+        OptionalInt unit = endAttempt(attempt);
         if (unit.isEmpty()) {
             return unit;
         }
@@ -130,20 +130,20 @@ public final class UnitTracker {
     }
 
     /** Ends an attempt without counting a failure, and puts its unit at the front of the queue. */
-    public OptionalInt returned(String attempt) {
-        OptionalInt unit = end(attempt);
-        unit.ifPresent(waiting::addFirst);
+    public OptionalInt requeue(String attempt) {
+        OptionalInt unit = endAttempt(attempt);
+        unit.ifPresent(queuedUnits::addFirst);
         return unit;
     }
 
     /** Requeues a failed unit after its backoff. */
     public void retry(int unit) {
         backingOff--;
-        waiting.addLast(unit);
+        queuedUnits.addLast(unit);
     }
 
-    private OptionalInt end(String attempt) {
-        Assignment assignment = working.remove(attempt);
+    private OptionalInt endAttempt(String attempt) {
+        Assignment assignment = runningAttempts.remove(attempt);
         if (assignment == null) {
             return OptionalInt.empty();
         }
@@ -153,33 +153,33 @@ public final class UnitTracker {
 
     /** The unit of a running attempt. */
     public OptionalInt unit(String attempt) {
-        Assignment assignment = working.get(attempt);
+        Assignment assignment = runningAttempts.get(attempt);
         return assignment == null ? OptionalInt.empty() : OptionalInt.of(assignment.unit());
     }
 
     /** The node of a running attempt, or null. */
     public String node(String attempt) {
-        Assignment assignment = working.get(attempt);
+        Assignment assignment = runningAttempts.get(attempt);
         return assignment == null ? null : assignment.node();
     }
 
     /** The IDs of the running attempts. */
-    public List<String> working() {
-        return List.copyOf(working.keySet());
+    public List<String> runningAttempts() {
+        return List.copyOf(runningAttempts.keySet());
     }
 
     /** The number of nodes with running units. */
     public long busyNodes() {
-        return working.values().stream().map(Assignment::node).distinct().count();
+        return runningAttempts.values().stream().map(Assignment::node).distinct().count();
     }
 
     /** Whether units are queued but no node accepts work. */
     public boolean isHeldUp() {
-        return !waiting.isEmpty() && open.isEmpty();
+        return !queuedUnits.isEmpty() && open.isEmpty();
     }
 
     /** Whether every unit is done. */
     public boolean isAllDone() {
-        return waiting.isEmpty() && working.isEmpty() && backingOff == 0;
+        return queuedUnits.isEmpty() && runningAttempts.isEmpty() && backingOff == 0;
     }
 }

@@ -11,19 +11,19 @@ public final class Packer {
         /** Appends IDs to the current shard. */
         void tokens(int[] ids, int from, int to);
 
-        /** Ends the current shard after {@code used} IDs. The rest is padding. */
-        void seal(long used);
+        /** Ends the current shard after {@code tokensInShard} IDs. The rest is padding. */
+        void seal(long tokensInShard);
     }
 
-    private final long elements;
+    private final long tokensPerShard;
     private final Shards shards;
-    private long used;
+    private long tokensInShard;
     private long tokens;
     private long sealed;
 
-    /** @param elements the number of tokens per shard, a multiple of the block length */
-    public Packer(long elements, Shards shards) {
-        this(elements, shards, 0, 0);
+    /** @param tokensPerShard the number of tokens per shard, a multiple of the block length */
+    public Packer(long tokensPerShard, Shards shards) {
+        this(tokensPerShard, shards, 0, 0);
     }
 
     /**
@@ -32,11 +32,11 @@ public final class Packer {
      *
      * @param tokens the position of the next token, at most the end of the finished shards
      */
-    public Packer(long elements, Shards shards, long sealed, long tokens) {
-        if (elements < 1) {
-            throw new IllegalArgumentException("a shard holds at least one token, got " + elements);
+    public Packer(long tokensPerShard, Shards shards, long sealed, long tokens) {
+        if (tokensPerShard < 1) {
+            throw new IllegalArgumentException("a shard holds at least one token, got " + tokensPerShard);
         }
-        this.elements = elements;
+        this.tokensPerShard = tokensPerShard;
         this.shards = shards;
         this.sealed = sealed;
         this.tokens = tokens;
@@ -44,12 +44,12 @@ public final class Packer {
 
     /** Appends all of {@code ids}. */
     public void append(int[] ids) {
-        int from = (int) Math.min(ids.length, Math.max(0, sealed * elements - tokens));
+        int from = (int) Math.min(ids.length, Math.max(0, sealed * tokensPerShard - tokens));
         tokens += from;
-        while (used + (ids.length - from) > elements) {
-            int part = (int) (elements - used);
-            emit(ids, from, from + part);
-            from += part;
+        while (tokensInShard + (ids.length - from) > tokensPerShard) {
+            int freeTokens = (int) (tokensPerShard - tokensInShard);
+            emit(ids, from, from + freeTokens);
+            from += freeTokens;
             seal();
         }
         emit(ids, from, ids.length);
@@ -57,7 +57,7 @@ public final class Packer {
 
     /** Ends the packing, and applies the rule to the unsealed last shard. */
     public RemainderRule.Decision finish(RemainderRule rule, boolean stopped) {
-        RemainderRule.Decision decision = rule.decide(used, elements, stopped);
+        RemainderRule.Decision decision = rule.decide(tokensInShard, tokensPerShard, stopped);
         if (decision.writeRemainder()) {
             seal();
         }
@@ -80,14 +80,14 @@ public final class Packer {
     private void emit(int[] ids, int from, int to) {
         if (from < to) {
             shards.tokens(ids, from, to);
-            used += to - from;
+            tokensInShard += to - from;
             tokens += to - from;
         }
     }
 
     private void seal() {
-        shards.seal(used);
-        used = 0;
+        shards.seal(tokensInShard);
+        tokensInShard = 0;
         sealed++;
     }
 }

@@ -26,28 +26,28 @@ public enum RemainderRule {
     public record Decision(boolean writeRemainder, boolean writePadding, String reason) {}
 
     /**
-     * Decides on a shard with {@code used} of {@code elements} ids.
+     * Decides on a shard with {@code usedTokens} of {@code tokensPerShard} ids.
      *
      * @param stopped whether an error ended the packing early
      */
-    public Decision decide(long used, long elements, boolean stopped) {
-        String fill = used + " of " + elements + " tokens";
-        boolean large = !stopped && (double) used / elements > ORIGINAL_THRESHOLD;
+    public Decision decide(long usedTokens, long tokensPerShard, boolean stopped) {
+        String fill = usedTokens + " of " + tokensPerShard + " tokens";
+        boolean aboveThreshold = !stopped && (double) usedTokens / tokensPerShard > ORIGINAL_THRESHOLD;
         return switch (this) {
             case KEEP_ONCE ->
-                new Decision(used > 0, false, used > 0 ? fill + " left: written, padded" : "nothing left");
+                new Decision(usedTokens > 0, false, usedTokens > 0 ? fill + " left: written, padded" : "nothing left");
             case ORIGINAL_SINGLE ->
                 new Decision(
                         true,
-                        large,
-                        large
+                        aboveThreshold,
+                        aboveThreshold
                                 ? fill + " left, over 5 %: written, padded, and a shard of padding after it"
                                 : fill + " left: written, padded");
             case ORIGINAL_MULTIPLE ->
                 new Decision(
-                        large,
+                        aboveThreshold,
                         false,
-                        large
+                        aboveThreshold
                                 ? fill + " left, over 5 %: written, padded"
                                 : fill + " left: discarded"
                                         + (stopped ? ", an error ended the process" : ", at most 5 %"));

@@ -224,16 +224,16 @@ class DataNodesActorTest {
                 .until(() -> !progressUpdates.isEmpty()
                         && progressUpdates
                                 .get(progressUpdates.size() - 1)
-                                .heldUp()
+                                .blockedReason()
                                 .english()
                                 .contains("this node: the input file x is missing there"));
-        assertThat(progressUpdates.get(0).heldUp().english()).startsWith("the job waits for a data node");
+        assertThat(progressUpdates.get(0).blockedReason().english()).startsWith("the job waits for a data node");
         assertThat(nodeEvents).extracting(NodeEvent::type).contains(EventType.REFUSED, EventType.MOVED);
 
         host(2);
         PrepareResults.of(run);
 
-        assertThat(progressUpdates.get(progressUpdates.size() - 1).heldUp().english())
+        assertThat(progressUpdates.get(progressUpdates.size() - 1).blockedReason().english())
                 .isEmpty();
         assertThat(result("out")).isEqualTo(referenceResult());
     }

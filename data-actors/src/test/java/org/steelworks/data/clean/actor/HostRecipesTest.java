@@ -25,12 +25,12 @@ class HostRecipesTest {
                 "process:\n  - language_id_score_filter: {fasttext_model: own.bin}\n");
         HostRecipes recipes = new HostRecipes(4);
 
-        RecipeFile first = recipes.of(text);
-        assertThat(recipes.of(text)).isSameAs(first);
+        RecipeFile first = recipes.getOrLoad(text);
+        assertThat(recipes.getOrLoad(text)).isSameAs(first);
         Files.copy(FastTextCases.file("parts-11.bin"), model, StandardCopyOption.REPLACE_EXISTING);
 
-        RecipeFile second = recipes.of(text);
+        RecipeFile second = recipes.getOrLoad(text);
         assertThat(second.digest()).isNotEqualTo(first.digest());
-        assertThat(recipes.of(text)).isSameAs(second);
+        assertThat(recipes.getOrLoad(text)).isSameAs(second);
     }
 }

@@ -402,7 +402,7 @@ class PrepareRunActorTest {
     @ValueSource(ints = {1, 2, 8})
     void shouldTraceTheSameSampleForAnyParallelism(int parallelism) throws Exception {
         run(spec("all", 1, 500));
-        run(spec("sample", parallelism, 500).withTraceOf(25));
+        run(spec("sample", parallelism, 500).withTraceSample(25));
 
         List<String> all = Files.readAllLines(temp.resolve("all/trace.jsonl"));
         List<String> sample = Files.readAllLines(temp.resolve("sample/trace.jsonl"));
@@ -410,15 +410,15 @@ class PrepareRunActorTest {
         // The sample is a subsequence of the full trace, but not a prefix.
         assertThat(all.stream().filter(sample::contains)).isEqualTo(sample);
         assertThat(sample).isNotEqualTo(all.subList(0, 25));
-        run(spec("again", 3, 500).withTraceOf(25));
+        run(spec("again", 3, 500).withTraceSample(25));
         assertThat(result("again")).isEqualTo(result("sample"));
     }
 
     @Test
     void shouldTraceAllDocumentsIfTheSampleIsLarger() throws Exception {
         run(withDuplicates("all", 1, 70));
-        run(withDuplicates("sample", 2, 70).withTraceOf(1000));
-        run(withDuplicates("few", 2, 70).withTraceOf(20));
+        run(withDuplicates("sample", 2, 70).withTraceSample(1000));
+        run(withDuplicates("few", 2, 70).withTraceSample(20));
 
         assertThat(result("sample")).isEqualTo(result("all"));
         List<String> few = Files.readAllLines(temp.resolve("few/trace.jsonl"));
@@ -746,7 +746,7 @@ class PrepareRunActorTest {
         Path work = UnitFolder.of(spec.out(), PreparePlan.of(spec).digest()).folder();
         DyingStore store = new DyingStore(Integer.MAX_VALUE);
         ProgressListener limiting = progress -> {
-            if (progress.finishing().is(ReasonCode.PREPARE_SEARCHING)) {
+            if (progress.finalizationStatus().is(ReasonCode.PREPARE_SEARCHING)) {
                 // enough for the quarantine, the trace, the page, the summary and one part
                 store.remainingOperations.set(10);
             }

@@ -17,8 +17,8 @@ final class MinHashBandsTest {
     void choosesBandsForAThreshold(double threshold, int permutations, int count, int rows) {
         MinHashBands bands = MinHashBands.forThreshold(permutations, threshold);
 
-        assertThat(bands.count()).isEqualTo(count);
-        assertThat(bands.rows()).isEqualTo(rows);
+        assertThat(bands.bandCount()).isEqualTo(count);
+        assertThat(bands.rowsPerBand()).isEqualTo(rows);
     }
 
     @Test

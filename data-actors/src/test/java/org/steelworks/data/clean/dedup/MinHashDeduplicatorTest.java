@@ -17,7 +17,7 @@ final class MinHashDeduplicatorTest {
     void shouldTakeThePiecesOfAModelAsTokens() throws IOException {
         SentencePieces pieces = SentencePieces.of(Files.readAllBytes(PerplexityCases.file("unigram.model")));
         MinHashDeduplicator deduplicator =
-                new MinHashDeduplicator(MinHashDeduplicator.PIECES, pieces::each, 3, comparison, bands);
+                new MinHashDeduplicator(MinHashDeduplicator.SENTENCEPIECE, pieces::forEachPiece, 3, comparison, bands);
 
         // MD5 of the bands that Data-Juicer's formulas give with NumPy and SentencePiece
         assertThat(deduplicator.signature("Steel  钢铁很热 rail, 铁路桥 and harbour of steel"))

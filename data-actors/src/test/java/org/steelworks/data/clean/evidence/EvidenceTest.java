@@ -36,13 +36,13 @@ final class EvidenceTest {
     @ValueSource(longs = {1, 2, 3})
     void shouldNotDependOnBatching(long seed) throws Exception {
         List<Document> documents = documents(seed);
-        Evidence whole = Evidence.none(recipe).plus(of(documents), recipe);
+        Evidence whole = Evidence.none(recipe).merge(of(documents), recipe);
 
         Random random = new Random(seed + 100);
         Evidence parts = Evidence.none(recipe);
         for (int from = 0; from < documents.size(); ) {
             int to = Math.min(documents.size(), from + 1 + random.nextInt(40));
-            parts = parts.plus(of(documents.subList(from, to)), recipe);
+            parts = parts.merge(of(documents.subList(from, to)), recipe);
             from = to;
         }
 
@@ -73,7 +73,7 @@ final class EvidenceTest {
         assertThat(evidence.operators().get(1).high())
                 .extracting(BoundaryExample::value)
                 .containsExactly(20.0, 16.0, 10.0, 21.0, 9.0, 2.0);
-        assertThat(evidence.shifted(7).operators().get(0).examples().get(0).index())
+        assertThat(evidence.withIndexOffset(7).operators().get(0).examples().get(0).index())
                 .isEqualTo(7);
         // The second filter's histogram excludes documents that the first one dropped.
         assertThat(evidence.operators().get(2).bins().values().stream()

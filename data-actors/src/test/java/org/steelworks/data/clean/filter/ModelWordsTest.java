@@ -20,7 +20,7 @@ final class ModelWordsTest {
     @ValueSource(strings = {"unigram", "unigram-bytes", "unigram-plain", "bpe", "bpe-suffix"})
     void shouldCountAsDataJuicer(String name) throws Exception {
         SentencePieces pieces = SentencePieces.of(Files.readAllBytes(PerplexityCases.file(name + ".model")));
-        WordsNumFilter count = new WordsNumFilter(pieces::each, 10, 30);
+        WordsNumFilter count = new WordsNumFilter(pieces::forEachPiece, 10, 30);
         List<JsonNode> cases = cases(name);
 
         assertThat(cases).hasSizeGreaterThan(80);
@@ -30,7 +30,7 @@ final class ModelWordsTest {
             assertThat(count.measure(text)).as(text).isEqualTo(words);
             assertThat(count.evaluate(text).keep()).isEqualTo(words >= 10 && words <= 30);
             for (int n = 1; n <= 3; n++) {
-                assertThat(new WordRepetitionFilter(pieces::each, n, 0, 1).measure(text))
+                assertThat(new WordRepetitionFilter(pieces::forEachPiece, n, 0, 1).measure(text))
                         .as("%d-grams of %s", n, text)
                         .isEqualTo(testCase.get("repetition")
                                 .get(Integer.toString(n))

@@ -47,7 +47,7 @@ final class RemoveRepeatSentencesMapperTest {
         for (String line : text.split("\n", -1)) {
             StringBuilder kept = new StringBuilder();
             if (!line.isEmpty()) {
-                SentenceSplitter.each(line.toCharArray(), 0, line.length(), (characters, from, to) -> {
+                SentenceSplitter.forEachSentence(line.toCharArray(), 0, line.length(), (characters, from, to) -> {
                     String sentence = new String(characters, from, to - from);
                     String key = PythonText.strip(sentence);
                     key = lowercase ? PythonText.lower(key) : key;

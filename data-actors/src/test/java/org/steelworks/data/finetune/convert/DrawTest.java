@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 /** The sizes are those that Steel-LLM reports. The expected samples come from Python 3.11. */
 class DrawTest {
     private static List<Draw.Part> parts(Draw draw, int examples) {
-        return draw.parts(List.of(new Draw.SplitRange("", 0, examples)));
+        return draw.outputFiles(List.of(new Draw.SplitRange("", 0, examples)));
     }
 
     @Test

@@ -42,7 +42,7 @@ class CutRuleTest {
 
     private static List<Integer> lengths(List<EncodedTurn> turns) {
         return turns.stream()
-                .flatMap(turn -> List.of(turn.source().length, turn.target().length).stream())
+                .flatMap(turn -> List.of(turn.promptIds().length, turn.targetIds().length).stream())
                 .toList();
     }
 }

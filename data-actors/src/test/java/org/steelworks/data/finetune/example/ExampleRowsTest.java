@@ -62,7 +62,7 @@ class ExampleRowsTest {
         RowsReport report = write(file);
 
         assertThat(report.examples().used()).isEqualTo(1);
-        assertThat(report.examples().bad()).isEqualTo(1);
+        assertThat(report.examples().invalidCount()).isEqualTo(1);
         String set = Files.readString(folder.resolve("out/quarantine.jsonl"));
         assertThat(Goldens.JSON.readTree(set).path("problem").asText()).isEqualTo(problem);
         assertThat(Goldens.JSON.readTree(set).path("file").asText()).isEqualTo(file.toString());
@@ -142,7 +142,7 @@ class ExampleRowsTest {
         assertThat(report.examples().leftOut()).containsEntry("chosen and rejected are equal", 1L);
         assertThat(Files.readString(folder.resolve("out/quarantine.jsonl"))).contains("One?", "Six?");
         int[] sample = rows("train-1", report.sampleLength()).get(0);
-        assertThat(PairSample.reference(sample, 1)).containsExactly(0, 1);
+        assertThat(PairSample.referenceLogprobs(sample, 1)).containsExactly(0, 1);
     }
 
     @Test

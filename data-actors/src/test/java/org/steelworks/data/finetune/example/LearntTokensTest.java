@@ -277,7 +277,7 @@ class LearntTokensTest {
         try (Tokenizer tokenizer = Tokenizer.open(requests.tokenizer)) {
             ExampleCounts counts = view.forEach(tokenizer, shown::add);
             report = counts.input().lines() + "\n" + counts.lines();
-            refusal = view.refusal();
+            refusal = view.rejectionReason();
             return shown.stream()
                     .flatMap(sample -> sample.rows().stream())
                     .map(row -> Requests.text(tokenizer, row))

@@ -135,7 +135,7 @@ class OtherToolsTest {
     void shouldEscapeControlCharactersInARefusal() throws IOException {
         read("{'a\\u001b[2J': 'b'}", "{'question': 'Oven?', 'answer': 'Hot.'}");
 
-        assertThat(view.refusal()).contains("a\\u001b[2j").doesNotContain("\033");
+        assertThat(view.rejectionReason()).contains("a\\u001b[2j").doesNotContain("\033");
     }
 
     @Test
@@ -234,7 +234,7 @@ class OtherToolsTest {
             })
     void shouldSayWhyARowIsInvalid(String row, String problem) throws IOException {
         assertThat(read(row)).isEmpty();
-        assertThat(view.firstBad()).contains("rows.jsonl, line 1: " + problem);
+        assertThat(view.firstInvalidRow()).contains("rows.jsonl, line 1: " + problem);
     }
 
     @Test
@@ -304,7 +304,7 @@ class OtherToolsTest {
                         "{'item': {'stem': 'Oven?'}, 'right': [1]}"))
                 .containsExactly("<system>Pick.|<user>Oven? {$}\nA. hot\nB. cold|<assistant>[B|]", PROMPT + "[Hot.|]");
         assertThat(unused()).containsExactly("item.by 1 Ida");
-        assertThat(view.firstBad()).contains("line 3: options is not among the fields (item, right)");
+        assertThat(view.firstInvalidRow()).contains("line 3: options is not among the fields (item, right)");
     }
 
     @Test
@@ -312,7 +312,7 @@ class OtherToolsTest {
         requests.fields = Map.of(FieldRole.INPUT, "pasage");
         read("{'question': 'Oven?', 'passage': 'It glows.', 'answer': 'Hot.'}");
 
-        assertThat(view.refusal()).startsWith("data.fields.input names pasage, but no row has a value there");
+        assertThat(view.rejectionReason()).startsWith("data.fields.input names pasage, but no row has a value there");
     }
 
     @ParameterizedTest

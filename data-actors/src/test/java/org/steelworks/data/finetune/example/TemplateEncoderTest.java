@@ -83,17 +83,17 @@ class TemplateEncoderTest {
                         new ChatMessage("assistant", "At six.", List.of(call))),
                 tools,
                 Talk.Form.ROLES);
-        String exported = TemplateRule.trained("qwen", null, Optional.empty())
+        String exported = TemplateRule.forTraining("qwen", null, Optional.empty())
                 .orElseThrow()
                 .text();
 
         try (Tokenizer tokenizer = Tokenizer.open(requests.tokenizer)) {
-            int[] trained = EncodedTurn.joined(ChatEncoders.of(requests.of(), tokenizer)
-                    .conversation(talk, List.of(true, true), false, Integer.MAX_VALUE)
+            int[] trained = EncodedTurn.concatenate(ChatEncoders.of(requests.of(), tokenizer)
+                    .encodeConversation(talk, List.of(true, true), false, Integer.MAX_VALUE)
                     .samples()
                     .get(0));
             assertThat(ModelTemplate.of(exported, Map.of())
-                            .write(new ChatRequest(talk.messages(), tools, Map.of()), false, ModelTemplate.FIXED_DATE))
+                            .render(new ChatRequest(talk.messages(), tools, Map.of()), false, ModelTemplate.FIXED_DATE))
                     .hasToString(tokenizer.decode(trained, false));
         }
     }

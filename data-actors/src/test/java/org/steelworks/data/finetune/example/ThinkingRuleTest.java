@@ -74,7 +74,7 @@ class ThinkingRuleTest {
     private static String render(ChatTemplateText template, Map<String, JsonNode> options, boolean isPrompt) {
         ChatRequest request = new ChatRequest(List.of(new ChatMessage("user", "Hi")), null, options);
         return ModelTemplate.of(template.text(), Map.of())
-                .write(request, isPrompt, LocalDateTime.of(2000, 1, 1, 0, 0))
+                .render(request, isPrompt, LocalDateTime.of(2000, 1, 1, 0, 0))
                 .toString();
     }
 }

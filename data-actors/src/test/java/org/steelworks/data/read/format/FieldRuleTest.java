@@ -42,7 +42,7 @@ class FieldRuleTest {
             })
     void shouldSayWhyARowIsUnusable(FieldRule rule, String row, boolean stops) {
         assertThat(rule.read(row)).isInstanceOfSatisfying(FieldRule.Unusable.class, unusable -> {
-            assertThat(unusable.stops()).isEqualTo(stops);
+            assertThat(unusable.fatalInSteelLlm()).isEqualTo(stops);
             assertThat(unusable.reason()).isNotBlank();
         });
     }

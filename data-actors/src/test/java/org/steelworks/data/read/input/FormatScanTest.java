@@ -22,7 +22,7 @@ class FormatScanTest {
     private RawFormat format(String name, int maxBytes, String content) throws Exception {
         Path file = Files.writeString(folder.resolve(name), content);
         return new FormatScan(name, file, TextField.TEXT, TextFiles.DEFAULT, maxBytes)
-                .found()
+                .detect()
                 .format();
     }
 

@@ -159,7 +159,7 @@ class RowFileTest {
     void shouldFindATextFieldInAParquetStruct() throws Exception {
         Path path = TABLES.resolve("struct.parquet");
         TextField field = new TextField("Page.body");
-        FormatScan.Detection found = new FormatScan("struct.parquet", path, field, TextFiles.DEFAULT, 1000).found();
+        FormatScan.Detection found = new FormatScan("struct.parquet", path, field, TextFiles.DEFAULT, 1000).detect();
         ReadOptions reading = ReadOptions.whole(1000, ReadingRules.CORRECTED);
 
         try (RecordSource records = OpenRecords.open(

@@ -57,18 +57,18 @@ class OfficeTextTest {
 
     @Test
     void shouldReadOnlyTheSpineInItsOrderWithNamedEntities() throws IOException {
-        OfficeText text = OfficeText.of(book("t/a a.xhtml", "<p>5 m<sup>2</sup><span epub:type='pagebreak'>7</span>"));
+        OfficeText text = OfficeText.extract(book("t/a a.xhtml", "<p>5 m<sup>2</sup><span epub:type='pagebreak'>7</span>"));
 
         assertThat(text.text()).isEqualTo("Zoë paid £5…\n\nA tip\n\n5 m^2");
-        assertThat(text.losses()).isEmpty();
+        assertThat(text.warnings()).isEmpty();
     }
 
     @Test
     void shouldReportAMissingChapterAndRefuseEncryptedOnes() throws IOException {
-        assertThat(OfficeText.of(book("other", "")).losses())
+        assertThat(OfficeText.extract(book("other", "")).warnings())
                 .containsExactly("its part t/a a.xhtml is missing; download or export the file again");
         Path encrypted = book("META-INF/encryption.xml", "<e><c:CipherReference URI='b/b.xhtml'/></e>");
-        assertThatThrownBy(() -> OfficeText.of(encrypted)).hasMessageContaining("DRM");
+        assertThatThrownBy(() -> OfficeText.extract(encrypted)).hasMessageContaining("DRM");
     }
 
     private static Path declaring(int size, Path zip) throws IOException {
@@ -80,11 +80,11 @@ class OfficeTextTest {
 
     @Test
     void shouldRefusePartsThatExpandBeyondTheLimitOrTheirDeclaredSize() {
-        assertThatThrownBy(() -> OfficeText.of(declaring(1 << 30, book("t/a a.xhtml", "a"))))
+        assertThatThrownBy(() -> OfficeText.extract(declaring(1 << 30, book("t/a a.xhtml", "a"))))
                 .hasMessage("its text expands to more than the limit of 256 MiB; split the document");
-        assertThatThrownBy(() -> OfficeText.of(declaring(1 << 30, zip("word/document.xml", "<a/>"))))
+        assertThatThrownBy(() -> OfficeText.extract(declaring(1 << 30, zip("word/document.xml", "<a/>"))))
                 .hasMessageContaining("word/document.xml expands to more than the limit of 256 MiB");
-        assertThatThrownBy(() -> OfficeText.of(declaring(10, zip("word/document.xml", " ".repeat(1000)))))
+        assertThatThrownBy(() -> OfficeText.extract(declaring(10, zip("word/document.xml", " ".repeat(1000)))))
                 .hasMessageContaining("expands beyond its declared size");
     }
 
@@ -123,7 +123,7 @@ class OfficeTextTest {
                 "word/comments.xml",
                 word("<comment w:id='1'><p>[Really?]</p></comment>"));
 
-        assertThat(OfficeText.of(file).text())
+        assertThat(OfficeText.extract(file).text())
                 .isEqualTo("Bronze is hard.\n\nA box\n\nb) 10^3\n\nTin\t12\n\nAn alloy.\n\nWhen cold.");
     }
 
@@ -138,7 +138,7 @@ class OfficeTextTest {
                         <p><nary><naryPr><chr w:val='∑'/></naryPr><sub>[i]</sub><e>[ a]</e></nary>[ = ]
                         <nary><naryPr/><e>[f]</e></nary></p>"""));
 
-        assertThat(OfficeText.of(file).text()).isEqualTo("Hot 🔥\n\n∑_i a = ∫f");
+        assertThat(OfficeText.extract(file).text()).isEqualTo("Hot 🔥\n\n∑_i a = ∫f");
     }
 
     @Test
@@ -152,17 +152,17 @@ class OfficeTextTest {
                 "{\\rtf1\\ansi{\\header Draft}\\pard Bronze{\\footnote\\pard An {\\i alloy}.} is {\\deleted soft}hard"
                         + "{\\*\\annotation Really?}.\\par}");
 
-        assertThat(OfficeText.of(open).text()).isEqualTo("Bronze is hard.\n\nAn alloy.");
-        assertThat(OfficeText.of(rich).text()).isEqualTo("Bronze is hard.\n\nAn alloy.");
+        assertThat(OfficeText.extract(open).text()).isEqualTo("Bronze is hard.\n\nAn alloy.");
+        assertThat(OfficeText.extract(rich).text()).isEqualTo("Bronze is hard.\n\nAn alloy.");
     }
 
     @Test
     void shouldReportTheActualFileType() throws IOException {
         Path page = Files.writeString(folder.resolve("a.pdf"), "<html>Please log in");
 
-        assertThatThrownBy(() -> OfficeText.of(page)).hasMessageContaining("it is a web page");
-        assertThatThrownBy(() -> OfficeText.of(zip("a.txt", "a"))).hasMessageContaining("it is a zip archive");
-        assertThatThrownBy(() -> OfficeText.of(zip("word/document.xml", "<a><b></a>")))
+        assertThatThrownBy(() -> OfficeText.extract(page)).hasMessageContaining("it is a web page");
+        assertThatThrownBy(() -> OfficeText.extract(zip("a.txt", "a"))).hasMessageContaining("it is a zip archive");
+        assertThatThrownBy(() -> OfficeText.extract(zip("word/document.xml", "<a><b></a>")))
                 .hasMessageStartingWith("its part word/document.xml is not valid XML");
     }
 }

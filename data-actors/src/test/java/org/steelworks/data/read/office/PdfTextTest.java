@@ -85,7 +85,7 @@ class PdfTextTest {
         }
 
         AtomicInteger progress = new AtomicInteger();
-        assertThat(OfficeText.of(file, progress::incrementAndGet).text()).isEqualTo(JOINED + "\n\n* It weighed a ton.");
+        assertThat(OfficeText.extract(file, progress::incrementAndGet).text()).isEqualTo(JOINED + "\n\n* It weighed a ton.");
         assertThat(progress).as("each page restarts the time limit").hasValue(3);
     }
 
@@ -113,7 +113,7 @@ class PdfTextTest {
             document.save(file.toFile());
         }
 
-        assertThat(OfficeText.of(file).text()).isEqualTo("Order for a bell\n\nMetal: Bronze\nBy\nMay");
+        assertThat(OfficeText.extract(file).text()).isEqualTo("Order for a bell\n\nMetal: Bronze\nBy\nMay");
     }
 
     @Test

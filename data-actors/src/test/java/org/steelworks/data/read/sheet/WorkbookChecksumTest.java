@@ -29,7 +29,7 @@ class WorkbookChecksumTest {
             }
         }
         try (Workbook intact = Workbook.open(file)) {
-            assertThat(intact.strings()).contains("Be brief.");
+            assertThat(intact.sharedStrings()).contains("Be brief.");
         }
 
         String bytes = Files.readString(file, StandardCharsets.ISO_8859_1);

@@ -37,7 +37,7 @@ class UnitLedgerTest {
     void shouldRememberWhatIsDone() throws IOException {
         UnitLedger.open(folder(), "plan", store).append(3, TALLY);
 
-        assertThat(UnitLedger.open(folder(), "plan", store).done()).isEqualTo(Map.of(3, new UnitLedger.Counts(7, 5)));
+        assertThat(UnitLedger.open(folder(), "plan", store).completedUnits()).isEqualTo(Map.of(3, new UnitLedger.Counts(7, 5)));
         assertThat(UnitLedger.tallies(folder(), "plan")).isEqualTo(Map.of(3, TALLY));
     }
 
@@ -47,7 +47,7 @@ class UnitLedgerTest {
         Path part = folder().part(3, UnitFolder.Part.DOCUMENTS);
         Files.writeString(part, "old");
 
-        assertThat(UnitLedger.open(folder(), "other", store).done()).isEmpty();
+        assertThat(UnitLedger.open(folder(), "other", store).completedUnits()).isEmpty();
         assertThat(part).doesNotExist();
     }
 
@@ -58,7 +58,7 @@ class UnitLedgerTest {
 
         UnitLedger.open(folder(), "plan", store).append(4, TALLY);
 
-        assertThat(UnitLedger.open(folder(), "plan", store).done().keySet()).containsExactly(1, 4);
+        assertThat(UnitLedger.open(folder(), "plan", store).completedUnits().keySet()).containsExactly(1, 4);
     }
 
     @Test

@@ -33,7 +33,7 @@ class UnitTrackerTest {
         assertThat(assignments).extracting(UnitTracker.Assignment::node).containsExactly("a", "b", "a", "b");
         assertThat(assignments).extracting(UnitTracker.Assignment::attempt).doesNotHaveDuplicates();
         assertThat(tracker.assign()).isEmpty();
-        assertThat(tracker.done(assignments.get(1).attempt())).hasValue(1);
+        assertThat(tracker.markDone(assignments.get(1).attempt())).hasValue(1);
         assertThat(tracker.assign()).extracting(UnitTracker.Assignment::node).containsExactly("b");
     }
 
@@ -44,14 +44,14 @@ class UnitTrackerTest {
         List<UnitTracker.Assignment> first = tracker.assign();
 
         tracker.close("a");
-        tracker.returned(first.get(0).attempt());
+        tracker.requeue(first.get(0).attempt());
         assertThat(tracker.assign()).isEmpty();
         assertThat(tracker.isHeldUp()).isTrue();
         tracker.open("b");
 
         List<UnitTracker.Assignment> second = tracker.assign();
         assertThat(second).extracting(UnitTracker.Assignment::unit).containsExactly(0, 2);
-        assertThat(tracker.failed(second.get(0).attempt())).hasValue(1);
+        assertThat(tracker.markFailed(second.get(0).attempt())).hasValue(1);
     }
 
     @Test
@@ -61,7 +61,7 @@ class UnitTrackerTest {
         for (int failures = 1; failures <= 3; failures++) {
             String attempt = tracker.assign().get(0).attempt();
 
-            assertThat(tracker.failed(attempt)).hasValue(failures);
+            assertThat(tracker.markFailed(attempt)).hasValue(failures);
 
             assertThat(tracker.assign()).isEmpty();
             assertThat(tracker.isAllDone()).isFalse();
@@ -74,15 +74,15 @@ class UnitTrackerTest {
         UnitTracker tracker = tracker(1);
         tracker.open("a");
         String lost = tracker.assign().get(0).attempt();
-        tracker.returned(lost);
+        tracker.requeue(lost);
         String current = tracker.assign().get(0).attempt();
 
-        assertThat(tracker.done(lost)).isEmpty();
-        assertThat(tracker.failed(lost)).isEmpty();
-        assertThat(tracker.returned(lost)).isEmpty();
+        assertThat(tracker.markDone(lost)).isEmpty();
+        assertThat(tracker.markFailed(lost)).isEmpty();
+        assertThat(tracker.requeue(lost)).isEmpty();
         assertThat(tracker.isAllDone()).isFalse();
-        assertThat(tracker.done(current)).hasValue(0);
-        assertThat(tracker.done(current)).isEmpty();
+        assertThat(tracker.markDone(current)).hasValue(0);
+        assertThat(tracker.markDone(current)).isEmpty();
         assertThat(tracker.isAllDone()).isTrue();
     }
 
@@ -119,7 +119,7 @@ class UnitTrackerTest {
                 }
                 case 2, 3 -> {
                     if (attempt != null) {
-                        assertThat(tracker.done(attempt))
+                        assertThat(tracker.markDone(attempt))
                                 .hasValue(working.get(attempt).unit());
                         assertThat(done.add(working.remove(attempt).unit())).isTrue();
                         endedAttempts.add(attempt);
@@ -128,14 +128,14 @@ class UnitTrackerTest {
                 case 4 -> {
                     if (attempt != null) {
                         backingOff.add(working.get(attempt).unit());
-                        assertThat(tracker.failed(attempt)).isPresent();
+                        assertThat(tracker.markFailed(attempt)).isPresent();
                         working.remove(attempt);
                         endedAttempts.add(attempt);
                     }
                 }
                 case 5 -> {
                     if (attempt != null) {
-                        tracker.returned(attempt);
+                        tracker.requeue(attempt);
                         working.remove(attempt);
                         endedAttempts.add(attempt);
                     }
@@ -143,9 +143,9 @@ class UnitTrackerTest {
                 case 6 -> {
                     if (!endedAttempts.isEmpty()) {
                         String staleAttempt = endedAttempts.get(random.nextInt(endedAttempts.size()));
-                        assertThat(tracker.done(staleAttempt)).isEmpty();
-                        assertThat(tracker.failed(staleAttempt)).isEmpty();
-                        assertThat(tracker.returned(staleAttempt)).isEmpty();
+                        assertThat(tracker.markDone(staleAttempt)).isEmpty();
+                        assertThat(tracker.markFailed(staleAttempt)).isEmpty();
+                        assertThat(tracker.requeue(staleAttempt)).isEmpty();
                     }
                 }
                 default -> {

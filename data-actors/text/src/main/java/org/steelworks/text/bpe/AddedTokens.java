@@ -27,7 +27,7 @@ final class AddedTokens {
     /** The trie's edges, from {@code 256 * node + byte} to the child node. */
     private final Int2IntHashMap children = new Int2IntHashMap(NONE);
     /** The token that ends at a node. */
-    private final Int2IntHashMap ends = new Int2IntHashMap(NONE);
+    private final Int2IntHashMap tokenByNode = new Int2IntHashMap(NONE);
 
     private int nodes = 1;
 
@@ -50,8 +50,8 @@ final class AddedTokens {
                 children.put(edge, node);
             }
         }
-        if (!ends.containsKey(node)) {
-            ends.put(node, tokens.size());
+        if (!tokenByNode.containsKey(node)) {
+            tokenByNode.put(node, tokens.size());
             tokens.add(token);
         }
     }
@@ -113,7 +113,7 @@ final class AddedTokens {
             if (node == NONE) {
                 break;
             }
-            int token = ends.get(node);
+            int token = tokenByNode.get(node);
             if (token != NONE) {
                 found = (long) token << Integer.SIZE | at + 1;
             }
@@ -122,7 +122,7 @@ final class AddedTokens {
     }
 
     private static boolean endsWithWord(byte[] text, int from, int end) {
-        return end > from && isWord(Utf8.codePoint(text, Utf8.before(text, end)));
+        return end > from && isWord(Utf8.codePoint(text, Utf8.previousCodePointStart(text, end)));
     }
 
     private static boolean beginsWithWord(byte[] text, int start, int to) {
@@ -146,7 +146,7 @@ final class AddedTokens {
     private static int spaceBefore(byte[] text, int from, int end) {
         int start = end;
         while (start > from) {
-            int before = Utf8.before(text, start);
+            int before = Utf8.previousCodePointStart(text, start);
             if (CharacterClasses.at(text, before) != CharacterClasses.SPACE) {
                 break;
             }

@@ -42,7 +42,7 @@ public final class ByteLevelBpe {
     public record Options(boolean composes, WordSplit split, PrefixSpace prefixSpace, boolean wholeWords) {}
 
     /** The matchers for added tokens, applied before and after normalization. */
-    private record AddedTokenMatchers(AddedTokens asWritten, AddedTokens normalized) {
+    private record AddedTokenMatchers(AddedTokens unnormalized, AddedTokens normalized) {
         static AddedTokenMatchers of(List<AddedToken> added, boolean normalizeNfc) {
             return new AddedTokenMatchers(
                     new AddedTokens(added.stream().filter(t -> !t.normalized()).toList(), false),
@@ -51,13 +51,13 @@ public final class ByteLevelBpe {
         }
     }
 
-    private final Options steps;
+    private final Options options;
     private final BpeTables tables;
-    private final AddedTokenMatchers all;
+    private final AddedTokenMatchers allMatchers;
     private final AddedTokenMatchers withoutAddedTokens;
     private final Map<Integer, AddedToken> addedById = new HashMap<>();
     private final TokenTexts texts;
-    private final Queue<Encoder> idle = new ConcurrentLinkedQueue<>();
+    private final Queue<Encoder> encoderPool = new ConcurrentLinkedQueue<>();
 
     /**
      * Builds a tokenizer.
@@ -68,12 +68,12 @@ public final class ByteLevelBpe {
      * @param added the added tokens in file order, with distinct texts
      * @throws IllegalArgumentException if either token of a merge, or their concatenation, is not in the vocabulary
      */
-    public ByteLevelBpe(Options steps, Vocabulary vocabulary, MergeList merges, List<AddedToken> added) {
-        this.steps = steps;
-        tables = BpeTables.of(vocabulary, merges, steps.wholeWords());
+    public ByteLevelBpe(Options options, Vocabulary vocabulary, MergeList merges, List<AddedToken> added) {
+        this.options = options;
+        tables = BpeTables.of(vocabulary, merges, options.wholeWords());
         texts = new TokenTexts(vocabulary);
-        all = AddedTokenMatchers.of(added, steps.composes());
-        withoutAddedTokens = AddedTokenMatchers.of(List.of(), steps.composes());
+        allMatchers = AddedTokenMatchers.of(added, options.composes());
+        withoutAddedTokens = AddedTokenMatchers.of(List.of(), options.composes());
         added.forEach(token -> addedById.put(token.id(), token));
     }
 
@@ -90,7 +90,7 @@ public final class ByteLevelBpe {
 
     /** Encodes a text, which must be valid Unicode. */
     public int[] encode(String text) {
-        return encode(text, all);
+        return encode(text, allMatchers);
     }
 
     /** Encodes a text, treating added tokens as ordinary characters. */
@@ -98,11 +98,11 @@ public final class ByteLevelBpe {
         return encode(text, withoutAddedTokens);
     }
 
-    private int[] encode(String text, AddedTokenMatchers search) {
-        Encoder pooled = idle.poll();
-        Encoder run = pooled == null ? new Encoder() : pooled;
-        int[] ids = run.encode(text.getBytes(StandardCharsets.UTF_8), search);
-        idle.add(run);
+    private int[] encode(String text, AddedTokenMatchers matchers) {
+        Encoder pooled = encoderPool.poll();
+        Encoder encoder = pooled == null ? new Encoder() : pooled;
+        int[] ids = encoder.encode(text.getBytes(StandardCharsets.UTF_8), matchers);
+        encoderPool.add(encoder);
         return ids;
     }
 
@@ -121,7 +121,7 @@ public final class ByteLevelBpe {
                 TokenTexts.append(token.content(), bytes);
             }
         }
-        return Utf8.lossy(bytes.toByteArray(), bytes.size());
+        return Utf8.decodeLossy(bytes.toByteArray(), bytes.size());
     }
 
     /** Reusable scratch state that encodes one text at a time. */
@@ -129,11 +129,11 @@ public final class ByteLevelBpe {
         private final WordEncoder words = new WordEncoder(tables);
         private IntArrayList ids = new IntArrayList();
 
-        int[] encode(byte[] text, AddedTokenMatchers search) {
-            search.asWritten().split(text, 0, text.length, new AddedTokens.Pieces() {
+        int[] encode(byte[] text, AddedTokenMatchers matchers) {
+            matchers.unnormalized().split(text, 0, text.length, new AddedTokens.Pieces() {
                 @Override
                 public void text(byte[] piece, int from, int to) {
-                    normalize(piece, from, to, search.normalized());
+                    normalize(piece, from, to, matchers.normalized());
                 }
 
                 @Override
@@ -141,16 +141,16 @@ public final class ByteLevelBpe {
                     ids.addInt(id);
                 }
             });
-            int[] found = ids.toIntArray();
+            int[] result = ids.toIntArray();
             ids.clear();
             if (ids.capacity() > MAX_RETAINED_IDS) {
                 ids = new IntArrayList();
             }
-            return found;
+            return result;
         }
 
         private void normalize(byte[] text, int from, int to, AddedTokens normalized) {
-            boolean changes = steps.composes() && CanonicalComposition.mayChange(text, from, to);
+            boolean changes = options.composes() && CanonicalComposition.mayChange(text, from, to);
             byte[] piece = changes ? CanonicalComposition.of(text, from, to) : text;
             normalized.split(piece, changes ? 0 : from, changes ? piece.length : to, new AddedTokens.Pieces() {
                 @Override
@@ -166,20 +166,20 @@ public final class ByteLevelBpe {
         }
 
         private void split(byte[] text, int from, int to) {
-            if (steps.prefixSpace() == PrefixSpace.BEFORE_TEXT && text[from] != ' ') {
-                words(spaced(text, from, to), 0, to - from + 1);
+            if (options.prefixSpace() == PrefixSpace.BEFORE_TEXT && text[from] != ' ') {
+                words(withPrefixSpace(text, from, to), 0, to - from + 1);
             } else {
                 words(text, from, to);
             }
         }
 
         private void words(byte[] text, int from, int to) {
-            WordSplit split = steps.split();
-            boolean prefix = steps.prefixSpace() == PrefixSpace.BEFORE_WORD;
+            WordSplit split = options.split();
+            boolean prefix = options.prefixSpace() == PrefixSpace.BEFORE_WORD;
             for (int at = from; at < to; ) {
                 int end = split.end(text, at, to);
                 if (prefix && text[at] != ' ') {
-                    words.encode(spaced(text, at, end), 0, end - at + 1, ids);
+                    words.encode(withPrefixSpace(text, at, end), 0, end - at + 1, ids);
                 } else {
                     words.encode(text, at, end, ids);
                 }
@@ -187,11 +187,11 @@ public final class ByteLevelBpe {
             }
         }
 
-        private byte[] spaced(byte[] text, int from, int to) {
-            byte[] spaced = new byte[to - from + 1];
-            spaced[0] = ' ';
-            System.arraycopy(text, from, spaced, 1, to - from);
-            return spaced;
+        private byte[] withPrefixSpace(byte[] text, int from, int to) {
+            byte[] withPrefixSpace = new byte[to - from + 1];
+            withPrefixSpace[0] = ' ';
+            System.arraycopy(text, from, withPrefixSpace, 1, to - from);
+            return withPrefixSpace;
         }
     }
 }

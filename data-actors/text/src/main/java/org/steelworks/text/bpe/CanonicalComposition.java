@@ -34,7 +34,7 @@ final class CanonicalComposition {
     /** Whether the text has a character that NFC may compose, decompose or reorder. */
     static boolean mayChange(byte[] text, int from, int to) {
         for (int at = from; at < to; at++) {
-            if (CharacterClasses.mayCompose(text[at]) && CharacterClasses.composes(Utf8.codePoint(text, at))) {
+            if (CharacterClasses.mayCompose(text[at]) && CharacterClasses.mayChangeUnderNfc(Utf8.codePoint(text, at))) {
                 return true;
             }
         }
@@ -54,12 +54,12 @@ final class CanonicalComposition {
         return composition.compose();
     }
 
-    private static boolean isKnown(int codePoint) {
+    private static boolean isInUnicode9(int codePoint) {
         return UCharacter.getAge(codePoint).compareTo(UNICODE_9) <= 0;
     }
 
     private void add(int codePoint) {
-        String decomposition = isKnown(codePoint) ? DECOMPOSED.getDecomposition(codePoint) : null;
+        String decomposition = isInUnicode9(codePoint) ? DECOMPOSED.getDecomposition(codePoint) : null;
         if (decomposition == null) {
             append(codePoint);
         } else {
@@ -71,7 +71,7 @@ final class CanonicalComposition {
         if (count == points.length) {
             points = Arrays.copyOf(points, 2 * count);
         }
-        long combining = isKnown(codePoint) ? COMPOSED.getCombiningClass(codePoint) : STARTER;
+        long combining = isInUnicode9(codePoint) ? COMPOSED.getCombiningClass(codePoint) : STARTER;
         points[count] = combining << CLASS_SHIFT | (long) count << POINT_BITS | codePoint;
         count++;
     }
@@ -123,7 +123,7 @@ final class CanonicalComposition {
     }
 
     private static int pair(int first, int second) {
-        return isKnown(first) && isKnown(second) ? COMPOSED.composePair(first, second) : NONE;
+        return isInUnicode9(first) && isInUnicode9(second) ? COMPOSED.composePair(first, second) : NONE;
     }
 
     private static void append(StringBuilder composed, int starter, StringBuilder marks) {

@@ -28,7 +28,7 @@ final class CharacterClasses {
 
     static final String RESOURCE = "/bpe/character-classes.txt";
 
-    private static final int CLASS_BITS = 3;
+    private static final int CLASS_MASK = 3;
     private static final int COMPOSES = 4;
     private static final int CODE_POINTS = Character.MAX_CODE_POINT + 1;
     private static final int BLOCK_BITS = 7;
@@ -86,7 +86,7 @@ final class CharacterClasses {
 
     /** The class of a code point. */
     static int of(int codePoint) {
-        return entry(codePoint) & CLASS_BITS;
+        return entry(codePoint) & CLASS_MASK;
     }
 
     /** The class of the code point that begins at {@code at} in valid UTF-8. */
@@ -96,11 +96,11 @@ final class CharacterClasses {
     }
 
     /** Whether a text with this code point may differ from its canonical composition. */
-    static boolean composes(int codePoint) {
+    static boolean mayChangeUnderNfc(int codePoint) {
         return (entry(codePoint) & COMPOSES) != 0;
     }
 
-    /** Whether {@link #composes} holds for any code point whose UTF-8 begins with this byte. */
+    /** Whether {@link #mayChangeUnderNfc} holds for any code point whose UTF-8 begins with this byte. */
     static boolean mayCompose(byte first) {
         return COMPOSING_BYTES[first & 0xFF];
     }
@@ -145,7 +145,7 @@ final class CharacterClasses {
         for (int codePoint = Integer.parseInt(line, 2, space, 16); codePoint <= last; codePoint++) {
             all[codePoint] |= (byte) bits;
             if (bits == COMPOSES) {
-                COMPOSING_BYTES[Utf8.first(codePoint)] = true;
+                COMPOSING_BYTES[Utf8.leadByte(codePoint)] = true;
             }
         }
     }

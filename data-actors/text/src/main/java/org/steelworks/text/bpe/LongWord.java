@@ -65,7 +65,7 @@ final class LongWord {
 
     private void merge(int at) {
         int removed = next[at];
-        ids[at] = merges.merged(ranks[at]);
+        ids[at] = merges.mergedTokenId(ranks[at]);
         ranks[removed] = MergeTable.NONE;
         next[at] = next[removed];
         if (next[at] != END) {

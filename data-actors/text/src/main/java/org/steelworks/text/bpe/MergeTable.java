@@ -27,16 +27,16 @@ final class MergeTable {
     static final int MAX_MERGES = RANK_MASK;
 
     private static final long FREE = -1;
-    private static final long HASH = 0x9E3779B97F4A7C15L;
+    private static final long HASH_MULTIPLIER = 0x9E3779B97F4A7C15L;
 
     private static final int FILTER_BITS = 20;
 
     private final long[] entries;
     private final int shift;
     /** A single-hash Bloom filter of the mergeable pairs. Most lookups miss, and the filter fits in the CPU cache. */
-    private final long[] filter = new long[1 << (FILTER_BITS - 6)];
+    private final long[] bloomFilter = new long[1 << (FILTER_BITS - 6)];
 
-    private final int[] merged;
+    private final int[] mergedTokenId;
     /** The ranks of byte pairs, indexed by {@code 256 * left + right}. */
     private final int[] byteRanks = new int[1 << 16];
 
@@ -45,7 +45,7 @@ final class MergeTable {
         entries = new long[capacity];
         Arrays.fill(entries, FREE);
         shift = Long.SIZE - Integer.numberOfTrailingZeros(capacity);
-        merged = new int[size];
+        mergedTokenId = new int[size];
     }
 
     /**
@@ -64,7 +64,7 @@ final class MergeTable {
                         + "', is not two tokens of the vocabulary which make a third");
             }
             table.put(pair.left, pair.right, rank);
-            table.merged[rank] = pair.mergedId;
+            table.mergedTokenId[rank] = pair.mergedId;
         }
         for (int bytes = 0; bytes < table.byteRanks.length; bytes++) {
             int left = byteIds[bytes >> 8];
@@ -77,9 +77,9 @@ final class MergeTable {
     /** If a pair occurs twice, the later rank wins. */
     private void put(int left, int right, int rank) {
         long key = key(left, right);
-        int bit = (int) ((key * HASH) >>> (Long.SIZE - FILTER_BITS));
-        filter[bit >> 6] |= 1L << bit;
-        int slot = (int) ((key * HASH) >>> shift);
+        int bit = (int) ((key * HASH_MULTIPLIER) >>> (Long.SIZE - FILTER_BITS));
+        bloomFilter[bit >> 6] |= 1L << bit;
+        int slot = (int) ((key * HASH_MULTIPLIER) >>> shift);
         while (entries[slot] != FREE && entries[slot] >>> RANK_BITS != key) {
             slot = slot + 1 & entries.length - 1;
         }
@@ -89,9 +89,9 @@ final class MergeTable {
     /** The rank of a pair of IDs, or {@link #NONE} if they cannot be merged. Lower ranks are merged first. */
     int rank(int left, int right) {
         long key = key(left, right);
-        long hash = key * HASH;
+        long hash = key * HASH_MULTIPLIER;
         int bit = (int) (hash >>> (Long.SIZE - FILTER_BITS));
-        if ((filter[bit >> 6] >>> bit & 1) == 0) {
+        if ((bloomFilter[bit >> 6] >>> bit & 1) == 0) {
             return NONE;
         }
         int slot = (int) (hash >>> shift);
@@ -110,8 +110,8 @@ final class MergeTable {
     }
 
     /** The token ID that the merge with this rank produces. */
-    int merged(int rank) {
-        return merged[rank];
+    int mergedTokenId(int rank) {
+        return mergedTokenId[rank];
     }
 
     private static long key(int left, int right) {

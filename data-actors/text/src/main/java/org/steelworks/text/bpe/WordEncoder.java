@@ -8,15 +8,15 @@ import org.agrona.collections.IntArrayList;
  */
 final class WordEncoder {
     /** Up to this many bytes, a linear scan per merge is faster than a heap. */
-    private static final int SHORT_WORD = 96;
+    private static final int MAX_SHORT_WORD_BYTES = 96;
 
     private final BpeTables tables;
     private final MergeTable merges;
     private final WordCache cache = new WordCache();
     private final LongWord longWord;
-    private final int[] ids = new int[SHORT_WORD];
+    private final int[] ids = new int[MAX_SHORT_WORD_BYTES];
     /** The rank of the pair at positions i and i + 1. */
-    private final int[] ranks = new int[SHORT_WORD];
+    private final int[] ranks = new int[MAX_SHORT_WORD_BYTES];
 
     private byte[] mappedWord = new byte[64];
 
@@ -36,17 +36,17 @@ final class WordEncoder {
         if (cacheable && cache.find(text, from, to, out)) {
             return;
         }
-        int before = out.size();
+        int firstIdIndex = out.size();
         int wholeWordId = tables.ignoreMerges() ? wholeWordId(text, from, to) : Vocabulary.NONE;
         if (wholeWordId >= 0) {
             out.addInt(wholeWordId);
-        } else if (to - from <= SHORT_WORD) {
+        } else if (to - from <= MAX_SHORT_WORD_BYTES) {
             merge(text, from, to - from, out);
         } else {
             longWord.encode(text, from, to, tables.byteIds(), out);
         }
         if (cacheable) {
-            cache.store(out, before);
+            cache.store(out, firstIdIndex);
         }
     }
 
@@ -70,16 +70,16 @@ final class WordEncoder {
             ranks[i - 1] = merges.rank(text[from + i - 1], text[from + i]);
         }
         int count = length;
-        for (int at = bestPair(count); at >= 0; at = bestPair(count)) {
-            ids[at] = merges.merged(ranks[at]);
-            System.arraycopy(ids, at + 2, ids, at + 1, count - at - 2);
-            System.arraycopy(ranks, at + 1, ranks, at, count - at - 2);
+        for (int position = bestPair(count); position >= 0; position = bestPair(count)) {
+            ids[position] = merges.mergedTokenId(ranks[position]);
+            System.arraycopy(ids, position + 2, ids, position + 1, count - position - 2);
+            System.arraycopy(ranks, position + 1, ranks, position, count - position - 2);
             count--;
-            if (at > 0) {
-                ranks[at - 1] = merges.rank(ids[at - 1], ids[at]);
+            if (position > 0) {
+                ranks[position - 1] = merges.rank(ids[position - 1], ids[position]);
             }
-            if (at + 1 < count) {
-                ranks[at] = merges.rank(ids[at], ids[at + 1]);
+            if (position + 1 < count) {
+                ranks[position] = merges.rank(ids[position], ids[position + 1]);
             }
         }
         for (int i = 0; i < count; i++) {
@@ -89,14 +89,14 @@ final class WordEncoder {
 
     /** The position of the leftmost lowest-ranked pair, or -1 if no pair can be merged. */
     private int bestPair(int count) {
-        int at = -1;
+        int position = -1;
         int best = MergeTable.NONE;
         for (int i = 0; i < count - 1; i++) {
             if (ranks[i] < best) {
                 best = ranks[i];
-                at = i;
+                position = i;
             }
         }
-        return at;
+        return position;
     }
 }

@@ -50,58 +50,58 @@ public enum WordSplit {
 
     private static int gptEnd(byte[] text, int from, int to) {
         if (text[from] == '\'') {
-            int end = contraction(text, from, to, false);
+            int end = contractionEnd(text, from, to, false);
             if (end > 0) {
                 return end;
             }
         }
-        int kind = CharacterClasses.at(text, from);
-        if (kind != SPACE) {
-            return run(kind, text, from, to);
+        int charClass = CharacterClasses.at(text, from);
+        if (charClass != SPACE) {
+            return endOfRun(charClass, text, from, to);
         }
         if (text[from] == ' ' && from + 1 < to) {
-            kind = CharacterClasses.at(text, from + 1);
-            if (kind != SPACE) {
-                return run(kind, text, from + 1, to);
+            charClass = CharacterClasses.at(text, from + 1);
+            if (charClass != SPACE) {
+                return endOfRun(charClass, text, from + 1, to);
             }
         }
-        return spaces(text, from, to, false);
+        return whitespaceEnd(text, from, to, false);
     }
 
     private int qwenEnd(byte[] text, int from, int to) {
         byte first = text[from];
         if (first == '\'') {
-            int end = contraction(text, from, to, true);
+            int end = contractionEnd(text, from, to, true);
             if (end > 0) {
                 return end;
             }
         }
-        int kind = CharacterClasses.at(text, from);
-        if (kind == LETTER) {
-            return run(LETTER, text, from, to);
+        int charClass = CharacterClasses.at(text, from);
+        if (charClass == LETTER) {
+            return endOfRun(LETTER, text, from, to);
         }
-        if (kind == NUMBER) {
+        if (charClass == NUMBER) {
             return numbers(text, from, to);
         }
         int next = from + Utf8.length(first);
-        int following = next < to ? CharacterClasses.at(text, next) : SPACE;
-        if (following == LETTER && !isLineEnd(first)) {
-            return run(LETTER, text, next, to);
+        int nextCharClass = next < to ? CharacterClasses.at(text, next) : SPACE;
+        if (nextCharClass == LETTER && !isLineEnd(first)) {
+            return endOfRun(LETTER, text, next, to);
         }
-        if (kind == OTHER) {
-            return lineEnds(text, run(OTHER, text, from, to), to);
+        if (charClass == OTHER) {
+            return skipLineBreaks(text, endOfRun(OTHER, text, from, to), to);
         }
-        if (following == OTHER && first == ' ') {
-            return lineEnds(text, run(OTHER, text, next, to), to);
+        if (nextCharClass == OTHER && first == ' ') {
+            return skipLineBreaks(text, endOfRun(OTHER, text, next, to), to);
         }
-        return spaces(text, from, to, true);
+        return whitespaceEnd(text, from, to, true);
     }
 
     /**
      * Returns the end of a contraction such as {@code 's}, or -1. When ignoring case, the long s (U+017F) also matches
      * s.
      */
-    private static int contraction(byte[] text, int from, int to, boolean ignoreCase) {
+    private static int contractionEnd(byte[] text, int from, int to, boolean ignoreCase) {
         if (from + 1 == to) {
             return -1;
         }
@@ -122,9 +122,9 @@ public enum WordSplit {
         return ignoreCase && letter >= 'A' && letter <= 'Z' ? (byte) (letter + 32) : letter;
     }
 
-    private static int run(int kind, byte[] text, int from, int to) {
+    private static int endOfRun(int charClass, byte[] text, int from, int to) {
         int end = from;
-        while (end < to && CharacterClasses.at(text, end) == kind) {
+        while (end < to && CharacterClasses.at(text, end) == charClass) {
             end += Utf8.length(text[end]);
         }
         return end;
@@ -138,7 +138,7 @@ public enum WordSplit {
         return end;
     }
 
-    private static int lineEnds(byte[] text, int from, int to) {
+    private static int skipLineBreaks(byte[] text, int from, int to) {
         int end = from;
         while (end < to && isLineEnd(text[end])) {
             end++;
@@ -155,7 +155,7 @@ public enum WordSplit {
      * any. Otherwise the last character is left for the next word, unless the run ends the text or has only one
      * character.
      */
-    private static int spaces(byte[] text, int from, int to, boolean splitAtLineEnd) {
+    private static int whitespaceEnd(byte[] text, int from, int to, boolean splitAtLineEnd) {
         int end = from;
         int last = from;
         int afterLineEnd = -1;

@@ -16,12 +16,12 @@ public final class LargeBytes {
     private static final int SEGMENT_BITS = 30;
 
     private final ByteBuffer[] segments;
-    private final int bits;
+    private final int segmentBits;
     private final long size;
 
-    private LargeBytes(ByteBuffer[] segments, int bits, long size) {
+    private LargeBytes(ByteBuffer[] segments, int segmentBits, long size) {
         this.segments = segments;
-        this.bits = bits;
+        this.segmentBits = segmentBits;
         this.size = size;
     }
 
@@ -30,10 +30,10 @@ public final class LargeBytes {
         return map(file, SEGMENT_BITS);
     }
 
-    /** @param bits the base-2 logarithm of the segment size, at least 3 */
-    public static LargeBytes map(Path file, int bits) throws IOException {
+    /** @param segmentBits the base-2 logarithm of the segment size, at least 3 */
+    public static LargeBytes map(Path file, int segmentBits) throws IOException {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
-            return map(channel, 0, channel.size(), bits);
+            return map(channel, 0, channel.size(), segmentBits);
         }
     }
 
@@ -49,14 +49,14 @@ public final class LargeBytes {
         }
     }
 
-    private static LargeBytes map(FileChannel channel, long from, long size, int bits) throws IOException {
-        ByteBuffer[] segments = new ByteBuffer[count(size, bits)];
+    private static LargeBytes map(FileChannel channel, long from, long size, int segmentBits) throws IOException {
+        ByteBuffer[] segments = new ByteBuffer[segmentCount(size, segmentBits)];
         for (int i = 0; i < segments.length; i++) {
-            long start = (long) i << bits;
-            segments[i] = channel.map(FileChannel.MapMode.READ_ONLY, from + start, Math.min(1L << bits, size - start))
+            long start = (long) i << segmentBits;
+            segments[i] = channel.map(FileChannel.MapMode.READ_ONLY, from + start, Math.min(1L << segmentBits, size - start))
                     .order(ByteOrder.LITTLE_ENDIAN);
         }
-        return new LargeBytes(segments, bits, size);
+        return new LargeBytes(segments, segmentBits, size);
     }
 
     /** Allocates a zeroed buffer on the heap. */
@@ -64,19 +64,19 @@ public final class LargeBytes {
         return allocate(size, SEGMENT_BITS);
     }
 
-    /** @param bits the base-2 logarithm of the segment size, at least 3 */
-    public static LargeBytes allocate(long size, int bits) {
-        ByteBuffer[] segments = new ByteBuffer[count(size, bits)];
+    /** @param segmentBits the base-2 logarithm of the segment size, at least 3 */
+    public static LargeBytes allocate(long size, int segmentBits) {
+        ByteBuffer[] segments = new ByteBuffer[segmentCount(size, segmentBits)];
         for (int i = 0; i < segments.length; i++) {
-            long start = (long) i << bits;
-            segments[i] = ByteBuffer.allocate((int) Math.min(1L << bits, size - start))
+            long start = (long) i << segmentBits;
+            segments[i] = ByteBuffer.allocate((int) Math.min(1L << segmentBits, size - start))
                     .order(ByteOrder.LITTLE_ENDIAN);
         }
-        return new LargeBytes(segments, bits, size);
+        return new LargeBytes(segments, segmentBits, size);
     }
 
-    private static int count(long size, int bits) {
-        return Math.toIntExact((size + (1L << bits) - 1) >>> bits);
+    private static int segmentCount(long size, int segmentBits) {
+        return Math.toIntExact((size + (1L << segmentBits) - 1) >>> segmentBits);
     }
 
     /** The size in bytes. */
@@ -84,31 +84,31 @@ public final class LargeBytes {
         return size;
     }
 
-    public byte getByte(long at) {
-        return segments[(int) (at >>> bits)].get((int) (at & (1L << bits) - 1));
+    public byte getByte(long offset) {
+        return segments[(int) (offset >>> segmentBits)].get((int) (offset & (1L << segmentBits) - 1));
     }
 
-    /** @param at a multiple of 4 */
-    public int getInt(long at) {
-        return segments[(int) (at >>> bits)].getInt((int) (at & (1L << bits) - 1));
+    /** @param offset a multiple of 4 */
+    public int getInt(long offset) {
+        return segments[(int) (offset >>> segmentBits)].getInt((int) (offset & (1L << segmentBits) - 1));
     }
 
-    /** @param at a multiple of 4 */
-    public float getFloat(long at) {
-        return Float.intBitsToFloat(getInt(at));
+    /** @param offset a multiple of 4 */
+    public float getFloat(long offset) {
+        return Float.intBitsToFloat(getInt(offset));
     }
 
     /** Reads a long at any offset, aligned or not. */
-    public long getLong(long at) {
-        ByteBuffer segment = segments[(int) (at >>> bits)];
-        int segmentOffset = (int) (at & (1L << bits) - 1);
-        return segmentOffset <= segment.limit() - Long.BYTES ? segment.getLong(segmentOffset) : acrossSegments(at);
+    public long getLong(long offset) {
+        ByteBuffer segment = segments[(int) (offset >>> segmentBits)];
+        int segmentOffset = (int) (offset & (1L << segmentBits) - 1);
+        return segmentOffset <= segment.limit() - Long.BYTES ? segment.getLong(segmentOffset) : acrossSegments(offset);
     }
 
-    private long acrossSegments(long at) {
+    private long acrossSegments(long offset) {
         long value = 0;
         for (int i = Long.BYTES - 1; i >= 0; i--) {
-            value = value << 8 | (getByte(at + i) & 0xFF);
+            value = value << 8 | (getByte(offset + i) & 0xFF);
         }
         return value;
     }
@@ -116,35 +116,35 @@ public final class LargeBytes {
     /**
      * Adds {@code sums.length} stored floats to {@code sums}, elementwise.
      *
-     * @param at the offset of the first float, a multiple of 4
+     * @param offset the offset of the first float, a multiple of 4
      */
-    public void addFloats(long at, float[] sums) {
-        ByteBuffer segment = segments[(int) (at >>> bits)];
-        int segmentOffset = (int) (at & (1L << bits) - 1);
+    public void addFloats(long offset, float[] sums) {
+        ByteBuffer segment = segments[(int) (offset >>> segmentBits)];
+        int segmentOffset = (int) (offset & (1L << segmentBits) - 1);
         if ((long) sums.length * Float.BYTES <= segment.limit() - segmentOffset) {
             for (int i = 0; i < sums.length; i++) {
                 sums[i] += segment.getFloat(segmentOffset + i * Float.BYTES);
             }
         } else {
             for (int i = 0; i < sums.length; i++) {
-                sums[i] += getFloat(at + (long) i * Float.BYTES);
+                sums[i] += getFloat(offset + (long) i * Float.BYTES);
             }
         }
     }
 
-    /** @param at a multiple of 4 */
-    public void putInt(long at, int value) {
-        segments[(int) (at >>> bits)].putInt((int) (at & (1L << bits) - 1), value);
+    /** @param offset a multiple of 4 */
+    public void putInt(long offset, int value) {
+        segments[(int) (offset >>> segmentBits)].putInt((int) (offset & (1L << segmentBits) - 1), value);
     }
 
-    /** @param at a multiple of 4 */
-    public void putFloat(long at, float value) {
-        putInt(at, Float.floatToRawIntBits(value));
+    /** @param offset a multiple of 4 */
+    public void putFloat(long offset, float value) {
+        putInt(offset, Float.floatToRawIntBits(value));
     }
 
-    /** @param at a multiple of 4 */
-    public void putLong(long at, long value) {
-        putInt(at, (int) value);
-        putInt(at + Integer.BYTES, (int) (value >>> 32));
+    /** @param offset a multiple of 4 */
+    public void putLong(long offset, long value) {
+        putInt(offset, (int) value);
+        putInt(offset + Integer.BYTES, (int) (value >>> 32));
     }
 }

@@ -8,31 +8,31 @@ import java.util.regex.Pattern;
 /**
  * The syntax of a model's tool calls. A call is the concatenation of {@code beforeName}, the function name,
  * {@code beforeArguments}, the arguments as a JSON object, and {@code afterArguments}. Any of these strings may contain
- * the placeholder {@link #ID}.
+ * the placeholder {@link #ID_PLACEHOLDER}.
  *
  * @param between the text between one call's arguments and the next call's name, or empty if the template allows only
  *     one call
  */
 public record CallFormat(String beforeName, String beforeArguments, String afterArguments, String between) {
     /** The placeholder for a tool call ID. It has nine letters, as Mistral's templates require. */
-    public static final String ID = "probeCall";
+    public static final String ID_PLACEHOLDER = "probeCall";
 
     /** Llama 3 may write this token before a call, although its template does not. */
     static final String PYTHON_TAG = "<|python_tag|>";
 
     /** A dummy tool call that is rendered through a chat template to discover the template's call syntax. */
     static final ToolCall PROBE =
-            new ToolCall("probe_name", JsonNodeFactory.instance.objectNode().put("probe_key", "probe_value"), ID);
+            new ToolCall("probe_name", JsonNodeFactory.instance.objectNode().put("probe_key", "probe_value"), ID_PLACEHOLDER);
 
     static final Pattern PROBE_ARGUMENTS = Pattern.compile("\\{\\s*\"probe_key\"\\s*:\\s*\"probe_value\"\\s*}");
 
-    private static final Pattern AS_OBJECT = Pattern.compile("([^{]*\\{[^{}]*\"name\"\\s*:\\s*)\"probe_name\""
+    private static final Pattern JSON_CALL_PATTERN = Pattern.compile("([^{]*\\{[^{}]*\"name\"\\s*:\\s*)\"probe_name\""
             + "(\\s*,\\s*\"(?:arguments|parameters)\"\\s*:\\s*)" + PROBE_ARGUMENTS
             + "(?:([^{}]*}[^{}]*\\{[^{}]*)\"probe_name\"\\2" + PROBE_ARGUMENTS + ")?([^{}]*}[^{}]*)");
-    private static final Pattern AFTER_NAME = Pattern.compile("([<\\[][^{}]+?)probe_name([^{}]*)" + PROBE_ARGUMENTS
+    private static final Pattern NAME_THEN_JSON_PATTERN = Pattern.compile("([<\\[][^{}]+?)probe_name([^{}]*)" + PROBE_ARGUMENTS
             + "(?:([^{}]+)probe_name\\2" + PROBE_ARGUMENTS + ")?([^{}]*)");
     private static final Pattern LABELLED_ID =
-            Pattern.compile("(?:,\\s*\"id\"\\s*:\\s*\"" + ID + "\")|\\[CALL_ID]" + ID);
+            Pattern.compile("(?:,\\s*\"id\"\\s*:\\s*\"" + ID_PLACEHOLDER + "\")|\\[CALL_ID]" + ID_PLACEHOLDER);
 
     /** The format of {@link ToolCall#text}. */
     public static final CallFormat PLAIN =
@@ -43,12 +43,12 @@ public record CallFormat(String beforeName, String beforeArguments, String after
      * recognized.
      */
     static Optional<CallFormat> of(String rendered) {
-        Matcher calls = AS_OBJECT.matcher(rendered.strip());
-        if (!calls.matches() && !calls.usePattern(AFTER_NAME).matches()) {
+        Matcher matcher = JSON_CALL_PATTERN.matcher(rendered.strip());
+        if (!matcher.matches() && !matcher.usePattern(NAME_THEN_JSON_PATTERN).matches()) {
             return Optional.empty();
         }
-        String between = calls.group(3) == null ? "" : calls.group(3);
-        return Optional.of(new CallFormat(calls.group(1), calls.group(2), calls.group(4), between))
+        String between = matcher.group(3) == null ? "" : matcher.group(3);
+        return Optional.of(new CallFormat(matcher.group(1), matcher.group(2), matcher.group(4), between))
                 .filter(format -> !format.text().contains(PROBE.name()));
     }
 
@@ -57,7 +57,7 @@ public record CallFormat(String beforeName, String beforeArguments, String after
         return LABELLED_ID.matcher(part).replaceAll("");
     }
 
-    CallFormat afterPythonTag() {
+    CallFormat withPythonTagPrefix() {
         return new CallFormat(PYTHON_TAG + beforeName, beforeArguments, afterArguments, between);
     }
 
@@ -100,12 +100,12 @@ public record CallFormat(String beforeName, String beforeArguments, String after
      * does not split a tag.
      */
     String terminator() {
-        String shared = closing();
-        while (!separator().startsWith(shared)) {
-            int before = shared.length() - 2;
-            shared =
-                    shared.substring(0, Math.max(shared.lastIndexOf('>', before), shared.lastIndexOf(']', before)) + 1);
+        String commonPrefix = closing();
+        while (!separator().startsWith(commonPrefix)) {
+            int before = commonPrefix.length() - 2;
+            commonPrefix =
+                    commonPrefix.substring(0, Math.max(commonPrefix.lastIndexOf('>', before), commonPrefix.lastIndexOf(']', before)) + 1);
         }
-        return shared;
+        return commonPrefix;
     }
 }

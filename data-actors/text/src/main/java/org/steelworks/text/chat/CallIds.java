@@ -19,7 +19,7 @@ final class CallIds {
     /** The kinds of ids that templates distinguish. */
     enum Kind {
         MISSING("", ""),
-        NINE_ALPHANUMERIC("[A-Za-z0-9]{9}", CallFormat.ID),
+        NINE_ALPHANUMERIC("[A-Za-z0-9]{9}", CallFormat.ID_PLACEHOLDER),
         SHORT(".{1,8}", "call_1"),
         NINE(".{9}", "call_0001"),
         LONG(".*", "call_0123456789abcdef");
@@ -54,41 +54,41 @@ final class CallIds {
 
     private static final Key ANY = new Key("", "");
 
-    private final Set<Kind> refused;
+    private final Set<Kind> rejectedKinds;
     private final boolean needsNames;
-    private final Set<String> used = new HashSet<>();
+    private final Set<String> usedIds = new HashSet<>();
     private final Map<String, ToolCall> byOriginalId = new HashMap<>();
     /** The calls of the latest assistant turn, in order. */
     private Map<Key, Deque<Pending>> pending = new HashMap<>();
 
-    private boolean afterCalls;
-    private int position;
+    private boolean previousMessageHadCalls;
+    private int idCounter;
 
     /**
-     * @param refused the ID formats that the template rejects
+     * @param rejectedKinds the ID formats that the template rejects
      * @param needsNames whether the template requires a function name in each tool result
      */
-    CallIds(Set<Kind> refused, boolean needsNames) {
-        this.refused = refused;
+    CallIds(Set<Kind> rejectedKinds, boolean needsNames) {
+        this.rejectedKinds = rejectedKinds;
         this.needsNames = needsNames;
     }
 
     /** Adapts the next message of the conversation. */
-    ChatMessage next(ChatMessage message) {
-        if (refused.isEmpty() && !needsNames) {
+    ChatMessage rewrite(ChatMessage message) {
+        if (rejectedKinds.isEmpty() && !needsNames) {
             return message;
         }
-        if (!afterCalls && !message.calls().isEmpty()) {
+        if (!previousMessageHadCalls && !message.calls().isEmpty()) {
             pending = new HashMap<>();
         }
-        afterCalls = !message.calls().isEmpty();
+        previousMessageHadCalls = !message.calls().isEmpty();
         List<ToolCall> calls = message.calls().stream().map(this::call).toList();
         String id = message.callId();
         String name = message.name();
         if (message.role().equals("tool")) {
-            ToolCall call = callOf(message);
-            if (refused.contains(Kind.of(id))) {
-                id = call == null ? accepted(id) : call.id();
+            ToolCall call = findMatchingCall(message);
+            if (rejectedKinds.contains(Kind.of(id))) {
+                id = call == null ? toValidId(id) : call.id();
             }
             if (needsNames && name.isEmpty() && call != null) {
                 name = call.name();
@@ -98,7 +98,7 @@ final class CallIds {
     }
 
     private ToolCall call(ToolCall original) {
-        ToolCall call = new ToolCall(original.name(), original.arguments(), accepted(original.id()));
+        ToolCall call = new ToolCall(original.name(), original.arguments(), toValidId(original.id()));
         Pending entry = new Pending(call);
         for (Key key : List.of(ANY, new Key(original.id(), ""), new Key("", original.name()))) {
             pending.computeIfAbsent(key, absent -> new ArrayDeque<>()).add(entry);
@@ -113,10 +113,10 @@ final class CallIds {
      * Finds the call that a tool result belongs to, matching by ID, then by function name, then by order. Returns null
      * if there is none.
      */
-    private ToolCall callOf(ChatMessage result) {
-        ToolCall known = byOriginalId.get(result.callId());
+    private ToolCall findMatchingCall(ChatMessage result) {
+        ToolCall matchById = byOriginalId.get(result.callId());
         for (Key key :
-                known == null ? List.of(new Key("", result.name()), ANY) : List.of(new Key(result.callId(), ""))) {
+                matchById == null ? List.of(new Key("", result.name()), ANY) : List.of(new Key(result.callId(), ""))) {
             Deque<Pending> calls = pending.get(key);
             while (calls != null && !calls.isEmpty()) {
                 Pending first = calls.remove();
@@ -126,20 +126,20 @@ final class CallIds {
                 }
             }
         }
-        return known;
+        return matchById;
     }
 
-    private String accepted(String id) {
-        if (!refused.contains(Kind.of(id))) {
-            position++;
-            used.add(id);
+    private String toValidId(String id) {
+        if (!rejectedKinds.contains(Kind.of(id))) {
+            idCounter++;
+            usedIds.add(id);
             return id;
         }
-        String numbered;
+        String generatedId;
         do {
-            String digits = String.format(Locale.ROOT, "%05d", ++position);
-            numbered = "call".substring(0, CallFormat.ID.length() - digits.length()) + digits;
-        } while (used.contains(numbered));
-        return numbered;
+            String digits = String.format(Locale.ROOT, "%05d", ++idCounter);
+            generatedId = "call".substring(0, CallFormat.ID_PLACEHOLDER.length() - digits.length()) + digits;
+        } while (usedIds.contains(generatedId));
+        return generatedId;
     }
 }

@@ -30,11 +30,11 @@ public final class CallScanner {
     private final int maxCalls;
     private final Listener listener;
     /** Confirmed text that has not been emitted yet. */
-    private final StringBuilder ready = new StringBuilder();
+    private final StringBuilder pendingText = new StringBuilder();
     /** Buffered whitespace, which is dropped if a call follows. */
     private final StringBuilder pendingWhitespace = new StringBuilder();
     /** A possible call, buffered from its opening tag. */
-    private final StringBuilder held = new StringBuilder();
+    private final StringBuilder buffer = new StringBuilder();
 
     private State state = State.TEXT;
     // The current or latest call: its syntax, its function name if that precedes the JSON, and the range of its JSON
@@ -50,7 +50,7 @@ public final class CallScanner {
     private boolean escaped;
     private boolean ended;
     private int depth;
-    private int calls;
+    private int callCount;
 
     /**
      * @param formats the call formats that the model may use
@@ -64,19 +64,19 @@ public final class CallScanner {
         this.listener = listener;
     }
 
-    public int calls() {
-        return calls;
+    public int callCount() {
+        return callCount;
     }
 
     /** Whether the maximum number of calls has been reached. */
     public boolean isFull() {
-        return calls >= maxCalls;
+        return callCount >= maxCalls;
     }
 
     /** Reads the next piece of the answer. */
-    public void accept(String piece) {
-        for (int i = 0; i < piece.length() && !isFull(); i++) {
-            accept(piece.charAt(i));
+    public void accept(String chunk) {
+        for (int i = 0; i < chunk.length() && !isFull(); i++) {
+            accept(chunk.charAt(i));
         }
         flush();
     }
@@ -89,68 +89,68 @@ public final class CallScanner {
     public void end(boolean isComplete) {
         ended = true;
         if (state == State.REASONING && isComplete) {
-            releaseUntil(Reasoning.OPEN.length());
+            emitPrefixAsText(Reasoning.OPEN.length());
         }
-        if (!held.isEmpty() || !afterCall) {
-            release();
+        if (!buffer.isEmpty() || !afterCall) {
+            emitBufferAsText();
         }
         flush();
     }
 
     private void accept(char next) {
-        if (held.isEmpty() && Character.isWhitespace(next)) {
+        if (buffer.isEmpty() && Character.isWhitespace(next)) {
             pendingWhitespace.append(next);
             return;
         }
-        held.append(next);
+        buffer.append(next);
         switch (state) {
             case TEXT -> findStart();
-            case OBJECT -> followObject(next);
+            case OBJECT -> scanJsonChar(next);
             case TERMINATOR -> findEnd();
             case REASONING -> {
-                if (held.indexOf(Reasoning.CLOSE, held.length() - Reasoning.CLOSE.length()) >= 0) {
-                    release();
+                if (buffer.indexOf(Reasoning.CLOSE, buffer.length() - Reasoning.CLOSE.length()) >= 0) {
+                    emitBufferAsText();
                 }
             }
         }
     }
 
     private void findStart() {
-        boolean isPossible = !ended && Reasoning.OPEN.startsWith(held.toString());
-        if (isPossible && held.length() == Reasoning.OPEN.length()) {
+        boolean isPartialMatch = !ended && Reasoning.OPEN.startsWith(buffer.toString());
+        if (isPartialMatch && buffer.length() == Reasoning.OPEN.length()) {
             state = State.REASONING;
             return;
         }
         for (CallSyntax candidate : syntaxes) {
-            boolean follows = afterCall && candidate.equals(syntax);
+            boolean followsCall = afterCall && candidate.equals(syntax);
             if (candidate.isBare && hasText) {
                 continue;
             }
-            Matcher head = (follows ? candidate.next : candidate.first).matcher(held);
+            Matcher head = (followsCall ? candidate.nextCallStart : candidate.firstCallStart).matcher(buffer);
             if (head.matches()) {
                 syntax = candidate;
                 name = head.group(1);
-                objectStart = held.length() - 1;
+                objectStart = buffer.length() - 1;
                 depth = 1;
                 state = State.OBJECT;
                 return;
             }
-            isPossible |= head.hitEnd();
+            isPartialMatch |= head.hitEnd();
         }
         if (afterCall) {
-            Matcher last = syntax.last.matcher(held);
+            Matcher last = syntax.closingPattern.matcher(buffer);
             if (last.matches()) {
-                held.setLength(0);
+                buffer.setLength(0);
                 return;
             }
-            isPossible |= last.hitEnd();
+            isPartialMatch |= last.hitEnd();
         }
-        if (!isPossible) {
-            releaseUntil(Math.max(1, hiddenLength()));
+        if (!isPartialMatch) {
+            emitPrefixAsText(Math.max(1, pythonTagLength()));
         }
     }
 
-    private void followObject(char next) {
+    private void scanJsonChar(char next) {
         if (inString) {
             inString = escaped || next != '"';
             escaped = !escaped && next == '\\';
@@ -159,48 +159,48 @@ public final class CallScanner {
         inString = next == '"';
         depth += next == '{' ? 1 : next == '}' ? -1 : 0;
         if (depth == 0) {
-            objectEnd = held.length();
+            objectEnd = buffer.length();
             state = State.TERMINATOR;
             findEnd();
         }
     }
 
     private void findEnd() {
-        Matcher terminator = syntax.terminator.matcher(held).region(objectEnd, held.length());
+        Matcher terminator = syntax.terminator.matcher(buffer).region(objectEnd, buffer.length());
         if (!terminator.matches()) {
             if (!terminator.hitEnd()) {
-                releaseUntil(objectEnd);
+                emitPrefixAsText(objectEnd);
             }
             return;
         }
-        Optional<CallSyntax.Call> call = syntax.parse(name, held.substring(objectStart, objectEnd));
+        Optional<CallSyntax.Call> call = syntax.parse(name, buffer.substring(objectStart, objectEnd));
         if (call.isEmpty()) {
-            release();
+            emitBufferAsText();
             return;
         }
         flush();
         pendingWhitespace.setLength(0);
-        held.setLength(0);
+        buffer.setLength(0);
         state = State.TEXT;
         afterCall = true;
-        calls++;
+        callCount++;
         listener.call(call.get().name(), call.get().arguments());
     }
 
     /** Emits the first {@code end} buffered characters as text, and rescans the rest. */
-    private void releaseUntil(int end) {
-        String rest = held.substring(end);
-        held.setLength(end);
-        release();
+    private void emitPrefixAsText(int end) {
+        String rest = buffer.substring(end);
+        buffer.setLength(end);
+        emitBufferAsText();
         for (int i = 0; i < rest.length() && !isFull(); i++) {
             accept(rest.charAt(i));
         }
     }
 
-    private void release() {
-        ready.append(afterCall && !hasText ? "" : pendingWhitespace).append(held, hiddenLength(), held.length());
+    private void emitBufferAsText() {
+        pendingText.append(afterCall && !hasText ? "" : pendingWhitespace).append(buffer, pythonTagLength(), buffer.length());
         pendingWhitespace.setLength(0);
-        held.setLength(0);
+        buffer.setLength(0);
         state = State.TEXT;
         hasText = true;
         afterCall = false;
@@ -210,14 +210,14 @@ public final class CallScanner {
      * Returns the length of a leading Llama 3 python tag in the buffer, or 0. The model also emits this tag before
      * ordinary text, from which it must be stripped.
      */
-    private int hiddenLength() {
-        return held.indexOf(CallFormat.PYTHON_TAG) == 0 ? CallFormat.PYTHON_TAG.length() : 0;
+    private int pythonTagLength() {
+        return buffer.indexOf(CallFormat.PYTHON_TAG) == 0 ? CallFormat.PYTHON_TAG.length() : 0;
     }
 
     private void flush() {
-        if (!ready.isEmpty()) {
-            listener.text(ready.toString());
-            ready.setLength(0);
+        if (!pendingText.isEmpty()) {
+            listener.text(pendingText.toString());
+            pendingText.setLength(0);
         }
     }
 }

@@ -17,42 +17,42 @@ final class CallSyntax {
 
     private static final JsonFactory JSON = new JsonFactory();
     private static final String SPACE = "\\s*+";
-    private static final Set<String> LABELS = Set.of("name", "id", "type");
+    private static final Set<String> METADATA_KEYS = Set.of("name", "id", "type");
 
     /**
      * Matches the start of the first call, up to and including the opening brace of its JSON object. Group 1 is the
      * function name, if that precedes the object.
      */
-    final Pattern first;
-    /** Like {@link #first}, for a call that directly follows another. */
-    final Pattern next;
+    final Pattern firstCallStart;
+    /** Like {@link #firstCallStart}, for a call that directly follows another. */
+    final Pattern nextCallStart;
     /** Matches the text after the JSON object of every call. */
     final Pattern terminator;
     /** Matches the text after the last call's terminator. */
-    final Pattern last;
+    final Pattern closingPattern;
     /** Whether a call is bare JSON without an opening tag. */
     final boolean isBare;
 
     private final boolean isObject;
-    private final Set<String> names;
+    private final Set<String> functionNames;
 
-    /** @param names the names of the callable functions */
-    CallSyntax(CallFormat format, Set<String> names) {
-        this.names = names;
+    /** @param functionNames the names of the callable functions */
+    CallSyntax(CallFormat format, Set<String> functionNames) {
+        this.functionNames = functionNames;
         isObject = format.isObject();
         isBare = format.opening().isEmpty();
         String name = isObject
                 ? "()"
-                : names.stream().map(Pattern::quote).collect(Collectors.joining("|", "(", ")"))
+                : functionNames.stream().map(Pattern::quote).collect(Collectors.joining("|", "(", ")"))
                         + lenientPattern(format.beforeArguments());
         String head = SPACE + name + SPACE + "\\{";
-        int shared = format.terminator().length();
+        int terminatorLength = format.terminator().length();
         String opening = lenientPattern(format.opening());
-        first = Pattern.compile(opening + head);
-        next = Pattern.compile(
-                "(?:" + lenientPattern(format.separator().substring(shared)) + "|" + opening + ")" + head);
+        firstCallStart = Pattern.compile(opening + head);
+        nextCallStart = Pattern.compile(
+                "(?:" + lenientPattern(format.separator().substring(terminatorLength)) + "|" + opening + ")" + head);
         terminator = Pattern.compile(lenientPattern(format.terminator()));
-        last = Pattern.compile(lenientPattern(format.closing().substring(shared)));
+        closingPattern = Pattern.compile(lenientPattern(format.closing().substring(terminatorLength)));
     }
 
     private static String lenientPattern(String part) {
@@ -60,7 +60,7 @@ final class CallSyntax {
                 .distinct()
                 .map(text -> Stream.of(text.split("\\s+|(?<=[>\\]])"))
                         .filter(word -> !word.isBlank())
-                        .map(word -> SPACE + Pattern.quote(word).replace(CallFormat.ID, "\\E[\\w-]++\\Q"))
+                        .map(word -> SPACE + Pattern.quote(word).replace(CallFormat.ID_PLACEHOLDER, "\\E[\\w-]++\\Q"))
                         .collect(Collectors.joining()))
                 .collect(Collectors.joining("|", "(?:", ")"));
     }
@@ -68,18 +68,18 @@ final class CallSyntax {
     /**
      * The call that a JSON object describes; empty if it is malformed or names an unknown function.
      *
-     * @param name group 1 of {@link #first} or {@link #next}
+     * @param name group 1 of {@link #firstCallStart} or {@link #nextCallStart}
      */
     Optional<Call> parse(String name, String json) {
         try {
-            Call call = isObject ? fields(json) : new Call(name, json);
-            return names.contains(call.name()) && isJsonObject(call.arguments()) ? Optional.of(call) : Optional.empty();
+            Call call = isObject ? parseCallObject(json) : new Call(name, json);
+            return functionNames.contains(call.name()) && isJsonObject(call.arguments()) ? Optional.of(call) : Optional.empty();
         } catch (IOException e) {
             return Optional.empty();
         }
     }
 
-    private static Call fields(String json) throws IOException {
+    private static Call parseCallObject(String json) throws IOException {
         String name = "";
         String arguments = null;
         boolean hasOtherKeys = false;
@@ -92,7 +92,7 @@ final class CallSyntax {
                 if (key.equals("name") && value == JsonToken.VALUE_STRING) {
                     name = parser.getText();
                 } else if (!key.equals("arguments") && !key.equals("parameters")) {
-                    hasOtherKeys |= !LABELS.contains(key);
+                    hasOtherKeys |= !METADATA_KEYS.contains(key);
                 } else if (value == JsonToken.START_OBJECT) {
                     arguments =
                             json.substring(from, (int) parser.currentLocation().getCharOffset());

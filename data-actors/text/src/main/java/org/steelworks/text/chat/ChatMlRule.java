@@ -37,11 +37,11 @@ public final class ChatMlRule {
             return Optional.empty();
         }
         try {
-            ChatTemplate format = new ChatTemplate(system(render(template, CONVERSATIONS.get(0))));
+            ChatTemplate format = new ChatTemplate(extractDefaultSystem(render(template, CONVERSATIONS.get(0))));
             return Optional.of(format)
                     .filter(candidate -> CONVERSATIONS.stream().allMatch(conversation -> render(template, conversation)
                             .equals(candidate.prompt(conversation))))
-                    .filter(candidate -> addsNothing(template, candidate));
+                    .filter(candidate -> hasNoCustomToolOrReasoningFormat(template, candidate));
         } catch (RefusedConversation | UnknownConstruct e) {
             return Optional.empty();
         }
@@ -51,27 +51,27 @@ public final class ChatMlRule {
      * Returns whether the template ignores {@code reasoning_content}, and either ignores tools and tool calls or
      * renders them exactly as {@code format} does.
      */
-    private static boolean addsNothing(ModelTemplate template, ChatTemplate format) {
+    private static boolean hasNoCustomToolOrReasoningFormat(ModelTemplate template, ChatTemplate format) {
         List<ChatMessage> plain = List.of(USER, new ChatMessage("assistant", "Three."));
-        List<ChatMessage> calling = List.of(USER, new ChatMessage("assistant", "Three.", List.of(CallFormat.PROBE)));
+        List<ChatMessage> withToolCall = List.of(USER, new ChatMessage("assistant", "Three.", List.of(CallFormat.PROBE)));
         ArrayNode tools = JsonNodeFactory.instance.arrayNode();
         tools.addObject().put("type", "function").putObject("function").put("name", "probe_tool");
-        String ignored = format.prompt(plain);
-        String withTools = template.write(new ChatRequest(plain, tools, Map.of()), true, ModelTemplate.FIXED_DATE)
+        String plainPrompt = format.prompt(plain);
+        String withTools = template.render(new ChatRequest(plain, tools, Map.of()), true, ModelTemplate.FIXED_DATE)
                 .toString();
         return render(template, List.of(USER, plain.get(1).withReasoning("Hm.")))
-                        .equals(ignored)
-                && List.of(ignored, format.prompt(calling)).contains(render(template, calling))
-                && List.of(ignored, format.prompt(format.withSystem(plain, tools)))
+                        .equals(plainPrompt)
+                && List.of(plainPrompt, format.prompt(withToolCall)).contains(render(template, withToolCall))
+                && List.of(plainPrompt, format.prompt(format.withSystem(plain, tools)))
                         .contains(withTools);
     }
 
     private static String render(ModelTemplate template, List<ChatMessage> conversation) {
-        return template.write(conversation, true, ModelTemplate.FIXED_DATE).toString();
+        return template.render(conversation, true, ModelTemplate.FIXED_DATE).toString();
     }
 
     /** Extracts the default system message from a rendered conversation, or returns null if there is none. */
-    private static String system(String rendered) {
+    private static String extractDefaultSystem(String rendered) {
         String begin = ChatTemplate.START + "system\n";
         int end = rendered.indexOf(ChatTemplate.END);
         return rendered.startsWith(begin) && end > 0 ? rendered.substring(begin.length(), end) : null;

@@ -14,7 +14,7 @@ import org.steelworks.text.chat.template.value.MarkedText;
 public final class ChatRenderer {
     private final ModelTemplate template;
 
-    private final ToolSupport support;
+    private final ToolSupport toolSupport;
     private final Optional<ChatTemplate> chatMl;
     private final SpecialTokenMatcher tokens;
     private final String endToken;
@@ -23,33 +23,33 @@ public final class ChatRenderer {
      * The end-of-turn text that the template omits after the last message. Qwen1.5's first template only writes it
      * before a generation prompt.
      */
-    private final MarkedText closing;
+    private final MarkedText missingTurnEnd;
 
     /** @param ordinaryTokens the tokenizer's added tokens that are not special */
     public ChatRenderer(ModelTemplate template, Set<String> specialTokens, Set<String> ordinaryTokens) {
         this.template = template;
 
-        this.support = ToolSupport.of(template);
+        this.toolSupport = ToolSupport.of(template);
         this.chatMl = ChatMlRule.decide(template);
         Set<String> special = new HashSet<>(specialTokens);
         if (chatMl.isPresent()) {
             special.addAll(List.of(ChatTemplate.START, ChatTemplate.END));
         }
         this.tokens = new SpecialTokenMatcher(special, ordinaryTokens);
-        String afterAnswer = template.afterAnswer();
-        this.closing = MarkedText.of(
-                afterAnswer.isEmpty() && template.beforeAnswer().startsWith(ChatTemplate.END + "\n")
+        String afterAnswer = template.assistantTurnSuffix();
+        this.missingTurnEnd = MarkedText.of(
+                afterAnswer.isEmpty() && template.generationPrompt().startsWith(ChatTemplate.END + "\n")
                         ? ChatTemplate.END + "\n"
                         : "");
-        this.endToken = tokens.first(afterAnswer + closing);
+        this.endToken = tokens.leadingSpecialToken(afterAnswer + missingTurnEnd);
     }
 
     public ModelTemplate template() {
         return template;
     }
 
-    public ToolSupport support() {
-        return support;
+    public ToolSupport toolSupport() {
+        return toolSupport;
     }
 
     public SpecialTokenMatcher tokens() {
@@ -67,24 +67,24 @@ public final class ChatRenderer {
      */
     public ChatRequest adapt(ChatRequest request) {
         if (chatMl.isEmpty() || request.tools() == null) {
-            return support.adapt(request);
+            return toolSupport.adapt(request);
         }
-        return support.adapt(
+        return toolSupport.adapt(
                 new ChatRequest(chatMl.get().withSystem(request.messages(), request.tools()), null, request.options()));
     }
 
     /** Renders the generation prompt for a request. */
     public MarkedText prompt(ChatRequest request, LocalDateTime now) {
-        return template.write(adapt(request), true, now);
+        return template.render(adapt(request), true, now);
     }
 
     /**
      * Renders the result of {@link #adapt} with the fixed training date.
      *
-     * @param isPrompt true to add the generation prompt, false to render a complete conversation
+     * @param addGenerationPrompt true to add the generation prompt, false to render a complete conversation
      */
-    public MarkedText forTraining(ChatRequest adapted, boolean isPrompt) {
-        MarkedText text = template.write(adapted, isPrompt, ModelTemplate.FIXED_DATE);
-        return isPrompt || closing.length() == 0 ? text : text.plus(closing);
+    public MarkedText renderForTraining(ChatRequest adapted, boolean addGenerationPrompt) {
+        MarkedText text = template.render(adapted, addGenerationPrompt, ModelTemplate.FIXED_DATE);
+        return addGenerationPrompt || missingTurnEnd.length() == 0 ? text : text.plus(missingTurnEnd);
     }
 }

@@ -33,11 +33,11 @@ public final class InvalidConversation extends RuntimeException {
 
     /**
      * @param field the path in the record, such as {@code messages[2].role}
-     * @param found the problem, as a phrase that follows the field name
+     * @param problem the problem, as a phrase that follows the field name
      * @param expected a description of a valid value
      */
-    public InvalidConversation(Cause cause, String field, String found, String expected) {
-        super(field + " " + found + "; expected " + expected, null, false, false);
+    public InvalidConversation(Cause cause, String field, String problem, String expected) {
+        super(field + " " + problem + "; expected " + expected, null, false, false);
         this.cause = cause;
         this.field = field;
         this.expected = expected;

@@ -20,17 +20,17 @@ public enum MessagePart {
     /** The mark of the tool definitions. */
     public static final char TOOLS = MarkedText.MESSAGE + 1;
 
-    private static final int FIRST = TOOLS + 1;
+    private static final int FIRST_MARK = TOOLS + 1;
     private static final int COUNT = values().length;
 
     /** The mark of this part in the message at the given index. */
-    public char mark(int message) {
-        return message < MAX_MESSAGES ? (char) (FIRST + message * COUNT + ordinal()) : MarkedText.MESSAGE;
+    public char mark(int messageIndex) {
+        return messageIndex < MAX_MESSAGES ? (char) (FIRST_MARK + messageIndex * COUNT + ordinal()) : MarkedText.MESSAGE;
     }
 
     /** The index of the message that a mark belongs to, or -1. */
     public static int message(char mark) {
-        return mark < FIRST ? -1 : (mark - FIRST) / COUNT;
+        return mark < FIRST_MARK ? -1 : (mark - FIRST_MARK) / COUNT;
     }
 
     /**
@@ -40,16 +40,16 @@ public enum MessagePart {
      */
     public static MarkedText content(ChatMessage message, int index) {
         String text = message.content();
-        int close = message.role().equals("assistant") ? text.indexOf(Reasoning.CLOSE) : -1;
-        if (close < 0) {
+        int closeTagIndex = message.role().equals("assistant") ? text.indexOf(Reasoning.CLOSE) : -1;
+        if (closeTagIndex < 0) {
             return MarkedText.of(text, CONTENT.mark(index));
         }
-        boolean opens = text.stripLeading().startsWith(Reasoning.OPEN);
-        int start = opens ? text.indexOf(Reasoning.OPEN) + Reasoning.OPEN.length() : 0;
-        return MarkedText.joined(List.of(
+        boolean startsWithOpenTag = text.stripLeading().startsWith(Reasoning.OPEN);
+        int start = startsWithOpenTag ? text.indexOf(Reasoning.OPEN) + Reasoning.OPEN.length() : 0;
+        return MarkedText.concat(List.of(
                 MarkedText.of(text.substring(0, start)),
-                MarkedText.of(text.substring(start, close), REASONING.mark(index)),
-                MarkedText.of(Reasoning.CLOSE, opens ? MarkedText.TEMPLATE : MarkedText.MESSAGE),
-                MarkedText.of(text.substring(close + Reasoning.CLOSE.length()), CONTENT.mark(index))));
+                MarkedText.of(text.substring(start, closeTagIndex), REASONING.mark(index)),
+                MarkedText.of(Reasoning.CLOSE, startsWithOpenTag ? MarkedText.TEMPLATE : MarkedText.MESSAGE),
+                MarkedText.of(text.substring(closeTagIndex + Reasoning.CLOSE.length()), CONTENT.mark(index))));
     }
 }

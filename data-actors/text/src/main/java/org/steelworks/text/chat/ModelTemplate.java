@@ -38,7 +38,7 @@ public record ModelTemplate(JinjaTemplate program, Map<String, String> tokens) {
         for (List<ChatMessage> conversation : List.of(
                 List.of(USER), List.of(new ChatMessage("system", "Be brief."), USER), List.of(USER, ASSISTANT, USER))) {
             try {
-                parsed.write(conversation, true, FIXED_DATE);
+                parsed.render(conversation, true, FIXED_DATE);
             } catch (RefusedConversation e) {
                 // A template may reject system messages, for example. That is reported when a request contains one.
             }
@@ -53,15 +53,15 @@ public record ModelTemplate(JinjaTemplate program, Map<String, String> tokens) {
      * @param now the current time, for templates that print the date
      * @throws RefusedConversation if the template rejects the conversation
      */
-    public MarkedText write(List<ChatMessage> conversation, boolean addGenerationPrompt, LocalDateTime now) {
-        return write(new ChatRequest(conversation), addGenerationPrompt, now);
+    public MarkedText render(List<ChatMessage> conversation, boolean addGenerationPrompt, LocalDateTime now) {
+        return render(new ChatRequest(conversation), addGenerationPrompt, now);
     }
 
     /**
      * Renders a conversation with tools and options. All their strings, including object keys, are marked as message
      * text.
      */
-    public MarkedText write(ChatRequest request, boolean addGenerationPrompt, LocalDateTime now) {
+    public MarkedText render(ChatRequest request, boolean addGenerationPrompt, LocalDateTime now) {
         List<Map<String, Object>> messages = new ArrayList<>();
         for (ChatMessage message : request.messages()) {
             messages.add(TemplateValues.message(message, messages.size()));
@@ -79,15 +79,15 @@ public record ModelTemplate(JinjaTemplate program, Map<String, String> tokens) {
     /** Returns whether these template options change the rendered prompt for a single user message. */
     public boolean reactsTo(Map<String, JsonNode> options) {
         return !options.isEmpty()
-                && !write(new ChatRequest(List.of(USER), null, options), true, FIXED_DATE)
-                        .equals(write(List.of(USER), true, FIXED_DATE));
+                && !render(new ChatRequest(List.of(USER), null, options), true, FIXED_DATE)
+                        .equals(render(List.of(USER), true, FIXED_DATE));
     }
 
     /** The generation prompt that the template appends, or empty if it rejects the probe question. */
-    public String beforeAnswer() {
+    public String generationPrompt() {
         try {
-            String withoutPrompt = write(List.of(USER), false, FIXED_DATE).toString();
-            String prompt = write(List.of(USER), true, FIXED_DATE).toString();
+            String withoutPrompt = render(List.of(USER), false, FIXED_DATE).toString();
+            String prompt = render(List.of(USER), true, FIXED_DATE).toString();
             return prompt.startsWith(withoutPrompt) ? prompt.substring(withoutPrompt.length()) : "";
         } catch (RefusedConversation e) {
             return "";
@@ -95,9 +95,9 @@ public record ModelTemplate(JinjaTemplate program, Map<String, String> tokens) {
     }
 
     /** The text that the template writes after an answer, or empty if it rejects the probe conversation. */
-    public String afterAnswer() {
+    public String assistantTurnSuffix() {
         try {
-            MarkedText rendered = write(List.of(USER, ASSISTANT), false, FIXED_DATE);
+            MarkedText rendered = render(List.of(USER, ASSISTANT), false, FIXED_DATE);
             return rendered.toString().substring(rendered.endOfMessages());
         } catch (RefusedConversation e) {
             return "";

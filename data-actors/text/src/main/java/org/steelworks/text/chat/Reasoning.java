@@ -11,16 +11,16 @@ public record Reasoning(String text, String answer) {
     public static final String CLOSE = "</think>";
 
     /** Returns whether a prompt ends with {@link #OPEN}, so that the output starts inside the reasoning block. */
-    public static boolean isOpenAfter(String prompt) {
+    public static boolean endsWithOpenTag(String prompt) {
         return prompt.stripTrailing().endsWith(OPEN);
     }
 
-    /** @param startsInside whether the prompt has opened the block */
-    public static Reasoning split(String output, boolean startsInside) {
+    /** @param startsInReasoning whether the prompt has opened the block */
+    public static Reasoning split(String output, boolean startsInReasoning) {
         String rest = output.stripLeading();
         if (rest.startsWith(OPEN)) {
             rest = rest.substring(OPEN.length());
-        } else if (!startsInside) {
+        } else if (!startsInReasoning) {
             return new Reasoning("", output);
         }
         int end = rest.indexOf(CLOSE);

@@ -22,19 +22,19 @@ public final class ReasoningScanner {
         ANSWER
     }
 
-    private final boolean startsInside;
+    private final boolean startsInReasoning;
     private State state = State.START;
-    private String held = "";
+    private String buffer = "";
     private boolean hasReasoning;
 
-    /** @param startsInside whether the prompt has opened the reasoning */
-    public ReasoningScanner(boolean startsInside) {
-        this.startsInside = startsInside;
+    /** @param startsInReasoning whether the prompt has opened the reasoning */
+    public ReasoningScanner(boolean startsInReasoning) {
+        this.startsInReasoning = startsInReasoning;
     }
 
     /** Reads the next piece of the answer. */
-    public Parts accept(String piece) {
-        held += piece;
+    public Parts accept(String chunk) {
+        buffer += chunk;
         return scan(false);
     }
 
@@ -48,39 +48,39 @@ public final class ReasoningScanner {
         String reasoning = "";
         String gap = "";
         if (state == State.START) {
-            String start = held.stripLeading();
+            String start = buffer.stripLeading();
             if (start.startsWith(Reasoning.OPEN)) {
-                block = take(held.length() - start.length() + Reasoning.OPEN.length());
+                block = take(buffer.length() - start.length() + Reasoning.OPEN.length());
                 state = State.INSIDE;
             } else if (isLast || !Reasoning.OPEN.startsWith(start)) {
-                state = startsInside ? State.INSIDE : State.ANSWER;
+                state = startsInReasoning ? State.INSIDE : State.ANSWER;
             }
         }
         if (state == State.INSIDE) {
-            int close = held.indexOf(Reasoning.CLOSE);
-            int end = close >= 0 ? close : isLast ? held.length() : possibleClose();
-            String certain = held.substring(0, end).stripTrailing();
-            reasoning = hasReasoning ? certain : certain.stripLeading();
-            hasReasoning |= !certain.isEmpty();
-            block += take(close >= 0 ? close + Reasoning.CLOSE.length() : isLast ? end : certain.length());
+            int close = buffer.indexOf(Reasoning.CLOSE);
+            int end = close >= 0 ? close : isLast ? buffer.length() : partialCloseTagStart();
+            String confirmedText = buffer.substring(0, end).stripTrailing();
+            reasoning = hasReasoning ? confirmedText : confirmedText.stripLeading();
+            hasReasoning |= !confirmedText.isEmpty();
+            block += take(close >= 0 ? close + Reasoning.CLOSE.length() : isLast ? end : confirmedText.length());
             state = close >= 0 ? State.GAP : State.INSIDE;
         }
         if (state == State.GAP) {
-            gap = take(held.length() - held.stripLeading().length());
-            state = held.isEmpty() ? State.GAP : State.ANSWER;
+            gap = take(buffer.length() - buffer.stripLeading().length());
+            state = buffer.isEmpty() ? State.GAP : State.ANSWER;
         }
-        return new Parts(block, reasoning, gap, state == State.ANSWER ? take(held.length()) : "");
+        return new Parts(block, reasoning, gap, state == State.ANSWER ? take(buffer.length()) : "");
     }
 
     /** Returns the start of a partial closing tag at the end of the buffer, or the buffer's length if there is none. */
-    private int possibleClose() {
-        int at = held.lastIndexOf(Reasoning.CLOSE.charAt(0));
-        return at >= 0 && Reasoning.CLOSE.startsWith(held.substring(at)) ? at : held.length();
+    private int partialCloseTagStart() {
+        int at = buffer.lastIndexOf(Reasoning.CLOSE.charAt(0));
+        return at >= 0 && Reasoning.CLOSE.startsWith(buffer.substring(at)) ? at : buffer.length();
     }
 
     private String take(int length) {
-        String taken = held.substring(0, length);
-        held = held.substring(length);
+        String taken = buffer.substring(0, length);
+        buffer = buffer.substring(length);
         return taken;
     }
 }

@@ -72,30 +72,30 @@ public final class SpecialTokenMatcher {
      * tokens becomes a literal piece. Otherwise the text stays in one piece.
      */
     public List<Piece> split(MarkedText text) {
-        String all = text.toString();
+        String rendered = text.toString();
         List<Piece> pieces = new ArrayList<>();
-        Matcher token = tokenPattern.matcher(all);
+        Matcher token = tokenPattern.matcher(rendered);
         int emitted = 0;
         int from = 0;
         boolean isLiteral = false;
-        int at = 0;
-        while (token.find(at)) {
-            if (text.hasMessage(token.start(), token.end()) && special.contains(token.group())) {
+        int searchFrom = 0;
+        while (token.find(searchFrom)) {
+            if (text.containsMessageText(token.start(), token.end()) && special.contains(token.group())) {
                 isLiteral = true;
-                at = token.start() + 1;
+                searchFrom = token.start() + 1;
                 continue;
             }
             if (isLiteral) {
-                add(pieces, false, all.substring(emitted, from));
-                add(pieces, true, all.substring(from, token.start()));
+                add(pieces, false, rendered.substring(emitted, from));
+                add(pieces, true, rendered.substring(from, token.start()));
                 emitted = token.start();
                 isLiteral = false;
             }
-            at = token.end();
-            from = at;
+            searchFrom = token.end();
+            from = searchFrom;
         }
-        add(pieces, false, all.substring(emitted, isLiteral ? from : all.length()));
-        add(pieces, true, isLiteral ? all.substring(from) : "");
+        add(pieces, false, rendered.substring(emitted, isLiteral ? from : rendered.length()));
+        add(pieces, true, isLiteral ? rendered.substring(from) : "");
         return pieces;
     }
 
@@ -106,7 +106,7 @@ public final class SpecialTokenMatcher {
     }
 
     /** The special token at the start of a text, ignoring whitespace, or empty if there is none. */
-    public String first(String text) {
+    public String leadingSpecialToken(String text) {
         Matcher token = tokenPattern.matcher(text);
         while (token.find()) {
             if (special.contains(token.group())) {
@@ -117,11 +117,11 @@ public final class SpecialTokenMatcher {
     }
 
     /** The special tokens that the template wrote between two positions of a text. */
-    public List<MatchResult> ofTemplate(MarkedText text, int from, int to) {
+    public List<MatchResult> templateTokensIn(MarkedText text, int from, int to) {
         List<MatchResult> found = new ArrayList<>();
         Matcher token = tokenPattern.matcher(text.toString()).region(from, to);
         while (token.find()) {
-            if (!text.hasMessage(token.start(), token.end()) && special.contains(token.group())) {
+            if (!text.containsMessageText(token.start(), token.end()) && special.contains(token.group())) {
                 found.add(token.toMatchResult());
             }
         }

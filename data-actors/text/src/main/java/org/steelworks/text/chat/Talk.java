@@ -27,11 +27,11 @@ public record Talk(List<ChatMessage> messages, JsonNode tools, Form form) {
 
     /** Returns a copy with all reasoning inlined in the answers' content. */
     public Talk withInlineReasoning() {
-        return with(messages.stream().map(ChatMessage::withInlineReasoning).toList());
+        return withMessages(messages.stream().map(ChatMessage::withInlineReasoning).toList());
     }
 
     /** Returns a copy with other messages. */
-    public Talk with(List<ChatMessage> newMessages) {
+    public Talk withMessages(List<ChatMessage> newMessages) {
         return new Talk(newMessages, tools, form);
     }
 }

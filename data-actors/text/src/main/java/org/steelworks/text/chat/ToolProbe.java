@@ -46,11 +46,11 @@ final class ToolProbe {
     }
 
     boolean renders(ToolCall call) {
-        return called(call).contains(VALUE);
+        return renderedCalls(call).contains(VALUE);
     }
 
     /** Returns whether the template renders a tool call that has no ID when no tool definitions are given. */
-    boolean rendersAlone(ToolCall call) {
+    boolean rendersWithoutIdOrTools(ToolCall call) {
         return render(
                         null,
                         QUESTION,
@@ -59,12 +59,12 @@ final class ToolProbe {
     }
 
     boolean rendersAsJson(ToolCall call) {
-        return CallFormat.PROBE_ARGUMENTS.matcher(called(call)).find();
+        return CallFormat.PROBE_ARGUMENTS.matcher(renderedCalls(call)).find();
     }
 
     /** Returns whether the template prints the arguments as a Python dict repr instead of JSON. */
     boolean rendersAsPython(ToolCall call) {
-        return called(call).contains("'" + VALUE + "'}");
+        return renderedCalls(call).contains("'" + VALUE + "'}");
     }
 
     /** @param calls the calls that precede the result. Empty for a template that does not render calls */
@@ -75,24 +75,24 @@ final class ToolProbe {
     }
 
     Optional<CallFormat> format(ToolCall call) {
-        String twice = called(call, call);
-        return format(twice).or(() -> format(called(call)).filter(single -> twice.isEmpty() || single.isObject()));
+        String twoCalls = renderedCalls(call, call);
+        return format(twoCalls).or(() -> format(renderedCalls(call)).filter(single -> twoCalls.isEmpty() || single.isObject()));
     }
 
     /** Extracts the call format by comparing the rendering with that of an ordinary answer. */
     private Optional<CallFormat> format(String rendered) {
-        String called = EMPTY_REASONING.matcher(rendered).replaceAll("");
-        String answered =
+        String renderedCalls = EMPTY_REASONING.matcher(rendered).replaceAll("");
+        String renderedAnswer =
                 EMPTY_REASONING.matcher(render(tools, QUESTION, ANSWER)).replaceAll("");
-        int at = answered.indexOf(ANSWER.content());
-        if (at < 0 || !called.contains(VALUE)) {
+        int answerStart = renderedAnswer.indexOf(ANSWER.content());
+        if (answerStart < 0 || !renderedCalls.contains(VALUE)) {
             return Optional.empty();
         }
-        String head = answered.substring(0, at).stripTrailing();
-        String tail = answered.substring(at + ANSWER.content().length()).strip();
-        int end = tail.isEmpty() ? called.length() : called.indexOf(tail, called.lastIndexOf(VALUE));
-        return called.startsWith(head) && end >= head.length()
-                ? CallFormat.of(called.substring(head.length(), end))
+        String turnPrefix = renderedAnswer.substring(0, answerStart).stripTrailing();
+        String turnSuffix = renderedAnswer.substring(answerStart + ANSWER.content().length()).strip();
+        int end = turnSuffix.isEmpty() ? renderedCalls.length() : renderedCalls.indexOf(turnSuffix, renderedCalls.lastIndexOf(VALUE));
+        return renderedCalls.startsWith(turnPrefix) && end >= turnPrefix.length()
+                ? CallFormat.of(renderedCalls.substring(turnPrefix.length(), end))
                 : Optional.empty();
     }
 
@@ -111,20 +111,20 @@ final class ToolProbe {
         Map<String, Object> values = new HashMap<>(template.tokens());
         values.put("messages", TemplateValues.json(messages, MarkedText.TEMPLATE));
         values.put("tools", TemplateValues.json(tools, MarkedText.TEMPLATE));
-        return format(unlessRefused(() -> template.program().render(values, ModelTemplate.FIXED_DATE)));
+        return format(renderOrEmpty(() -> template.program().render(values, ModelTemplate.FIXED_DATE)));
     }
 
-    private String called(ToolCall... calls) {
+    private String renderedCalls(ToolCall... calls) {
         return render(tools, QUESTION, new ChatMessage("assistant", "", List.of(calls)));
     }
 
     private String render(JsonNode toolDefinitions, ChatMessage... messages) {
-        return unlessRefused(() -> template.write(
+        return renderOrEmpty(() -> template.render(
                 new ChatRequest(List.of(messages), toolDefinitions, Map.of()), false, ModelTemplate.FIXED_DATE));
     }
 
     /** Empty if the template refuses the messages. */
-    private static String unlessRefused(Supplier<MarkedText> rendering) {
+    private static String renderOrEmpty(Supplier<MarkedText> rendering) {
         try {
             return rendering.get().toString();
         } catch (RefusedConversation | UnknownConstruct e) {

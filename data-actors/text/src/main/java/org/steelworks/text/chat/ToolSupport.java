@@ -29,12 +29,12 @@ public final class ToolSupport {
                     .withObjectIndenter(null)
                     .withArrayIndenter(null));
 
-    private final boolean tools;
-    private final boolean calls;
-    private final boolean results;
+    private final boolean rendersTools;
+    private final boolean rendersCalls;
+    private final boolean rendersResults;
     private final boolean needsStringArguments;
     private final boolean needsResultNames;
-    private final Set<CallIds.Kind> refusedIds = EnumSet.noneOf(CallIds.Kind.class);
+    private final Set<CallIds.Kind> rejectedIdKinds = EnumSet.noneOf(CallIds.Kind.class);
     private final List<CallFormat> formats = new ArrayList<>();
 
     private ToolSupport(ToolProbe probe) {
@@ -43,19 +43,19 @@ public final class ToolSupport {
         needsStringArguments =
                 (!probe.renders(asObject) || probe.rendersAsPython(asObject)) && probe.rendersAsJson(asString);
         ToolCall call = needsStringArguments ? asString : asObject;
-        tools = probe.rendersTools();
-        calls = probe.renders(call);
-        results = probe.rendersResult(rendered(call), call.id(), call.name());
-        needsResultNames = results && !probe.rendersResult(rendered(call), call.id(), "");
+        rendersTools = probe.rendersTools();
+        rendersCalls = probe.renders(call);
+        rendersResults = probe.rendersResult(precedingCalls(call), call.id(), call.name());
+        needsResultNames = rendersResults && !probe.rendersResult(precedingCalls(call), call.id(), "");
         for (CallIds.Kind kind : CallIds.Kind.values()) {
             ToolCall other = new ToolCall(call.name(), call.arguments(), kind.example);
-            if (results
-                    ? !probe.rendersResult(rendered(other), other.id(), other.name())
-                    : calls && !probe.renders(other)) {
-                refusedIds.add(kind);
+            if (rendersResults
+                    ? !probe.rendersResult(precedingCalls(other), other.id(), other.name())
+                    : rendersCalls && !probe.renders(other)) {
+                rejectedIdKinds.add(kind);
             }
         }
-        if (!calls) {
+        if (!rendersCalls) {
             add(CallFormat.PLAIN);
             probe.formatWithNullContent(asString)
                     .or(() -> probe.formatWithNullContent(asObject))
@@ -63,10 +63,10 @@ public final class ToolSupport {
             return;
         }
         probe.format(call).ifPresent(this::add);
-        if (!tools && !formats.isEmpty()) {
+        if (!rendersTools && !formats.isEmpty()) {
             // The inlined tool definitions (see ToolText) instruct the model to use this format.
             add(CallFormat.PLAIN);
-        } else if (formats.isEmpty() && !probe.rendersAlone(asObject)) {
+        } else if (formats.isEmpty() && !probe.rendersWithoutIdOrTools(asObject)) {
             // Clients of such models rely on forced tool calls, which constrained decoding can produce in this format.
             add(CallFormat.PLAIN);
         }
@@ -76,8 +76,8 @@ public final class ToolSupport {
         return new ToolSupport(new ToolProbe(template));
     }
 
-    private List<ToolCall> rendered(ToolCall call) {
-        return calls ? List.of(call) : List.of();
+    private List<ToolCall> precedingCalls(ToolCall call) {
+        return rendersCalls ? List.of(call) : List.of();
     }
 
     private void add(CallFormat format) {
@@ -85,23 +85,23 @@ public final class ToolSupport {
             formats.add(format);
         }
         if (format.marker().isEmpty()) {
-            formats.add(format.afterPythonTag());
+            formats.add(format.withPythonTagPrefix());
         }
     }
 
     /** Whether the template renders the definitions of tools. */
-    public boolean tools() {
-        return tools;
+    public boolean rendersTools() {
+        return rendersTools;
     }
 
     /** Whether it renders calls. */
-    public boolean calls() {
-        return calls;
+    public boolean rendersCalls() {
+        return rendersCalls;
     }
 
     /** Whether it renders messages with the role {@code tool}. */
-    public boolean results() {
-        return results;
+    public boolean rendersResults() {
+        return rendersResults;
     }
 
     /**
@@ -124,23 +124,23 @@ public final class ToolSupport {
      */
     public ChatRequest adapt(ChatRequest request) {
         List<ChatMessage> messages = new ArrayList<>();
-        CallIds ids = new CallIds(refusedIds, needsResultNames);
+        CallIds ids = new CallIds(rejectedIdKinds, needsResultNames);
         boolean afterResult = false;
         for (ChatMessage message : request.messages()) {
-            boolean isResult = !results && message.role().equals("tool");
-            if (isResult) {
+            boolean inlineResult = !rendersResults && message.role().equals("tool");
+            if (inlineResult) {
                 // Merge consecutive results, because templates without a tool role often require alternating user and
                 // assistant turns.
-                String earlier =
+                String previousResults =
                         afterResult ? messages.remove(messages.size() - 1).content() + "\n" : "";
                 messages.add(new ChatMessage(
-                        "user", earlier + "<tool_response>\n" + message.content() + "\n</tool_response>"));
+                        "user", previousResults + "<tool_response>\n" + message.content() + "\n</tool_response>"));
             } else {
-                messages.add(adaptCalls(ids.next(message)));
+                messages.add(adaptCalls(ids.rewrite(message)));
             }
-            afterResult = isResult;
+            afterResult = inlineResult;
         }
-        if (tools || request.tools() == null || messages.isEmpty()) {
+        if (rendersTools || request.tools() == null || messages.isEmpty()) {
             return new ChatRequest(messages, request.tools(), request.options());
         }
         ChatMessage first = messages.get(0);
@@ -153,13 +153,13 @@ public final class ToolSupport {
     }
 
     private ChatMessage adaptCalls(ChatMessage message) {
-        if (message.calls().isEmpty() || (calls && !needsStringArguments)) {
+        if (message.calls().isEmpty() || (rendersCalls && !needsStringArguments)) {
             return message;
         }
         return new ChatMessage(
                 message.role(),
-                calls ? message.content() : message.text(),
-                calls
+                rendersCalls ? message.content() : message.text(),
+                rendersCalls
                         ? message.calls().stream()
                                 .map(ToolSupport::withStringArguments)
                                 .toList()

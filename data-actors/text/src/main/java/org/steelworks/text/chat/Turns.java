@@ -13,12 +13,12 @@ import java.util.Set;
  * history. All non-empty turns are kept in order. Fine-tuning uses the same field names.
  */
 public final class Turns {
-    public static final List<String> LISTS = List.of(
+    public static final List<String> MESSAGE_LIST_FIELDS = List.of(
             "messages", "conversations", "conversation", "dialog", "dialogue", "dialogs", "turns", "chat", "对话");
-    public static final List<String> QUESTIONS =
+    public static final List<String> QUESTION_FIELDS =
             List.of("instruction", "prompt", "question", "query", "human", "user", "problem", "指令", "问题", "提问", "问");
-    public static final List<String> INPUTS = List.of("input", "context", "输入");
-    public static final List<String> ANSWERS = List.of(
+    public static final List<String> INPUT_FIELDS = List.of("input", "context", "输入");
+    public static final List<String> ANSWER_FIELDS = List.of(
             "output",
             "response",
             "completion",
@@ -35,15 +35,15 @@ public final class Turns {
             "答案",
             "答");
     /** Fallback question fields. Forum data has the question in the title. */
-    private static final List<String> TITLES = List.of("title", "标题");
+    private static final List<String> TITLE_FIELDS = List.of("title", "标题");
 
-    public static final List<String> SYSTEMS = List.of("system", "system_prompt", "系统");
-    public static final List<String> TOOLS = List.of("tools", "functions");
-    public static final List<String> HISTORY = List.of("history");
-    public static final List<String> ROLES = List.of("role", "from", "speaker", "author", "角色");
-    public static final List<String> CONTENTS = List.of("content", "value", "text", "message", "utterance", "内容");
+    public static final List<String> SYSTEM_FIELDS = List.of("system", "system_prompt", "系统");
+    public static final List<String> TOOL_FIELDS = List.of("tools", "functions");
+    public static final List<String> HISTORY_FIELDS = List.of("history");
+    public static final List<String> ROLE_FIELDS = List.of("role", "from", "speaker", "author", "角色");
+    public static final List<String> CONTENT_FIELDS = List.of("content", "value", "text", "message", "utterance", "内容");
 
-    private static final Map<String, Set<String>> SPEAKERS = Map.of(
+    private static final Map<String, Set<String>> ROLE_ALIASES = Map.of(
             "user", Set.of("user", "human", "prompter", "question", "customer", "client", "instruction", "用户", "人类"),
             "assistant",
                     Set.of(
@@ -71,22 +71,22 @@ public final class Turns {
      * conversation.
      */
     public static Optional<List<ChatMessage>> of(NormalizedKeys record) {
-        JsonNode list = record.first(LISTS);
-        JsonNode question = record.first(QUESTIONS);
-        JsonNode input = record.first(INPUTS);
-        JsonNode answer = record.first(ANSWERS);
+        JsonNode list = record.first(MESSAGE_LIST_FIELDS);
+        JsonNode question = record.first(QUESTION_FIELDS);
+        JsonNode input = record.first(INPUT_FIELDS);
+        JsonNode answer = record.first(ANSWER_FIELDS);
         if (question == null && input == null && answer != null) {
-            question = record.first(TITLES);
+            question = record.first(TITLE_FIELDS);
         }
-        boolean pair = (question != null || input != null) && (answer != null || record.hasAny(ANSWERS));
-        if (list == null && !pair && !record.hasAny(LISTS)) {
+        boolean isQaPair = (question != null || input != null) && (answer != null || record.hasAny(ANSWER_FIELDS));
+        if (list == null && !isQaPair && !record.hasAny(MESSAGE_LIST_FIELDS)) {
             return Optional.empty();
         }
         Turns turns = new Turns();
         turns.system(record);
-        turns.all(record.first(HISTORY));
+        turns.addMessages(record.first(HISTORY_FIELDS));
         if (list != null) {
-            turns.all(list);
+            turns.addMessages(list);
         } else {
             turns.question(question, input);
             turns.part("assistant", answer);
@@ -95,13 +95,13 @@ public final class Turns {
     }
 
     /** Whether a field with this normalized name usually holds a question, an answer or messages. */
-    public static boolean isKnown(String normalizedName) {
-        return LISTS.contains(normalizedName) || QUESTIONS.contains(normalizedName) || ANSWERS.contains(normalizedName);
+    public static boolean isKnownField(String normalizedName) {
+        return MESSAGE_LIST_FIELDS.contains(normalizedName) || QUESTION_FIELDS.contains(normalizedName) || ANSWER_FIELDS.contains(normalizedName);
     }
 
     private void system(NormalizedKeys record) {
-        String system = text(record.first(SYSTEMS));
-        JsonNode tools = record.first(TOOLS);
+        String system = text(record.first(SYSTEM_FIELDS));
+        JsonNode tools = record.first(TOOL_FIELDS);
         String toolsText =
                 tools == null ? "" : tools.isTextual() ? tools.textValue() : tools.isEmpty() ? "" : tools.toString();
         add("system", system + (system.isBlank() || toolsText.isBlank() ? "" : "\n\n") + toolsText);
@@ -110,7 +110,7 @@ public final class Turns {
     /** Adds the user turn. An Alpaca record's input is appended to its instruction. */
     private void question(JsonNode question, JsonNode input) {
         if (question != null && question.isArray()) {
-            all(question);
+            addMessages(question);
             if (input != null) {
                 part("user", input);
             }
@@ -128,18 +128,18 @@ public final class Turns {
                 && value.size() > 0
                 && value.get(0).isObject()
                 && isMessage(value.get(0))) {
-            all(value);
+            addMessages(value);
         } else {
             add(role, text(value));
         }
     }
 
     private static boolean isMessage(JsonNode value) {
-        return NormalizedKeys.of(value).hasAny(ROLES);
+        return NormalizedKeys.of(value).hasAny(ROLE_FIELDS);
     }
 
     /** Adds a list of messages. Items without a role alternate between user and assistant. */
-    private void all(JsonNode list) {
+    private void addMessages(JsonNode list) {
         if (list == null) {
             return;
         }
@@ -151,9 +151,9 @@ public final class Turns {
         for (JsonNode item : list) {
             if (item.isArray()) {
                 // A [question, answer] pair, as used in history fields.
-                all(item);
+                addMessages(item);
             } else if (item.isObject()) {
-                message(NormalizedKeys.of(item), index);
+                addMessage(NormalizedKeys.of(item), index);
             } else {
                 add(index % 2 == 0 ? "user" : "assistant", text(item));
             }
@@ -161,26 +161,26 @@ public final class Turns {
         }
     }
 
-    private void message(NormalizedKeys item, int index) {
-        JsonNode role = item.first(ROLES);
-        JsonNode content = item.first(CONTENTS);
+    private void addMessage(NormalizedKeys item, int index) {
+        JsonNode role = item.first(ROLE_FIELDS);
+        JsonNode content = item.first(CONTENT_FIELDS);
         if (role != null || content != null) {
             String speaker = role == null ? "" : role(text(role));
             add(speaker.isEmpty() ? index % 2 == 0 ? "user" : "assistant" : speaker, text(content));
             return;
         }
-        question(item.first(QUESTIONS), item.first(INPUTS));
-        part("assistant", item.first(ANSWERS));
+        question(item.first(QUESTION_FIELDS), item.first(INPUT_FIELDS));
+        part("assistant", item.first(ANSWER_FIELDS));
     }
 
     /** Maps a speaker name to system, user, assistant or tool. Other names are only normalized. */
     public static String role(String name) {
-        String plain = NormalizedKeys.normalize(name).replace('\n', ' ').replaceFirst("[.:。]+$", "");
-        return SPEAKERS.entrySet().stream()
-                .filter(speaker -> speaker.getValue().contains(plain))
+        String normalized = NormalizedKeys.normalize(name).replace('\n', ' ').replaceFirst("[.:。]+$", "");
+        return ROLE_ALIASES.entrySet().stream()
+                .filter(speaker -> speaker.getValue().contains(normalized))
                 .map(Map.Entry::getKey)
                 .findFirst()
-                .orElse(plain);
+                .orElse(normalized);
     }
 
     private void add(String role, String content) {
@@ -205,6 +205,6 @@ public final class Turns {
             }
             return joined.toString();
         }
-        return value.isObject() ? text(NormalizedKeys.of(value).first(CONTENTS)) : value.asText();
+        return value.isObject() ? text(NormalizedKeys.of(value).first(CONTENT_FIELDS)) : value.asText();
     }
 }

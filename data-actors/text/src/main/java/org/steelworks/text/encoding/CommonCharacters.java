@@ -40,8 +40,8 @@ final class CommonCharacters {
     private CommonCharacters() {}
 
     /** Returns the fraction of common characters. ASCII characters are counted only for UTF-16. */
-    static double share(Encoding encoding, byte[] sample) {
-        int usable = isWide(encoding) ? sample.length - sample.length % 2 : sample.length;
+    static double commonFraction(Encoding encoding, byte[] sample) {
+        int usable = isUtf16(encoding) ? sample.length - sample.length % 2 : sample.length;
         String text = new String(sample, 0, usable, encoding.charset());
         // The sample may end within a character.
         int end = text.endsWith("\uFFFD") ? text.length() - 1 : text.length();
@@ -51,7 +51,7 @@ final class CommonCharacters {
             char c = text.charAt(i);
             if (c == '\uFFFD') {
                 total += INVALID_WEIGHT;
-            } else if (c >= 0x80 || isWide(encoding)) {
+            } else if (c >= 0x80 || isUtf16(encoding)) {
                 total++;
                 common += isCommon(encoding, text, i) ? 1 : 0;
             }
@@ -59,12 +59,12 @@ final class CommonCharacters {
         return total == 0 ? 0 : (double) common / total;
     }
 
-    private static boolean isWide(Encoding encoding) {
+    private static boolean isUtf16(Encoding encoding) {
         return encoding == Encoding.UTF_16LE || encoding == Encoding.UTF_16BE;
     }
 
-    private static boolean isCommon(Encoding encoding, String text, int at) {
-        char c = text.charAt(at);
+    private static boolean isCommon(Encoding encoding, String text, int index) {
+        char c = text.charAt(index);
         return switch (encoding) {
             case UTF_16LE, UTF_16BE ->
                 (c >= ' ' && c < 0x7F)
@@ -78,8 +78,8 @@ final class CommonCharacters {
             case GB18030, BIG5 -> isChinese(c);
             case SHIFT_JIS, EUC_JP -> isKana(c) || isChinese(c);
             case EUC_KR -> isKorean(c) || isPunctuation(c);
-            case WINDOWS_1252 -> isWestern(text, at);
-            case WINDOWS_1251, KOI8_R -> isCyrillic(text, at);
+            case WINDOWS_1252 -> isWestern(text, index);
+            case WINDOWS_1251, KOI8_R -> isCyrillic(text, index);
             default -> false;
         };
     }
@@ -112,23 +112,23 @@ final class CommonCharacters {
      * Accepts an accented letter that is isolated or next to an ASCII letter, and isolated typographic punctuation.
      * Western text has no long non-ASCII runs.
      */
-    private static boolean isWestern(String text, int at) {
-        char c = text.charAt(at);
+    private static boolean isWestern(String text, int index) {
+        char c = text.charAt(index);
         if (isWesternLetter(c)) {
-            return isAsciiLetter(text, at - 1)
-                    || isAsciiLetter(text, at + 1)
-                    || (!isBeyondAscii(text, at - 1) && !isBeyondAscii(text, at + 1));
+            return isAsciiLetter(text, index - 1)
+                    || isAsciiLetter(text, index + 1)
+                    || (!isNonAscii(text, index - 1) && !isNonAscii(text, index + 1));
         }
-        boolean mark = isTypographic(c) || "«»°§©®€£¡¿\u00A0".indexOf(c) >= 0;
-        return mark && !isBeyondAscii(text, at - 1) && !isBeyondAscii(text, at + 1);
+        boolean isPunctuationMark = isTypographic(c) || "«»°§©®€£¡¿\u00A0".indexOf(c) >= 0;
+        return isPunctuationMark && !isNonAscii(text, index - 1) && !isNonAscii(text, index + 1);
     }
 
     /**
      * Accepts lowercase letters and word-initial capitals. The wrong Cyrillic encoding yields capitals inside words.
      */
-    private static boolean isCyrillic(String text, int at) {
-        char c = text.charAt(at);
-        if (isAsciiLetter(text, at - 1) || isAsciiLetter(text, at + 1)) {
+    private static boolean isCyrillic(String text, int index) {
+        char c = text.charAt(index);
+        if (isAsciiLetter(text, index - 1) || isAsciiLetter(text, index + 1)) {
             return false;
         }
         if ((c >= 0x430 && c <= 0x44F) || c == 0x451) {
@@ -136,16 +136,16 @@ final class CommonCharacters {
         }
         boolean capital = (c >= 0x410 && c <= 0x42F) || c == 0x401;
         return capital
-                ? at == 0 || !Unicode13.LETTERS.contains(text.charAt(at - 1))
+                ? index == 0 || !Unicode13.LETTERS.contains(text.charAt(index - 1))
                 : isTypographic(c) || c == 0xAB || c == 0xBB;
     }
 
-    private static boolean isAsciiLetter(String text, int at) {
-        return at >= 0 && at < text.length() && text.charAt(at) < 0x80 && Character.isLetter(text.charAt(at));
+    private static boolean isAsciiLetter(String text, int index) {
+        return index >= 0 && index < text.length() && text.charAt(index) < 0x80 && Character.isLetter(text.charAt(index));
     }
 
-    private static boolean isBeyondAscii(String text, int at) {
-        return at >= 0 && at < text.length() && text.charAt(at) >= 0x80;
+    private static boolean isNonAscii(String text, int index) {
+        return index >= 0 && index < text.length() && text.charAt(index) >= 0x80;
     }
 
     private static BitSet chinese() {

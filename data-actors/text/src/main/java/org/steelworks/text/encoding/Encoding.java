@@ -62,7 +62,7 @@ public enum Encoding {
     }
 
     /** Whether {@link EncodingRule} can recognize it by the content. */
-    boolean isDetected() {
+    boolean isDetectable() {
         return compareTo(KOI8_R) <= 0;
     }
 

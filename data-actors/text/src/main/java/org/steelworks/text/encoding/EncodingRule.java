@@ -27,7 +27,7 @@ public final class EncodingRule {
      */
     private static final int CONCLUSIVE_SEQUENCES = 100;
 
-    private static final Set<Encoding> WIDE = EnumSet.of(Encoding.UTF_16LE, Encoding.UTF_16BE);
+    private static final Set<Encoding> UTF16_ENCODINGS = EnumSet.of(Encoding.UTF_16LE, Encoding.UTF_16BE);
 
     /**
      * The detection result.
@@ -60,17 +60,17 @@ public final class EncodingRule {
         if (startsWith(sample, 0xFE, 0xFF)) {
             return Decision.certain(Encoding.UTF_16BE);
         }
-        boolean zeros = hasZero(sample);
+        boolean hasNulBytes = hasZero(sample);
         Utf8Count utf8 = Utf8Count.of(sample);
         if (utf8.leadingValid() >= CONCLUSIVE_SEQUENCES
-                || (!zeros && utf8.invalid() * VALID_PER_INVALID <= utf8.valid())) {
+                || (!hasNulBytes && utf8.invalid() * VALID_PER_INVALID <= utf8.valid())) {
             return Decision.certain(Encoding.UTF_8);
         }
         List<Scored> scored = new ArrayList<>();
         for (Encoding encoding : Encoding.values()) {
             // Only UTF-16 text can contain zero bytes.
-            if (encoding != Encoding.UTF_8 && encoding.isDetected() && (!zeros || WIDE.contains(encoding))) {
-                scored.add(new Scored(encoding, CommonCharacters.share(encoding, sample)));
+            if (encoding != Encoding.UTF_8 && encoding.isDetectable() && (!hasNulBytes || UTF16_ENCODINGS.contains(encoding))) {
+                scored.add(new Scored(encoding, CommonCharacters.commonFraction(encoding, sample)));
             }
         }
         scored.sort(Comparator.comparingDouble(Scored::score).reversed());
@@ -78,25 +78,25 @@ public final class EncodingRule {
         if (best.score() >= MIN_SCORE && best.score() >= scored.get(1).score() + MIN_MARGIN) {
             return Decision.certain(best.encoding());
         }
-        if (!zeros && utf8.invalid() * BYTES_PER_INVALID <= sample.length) {
+        if (!hasNulBytes && utf8.invalid() * BYTES_PER_INVALID <= sample.length) {
             // Records with invalid bytes are quarantined individually, and the rest of the file is read.
             return Decision.certain(Encoding.UTF_8);
         }
         return new Decision(
                 null,
                 scored.stream()
-                        .filter(each -> each.score() > MIN_SCORE / 2)
+                        .filter(candidate -> candidate.score() > MIN_SCORE / 2)
                         .limit(3)
                         .map(Scored::encoding)
                         .toList());
     }
 
-    private static boolean startsWith(byte[] sample, int... mark) {
-        if (sample.length < mark.length) {
+    private static boolean startsWith(byte[] sample, int... bom) {
+        if (sample.length < bom.length) {
             return false;
         }
-        for (int i = 0; i < mark.length; i++) {
-            if ((sample[i] & 0xFF) != mark[i]) {
+        for (int i = 0; i < bom.length; i++) {
+            if ((sample[i] & 0xFF) != bom[i]) {
                 return false;
             }
         }

@@ -23,7 +23,7 @@ public final class Transcoded extends InputStream {
     private final ByteBuffer input = ByteBuffer.allocate(BUFFER).limit(0);
     private final CharBuffer characters = CharBuffer.allocate(BUFFER);
     private final ByteBuffer output = ByteBuffer.allocate(4 * BUFFER).limit(0);
-    private boolean ended;
+    private boolean endOfInput;
 
     private Transcoded(InputStream in, Encoding encoding) {
         this.in = in;
@@ -41,7 +41,7 @@ public final class Transcoded extends InputStream {
     }
 
     @Override
-    public int read(byte[] into, int from, int length) throws IOException {
+    public int read(byte[] destination, int from, int length) throws IOException {
         if (length == 0) {
             return 0;
         }
@@ -49,7 +49,7 @@ public final class Transcoded extends InputStream {
             return -1;
         }
         int read = Math.min(length, output.remaining());
-        output.get(into, from, read);
+        output.get(destination, from, read);
         return read;
     }
 
@@ -65,16 +65,16 @@ public final class Transcoded extends InputStream {
 
     private boolean fill() throws IOException {
         output.clear();
-        while (output.position() == 0 && !(ended && !input.hasRemaining())) {
+        while (output.position() == 0 && !(endOfInput && !input.hasRemaining())) {
             readMore();
-            CoderResult result = decoder.decode(input, characters, ended);
+            CoderResult result = decoder.decode(input, characters, endOfInput);
             characters.flip();
             encoder.encode(characters, output, false);
             characters.compact();
             if (result.isError()) {
                 input.position(input.position() + result.length());
                 output.put(INVALID_BYTE);
-            } else if (ended && result.isUnderflow() && input.hasRemaining()) {
+            } else if (endOfInput && result.isUnderflow() && input.hasRemaining()) {
                 input.position(input.limit());
                 output.put(INVALID_BYTE);
             }
@@ -85,9 +85,9 @@ public final class Transcoded extends InputStream {
 
     private void readMore() throws IOException {
         input.compact();
-        if (!ended && input.hasRemaining()) {
+        if (!endOfInput && input.hasRemaining()) {
             int read = in.read(input.array(), input.position(), input.remaining());
-            ended = read < 0;
+            endOfInput = read < 0;
             input.position(input.position() + Math.max(0, read));
         }
         input.flip();

@@ -31,7 +31,7 @@ record Codebook(int dimension, int subvectors, int subvectorLength, int lastLeng
     }
 
     /** The offset of one of a subvector's centroids. */
-    int start(int subvector, int centroid) {
+    int centroidOffset(int subvector, int centroid) {
         int length = length(subvector);
         return subvector * CENTROIDS * subvectorLength + centroid * length;
     }

@@ -19,7 +19,7 @@ record DenseRows(LargeBytes floats, long count, int dimension) implements Rows {
             throw InvalidFastTextModel.damaged(
                     "a matrix of " + count + " rows of " + dimension + " in " + file.remaining() + " bytes");
         }
-        return new DenseRows(file.part(count * dimension * Float.BYTES), count, (int) dimension);
+        return new DenseRows(file.mapNext(count * dimension * Float.BYTES), count, (int) dimension);
     }
 
     @Override
@@ -29,10 +29,10 @@ record DenseRows(LargeBytes floats, long count, int dimension) implements Rows {
 
     @Override
     public float dot(float[] vector, int row) {
-        long at = offset(row);
+        long rowOffset = offset(row);
         float sum = 0;
         for (int i = 0; i < dimension; i++) {
-            sum += floats.getFloat(at + (long) i * Float.BYTES) * vector[i];
+            sum += floats.getFloat(rowOffset + (long) i * Float.BYTES) * vector[i];
         }
         return sum;
     }

@@ -63,15 +63,15 @@ final class FileCursor {
     }
 
     /** Maps the next {@code size} bytes, and advances past them. */
-    LargeBytes part(long size) throws IOException {
+    LargeBytes mapNext(long size) throws IOException {
         require(size);
-        LargeBytes part = LargeBytes.map(file, next, size);
+        LargeBytes mapNext = LargeBytes.map(file, next, size);
         next += size;
-        return part;
+        return mapNext;
     }
 
     /** The whole file. */
-    LargeBytes all() {
+    LargeBytes wholeFile() {
         return bytes;
     }
 

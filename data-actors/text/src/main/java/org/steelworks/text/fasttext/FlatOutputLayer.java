@@ -5,48 +5,48 @@ package org.steelworks.text.fasttext;
  * sigmoid. Like fastText, it reads the sigmoid from a table of 513 values.
  */
 final class FlatOutputLayer implements OutputLayer {
-    private static final int STEPS = 512;
+    private static final int SIGMOID_TABLE_SIZE = 512;
     private static final float MAX_LOGIT = 8;
 
-    private final Rows rows;
-    private final int labels;
+    private final Rows weights;
+    private final int labelCount;
     /** The sigmoid table, or null for a softmax layer. */
     private final float[] sigmoid;
 
-    private FlatOutputLayer(Rows rows, int labels, float[] sigmoid) {
-        this.rows = rows;
-        this.labels = labels;
+    private FlatOutputLayer(Rows weights, int labelCount, float[] sigmoid) {
+        this.weights = weights;
+        this.labelCount = labelCount;
         this.sigmoid = sigmoid;
     }
 
-    static FlatOutputLayer softmax(Rows rows, int labels) {
-        return new FlatOutputLayer(rows, labels, null);
+    static FlatOutputLayer softmax(Rows weights, int labelCount) {
+        return new FlatOutputLayer(weights, labelCount, null);
     }
 
-    static FlatOutputLayer sigmoid(Rows rows, int labels) {
-        float[] table = new float[STEPS + 1];
-        for (int i = 0; i <= STEPS; i++) {
-            float x = 2 * MAX_LOGIT * i / STEPS - MAX_LOGIT;
+    static FlatOutputLayer sigmoid(Rows weights, int labelCount) {
+        float[] table = new float[SIGMOID_TABLE_SIZE + 1];
+        for (int i = 0; i <= SIGMOID_TABLE_SIZE; i++) {
+            float x = 2 * MAX_LOGIT * i / SIGMOID_TABLE_SIZE - MAX_LOGIT;
             table[i] = (float) (1.0 / (1.0 + OutputLayer.exponential(-x)));
         }
-        return new FlatOutputLayer(rows, labels, table);
+        return new FlatOutputLayer(weights, labelCount, table);
     }
 
     @Override
-    public Best of(float[] average) {
-        float[] probabilities = new float[labels];
-        for (int i = 0; i < labels; i++) {
-            probabilities[i] = OutputLayer.requireNotNaN(rows.dot(average, i));
+    public Best predict(float[] hidden) {
+        float[] probabilities = new float[labelCount];
+        for (int i = 0; i < labelCount; i++) {
+            probabilities[i] = OutputLayer.requireNotNaN(weights.dot(hidden, i));
         }
         if (sigmoid == null) {
             softmax(probabilities);
         } else {
-            for (int i = 0; i < labels; i++) {
+            for (int i = 0; i < labelCount; i++) {
                 probabilities[i] = sigmoid(probabilities[i]);
             }
         }
         Best best = Best.NONE;
-        for (int i = 0; i < labels; i++) {
+        for (int i = 0; i < labelCount; i++) {
             float logProbability = OutputLayer.logarithm(probabilities[i]);
             if (logProbability >= best.logarithm()) {
                 best = new Best(i, logProbability);
@@ -74,6 +74,6 @@ final class FlatOutputLayer implements OutputLayer {
         if (x < -MAX_LOGIT) {
             return 0;
         }
-        return x > MAX_LOGIT ? 1 : sigmoid[(int) ((x + MAX_LOGIT) * STEPS / MAX_LOGIT / 2)];
+        return x > MAX_LOGIT ? 1 : sigmoid[(int) ((x + MAX_LOGIT) * SIGMOID_TABLE_SIZE / MAX_LOGIT / 2)];
     }
 }

@@ -11,29 +11,29 @@ final class HierarchicalSoftmax implements OutputLayer {
     /** The placeholder count of a node that is not built yet. It exceeds every real count. */
     static final long NO_COUNT = 1_000_000_000_000_000L;
 
-    private final Rows rows;
-    private final int labels;
+    private final Rows weights;
+    private final int labelCount;
     /** The children of the inner nodes, which are numbered after the labels. */
     private final int[] left;
 
     private final int[] right;
 
-    HierarchicalSoftmax(Rows rows, Dictionary dictionary) {
-        this.rows = rows;
-        labels = dictionary.labels();
-        int nodes = 2 * labels - 1;
+    HierarchicalSoftmax(Rows weights, Dictionary dictionary) {
+        this.weights = weights;
+        labelCount = dictionary.labels();
+        int nodes = 2 * labelCount - 1;
         left = new int[nodes];
         right = new int[nodes];
         long[] counts = new long[nodes];
         Arrays.fill(counts, NO_COUNT);
-        for (int i = 0; i < labels; i++) {
+        for (int i = 0; i < labelCount; i++) {
             counts[i] = dictionary.labelCount(i);
         }
         // Labels are sorted by descending count, so the rarest parentless node is the last remaining label or the first
         // remaining inner node.
-        int leaf = labels - 1;
-        int inner = labels;
-        for (int i = labels; i < nodes; i++) {
+        int leaf = labelCount - 1;
+        int inner = labelCount;
+        for (int i = labelCount; i < nodes; i++) {
             left[i] = leaf >= 0 && counts[leaf] < counts[inner] ? leaf-- : inner++;
             right[i] = leaf >= 0 && counts[leaf] < counts[inner] ? leaf-- : inner++;
             counts[i] = counts[left[i]] + counts[right[i]];
@@ -41,7 +41,7 @@ final class HierarchicalSoftmax implements OutputLayer {
     }
 
     @Override
-    public Best of(float[] average) {
+    public Best predict(float[] hidden) {
         float minScore = OutputLayer.logarithm(0);
         Best best = Best.NONE;
         int[] nodes = new int[32];
@@ -55,20 +55,20 @@ final class HierarchicalSoftmax implements OutputLayer {
             if (score < minScore || score < best.logarithm()) {
                 continue;
             }
-            if (node < labels) {
+            if (node < labelCount) {
                 best = new Best(node, score);
                 continue;
             }
-            float logit = OutputLayer.requireNotNaN(rows.dot(average, node - labels));
-            float toRight = (float) (1.0 / (1 + OutputLayer.exponential(-logit)));
+            float logit = OutputLayer.requireNotNaN(weights.dot(hidden, node - labelCount));
+            float rightProbability = (float) (1.0 / (1 + OutputLayer.exponential(-logit)));
             if (stackSize + 2 > nodes.length) {
                 nodes = Arrays.copyOf(nodes, 2 * nodes.length);
                 scores = Arrays.copyOf(scores, 2 * scores.length);
             }
             nodes[stackSize] = right[node];
-            scores[stackSize++] = score + OutputLayer.logarithm(toRight);
+            scores[stackSize++] = score + OutputLayer.logarithm(rightProbability);
             nodes[stackSize] = left[node];
-            scores[stackSize++] = score + OutputLayer.logarithm((float) (1.0 - toRight));
+            scores[stackSize++] = score + OutputLayer.logarithm((float) (1.0 - rightProbability));
         }
         return best;
     }

@@ -99,11 +99,11 @@ public final class LabelModel {
      */
     public Optional<Prediction> predict(String line) {
         Average average = new Average();
-        new LineRows(dictionary, settings, average::add).each(line.getBytes(StandardCharsets.UTF_8));
+        new LineRows(dictionary, settings, average::add).extract(line.getBytes(StandardCharsets.UTF_8));
         if (average.rows == 0) {
             return Optional.empty();
         }
-        OutputLayer.Best best = outputLayer.of(average.get());
+        OutputLayer.Best best = outputLayer.predict(average.get());
         return best.label() < 0
                 ? Optional.empty()
                 : Optional.of(new Prediction(

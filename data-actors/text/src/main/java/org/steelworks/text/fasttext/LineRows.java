@@ -16,38 +16,38 @@ final class LineRows {
 
     private final Dictionary dictionary;
     private final ModelSettings settings;
-    private final IntConsumer rows;
+    private final IntConsumer rowConsumer;
     private int[] hashes = new int[16];
-    private int words;
+    private int wordCount;
     private byte[] bracketed = new byte[64];
 
-    /** @param rows receives the row indices in the order in which fastText sums them */
-    LineRows(Dictionary dictionary, ModelSettings settings, IntConsumer rows) {
+    /** @param rowConsumer receives the row indices in the order in which fastText sums them */
+    LineRows(Dictionary dictionary, ModelSettings settings, IntConsumer rowConsumer) {
         this.dictionary = dictionary;
         this.settings = settings;
-        this.rows = rows;
+        this.rowConsumer = rowConsumer;
     }
 
     /** Emits all rows of a line. Call it only once per instance. */
-    void each(byte[] line) {
+    void extract(byte[] line) {
         boolean ended = false;
-        for (int at = 0; at < line.length && !ended; ) {
-            int start = at;
-            while (at < line.length && !isBlank(line[at])) {
-                at++;
+        for (int position = 0; position < line.length && !ended; ) {
+            int start = position;
+            while (position < line.length && !isBlank(line[position])) {
+                position++;
             }
-            if (at > start) {
-                ended = word(line, start, at);
-            } else if (line[at] == '\n') {
+            if (position > start) {
+                ended = emitWord(line, start, position);
+            } else if (line[position] == '\n') {
                 break;
             } else {
-                at++;
+                position++;
             }
         }
         if (!ended) {
-            word(END, 0, END.length);
+            emitWord(END, 0, END.length);
         }
-        runs();
+        emitWordNGrams();
     }
 
     private static boolean isBlank(byte b) {
@@ -55,22 +55,22 @@ final class LineRows {
     }
 
     /** Emits the rows of one word, and returns whether the word ends the line. */
-    private boolean word(byte[] text, int from, int to) {
+    private boolean emitWord(byte[] text, int from, int to) {
         int hash = Fnv1a.of(text, from, to);
         int index = dictionary.find(text, from, to, hash);
         boolean isEnd = Arrays.equals(text, from, to, END, 0, END.length);
-        if (index == Dictionary.UNKNOWN ? !isLabel(text, from, to) : index < dictionary.words()) {
+        if (index == Dictionary.UNKNOWN ? !isLabel(text, from, to) : index < dictionary.wordCount()) {
             if (index != Dictionary.UNKNOWN) {
-                rows.accept(index);
+                rowConsumer.accept(index);
             }
             if (!isEnd && (index == Dictionary.UNKNOWN || settings.maxCharNgram() > 0)) {
                 characterNGrams(text, from, to);
             }
             if (settings.wordNgrams() > 1) {
-                if (words == hashes.length) {
-                    hashes = Arrays.copyOf(hashes, 2 * words);
+                if (wordCount == hashes.length) {
+                    hashes = Arrays.copyOf(hashes, 2 * wordCount);
                 }
-                hashes[words++] = hash;
+                hashes[wordCount++] = hash;
             }
         }
         return isEnd;
@@ -96,15 +96,15 @@ final class LineRows {
             if (isContinuation(bracketed[start])) {
                 continue;
             }
-            int hash = Fnv1a.START;
+            int hash = Fnv1a.OFFSET_BASIS;
             int end = start;
             for (int characters = 1; end < length && characters <= settings.maxCharNgram(); characters++) {
                 do {
-                    hash = Fnv1a.plus(hash, bracketed[end++]);
+                    hash = Fnv1a.update(hash, bracketed[end++]);
                 } while (end < length && isContinuation(bracketed[end]));
                 boolean onlyMarker = characters == 1 && (start == 0 || end == length);
                 if (characters >= settings.minCharNgram() && !onlyMarker) {
-                    nGram(Integer.remainderUnsigned(hash, settings.buckets()));
+                    emitNGram(Integer.remainderUnsigned(hash, settings.buckets()));
                 }
             }
         }
@@ -114,20 +114,20 @@ final class LineRows {
         return (b & 0xC0) == 0x80;
     }
 
-    private void runs() {
-        for (int i = 0; i < words; i++) {
+    private void emitWordNGrams() {
+        for (int i = 0; i < wordCount; i++) {
             long hash = hashes[i];
-            for (int j = i + 1; j < words && j < i + settings.wordNgrams(); j++) {
+            for (int j = i + 1; j < wordCount && j < i + settings.wordNgrams(); j++) {
                 hash = hash * WORD_NGRAM_MULTIPLIER + hashes[j];
-                nGram((int) Long.remainderUnsigned(hash, settings.buckets()));
+                emitNGram((int) Long.remainderUnsigned(hash, settings.buckets()));
             }
         }
     }
 
-    private void nGram(int bucket) {
+    private void emitNGram(int bucket) {
         int row = dictionary.nGramRow(bucket);
         if (row != Dictionary.UNKNOWN) {
-            rows.accept(row);
+            rowConsumer.accept(row);
         }
     }
 }

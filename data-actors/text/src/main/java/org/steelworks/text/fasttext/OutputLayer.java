@@ -19,7 +19,7 @@ interface OutputLayer {
     }
 
     /** Returns the most likely label. The last one wins on ties. */
-    Best of(float[] average);
+    Best predict(float[] meanEmbedding);
 
     /** Adds the same epsilon as fastText, to avoid the logarithm of zero. */
     static float logarithm(float probability) {

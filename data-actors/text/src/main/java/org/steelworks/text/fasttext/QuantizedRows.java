@@ -23,14 +23,14 @@ record QuantizedRows(LargeBytes codes, long count, Codebook codebook, LargeBytes
             throw InvalidFastTextModel.damaged(
                     "a matrix of " + count + " rows of " + dimension + " in " + size + " bytes of codes");
         }
-        LargeBytes codes = file.part(size);
+        LargeBytes codes = file.mapNext(size);
         Codebook codebook = Codebook.read(file, dimension);
         if (size / codebook.subvectors() != count || size % codebook.subvectors() != 0) {
             throw InvalidFastTextModel.damaged(
                     count + " rows of " + codebook.subvectors() + " pieces in " + size + " bytes of codes");
         }
         return hasNorms
-                ? new QuantizedRows(codes, count, codebook, file.part(count), Codebook.read(file, 1))
+                ? new QuantizedRows(codes, count, codebook, file.mapNext(count), Codebook.read(file, 1))
                 : new QuantizedRows(codes, count, codebook, null, null);
     }
 
@@ -42,33 +42,33 @@ record QuantizedRows(LargeBytes codes, long count, Codebook codebook, LargeBytes
     @Override
     public void addTo(float[] sums, int row) {
         float norm = norm(row);
-        long code = (long) row * codebook.subvectors();
-        int at = 0;
+        long codeOffset = (long) row * codebook.subvectors();
+        int index = 0;
         for (int subvector = 0; subvector < codebook.subvectors(); subvector++) {
-            int from = codebook.start(subvector, codes.getByte(code + subvector) & 0xFF);
+            int centroidOffset = codebook.centroidOffset(subvector, codes.getByte(codeOffset + subvector) & 0xFF);
             int length = codebook.length(subvector);
             for (int i = 0; i < length; i++) {
-                sums[at++] += norm * codebook.floats()[from + i];
+                sums[index++] += norm * codebook.floats()[centroidOffset + i];
             }
         }
     }
 
     @Override
     public float dot(float[] vector, int row) {
-        long code = (long) row * codebook.subvectors();
+        long codeOffset = (long) row * codebook.subvectors();
         float sum = 0;
-        int at = 0;
+        int index = 0;
         for (int subvector = 0; subvector < codebook.subvectors(); subvector++) {
-            int from = codebook.start(subvector, codes.getByte(code + subvector) & 0xFF);
+            int centroidOffset = codebook.centroidOffset(subvector, codes.getByte(codeOffset + subvector) & 0xFF);
             int length = codebook.length(subvector);
             for (int i = 0; i < length; i++) {
-                sum += vector[at++] * codebook.floats()[from + i];
+                sum += vector[index++] * codebook.floats()[centroidOffset + i];
             }
         }
         return sum * norm(row);
     }
 
     private float norm(int row) {
-        return norms == null ? 1 : norms.floats()[norms.start(0, normCodes.getByte(row) & 0xFF)];
+        return norms == null ? 1 : norms.floats()[norms.centroidOffset(0, normCodes.getByte(row) & 0xFF)];
     }
 }

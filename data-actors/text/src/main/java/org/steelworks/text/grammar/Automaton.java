@@ -22,13 +22,13 @@ public final class Automaton {
      */
     public static final class State {
         private final Set<Position> positions;
-        private final BitSet edges;
-        private State[] next;
-        private BitSet tokens;
+        private final BitSet byteClassBoundaries;
+        private State[] transitions;
+        private BitSet tokenMask;
 
         private State(Set<Position> positions) {
             this.positions = positions;
-            this.edges = Position.edges(positions);
+            this.byteClassBoundaries = Position.byteRangeBoundaries(positions);
         }
 
         /** Whether the text may end here. */
@@ -59,7 +59,7 @@ public final class Automaton {
     }
 
     /** The state after more bytes; empty if the grammar does not allow them. */
-    public synchronized Optional<State> after(State from, byte[] bytes) {
+    public synchronized Optional<State> advance(State from, byte[] bytes) {
         State state = from;
         for (int i = 0; i < bytes.length && state != null; i++) {
             state = step(state, bytes[i] & 0xFF);
@@ -69,31 +69,31 @@ public final class Automaton {
 
     /** Whether the grammar matches the whole text. */
     public boolean matches(String text) {
-        return after(start, text.getBytes(StandardCharsets.UTF_8))
+        return advance(start, text.getBytes(StandardCharsets.UTF_8))
                 .filter(State::canEnd)
                 .isPresent();
     }
 
     /** Returns the mask of token IDs allowed in this state. The caller must not modify it. */
-    public synchronized BitSet tokens(State state) {
-        if (state.tokens == null) {
-            Set<Position> forgetful = Position.forgetful(state.positions);
-            state.tokens = forgetful.equals(state.positions)
-                    ? vocabulary.walk(state, this)
-                    : withCommas(state, tokens(state(forgetful)));
-            cachedBytes += state.tokens.size() / Byte.SIZE;
+    public synchronized BitSet tokenMask(State state) {
+        if (state.tokenMask == null) {
+            Set<Position> simplifiedPositions = Position.withoutKeyTracking(state.positions);
+            state.tokenMask = simplifiedPositions.equals(state.positions)
+                    ? vocabulary.allowedTokens(state, this)
+                    : addCommaTokens(state, tokenMask(state(simplifiedPositions)));
+            cachedBytes += state.tokenMask.size() / Byte.SIZE;
         }
-        return state.tokens;
+        return state.tokenMask;
     }
 
     /**
-     * Completes a mask that was computed for the simplified {@link Position#forgetful} state, by adding the tokens with
+     * Completes a mask that was computed for the simplified {@link Position#withoutKeyTracking} state, by adding the tokens with
      * a comma that only the exact state allows.
      */
-    private BitSet withCommas(State state, BitSet baseMask) {
+    private BitSet addCommaTokens(State state, BitSet baseMask) {
         BitSet all = (BitSet) baseMask.clone();
-        vocabulary.withComma().forEach((id, bytes) -> {
-            if (!all.get(id) && after(state, bytes).isPresent()) {
+        vocabulary.tokensWithComma().forEach((id, bytes) -> {
+            if (!all.get(id) && advance(state, bytes).isPresent()) {
                 all.set(id);
             }
         });
@@ -101,34 +101,34 @@ public final class Automaton {
     }
 
     /** The state after one byte, or null. The caller holds the lock. */
-    State step(State from, int value) {
-        State cached = from.next == null ? null : from.next[value];
-        State to = cached == null ? computeStep(from, value) : cached;
+    State step(State from, int byteValue) {
+        State cached = from.transitions == null ? null : from.transitions[byteValue];
+        State to = cached == null ? computeStep(from, byteValue) : cached;
         return to == dead ? null : to;
     }
 
-    private State computeStep(State from, int value) {
+    private State computeStep(State from, int byteValue) {
         if (cachedBytes > CACHE_BYTES) {
             Stream.concat(Stream.of(start), states.values().stream()).forEach(state -> {
-                state.next = null;
-                state.tokens = null;
+                state.transitions = null;
+                state.tokenMask = null;
             });
             states.clear();
             cachedBytes = 0;
         }
-        Set<Position> nextPositions = Position.after(from.positions, value);
+        Set<Position> nextPositions = Position.after(from.positions, byteValue);
         State to = nextPositions == null ? dead : state(nextPositions);
-        if (from.next == null) {
-            from.next = new State[Position.BYTE_VALUES];
+        if (from.transitions == null) {
+            from.transitions = new State[Position.BYTE_VALUES];
             cachedBytes += Position.BYTE_VALUES * Integer.BYTES;
         }
-        Arrays.fill(from.next, from.edges.previousSetBit(value), from.edges.nextSetBit(value + 1), to);
+        Arrays.fill(from.transitions, from.byteClassBoundaries.previousSetBit(byteValue), from.byteClassBoundaries.nextSetBit(byteValue + 1), to);
         return to;
     }
 
     private State state(Set<Position> key) {
         return states.computeIfAbsent(key, positions -> {
-            cachedBytes += Position.bytes(positions);
+            cachedBytes += Position.estimatedBytes(positions);
             return new State(positions);
         });
     }

@@ -25,7 +25,7 @@ final class Budget {
     }
 
     /** Charges for the entries of a list or an object before they are read. */
-    JsonNode count(JsonNode container) {
+    JsonNode countEntries(JsonNode container) {
         entries += container.size();
         if (entries > MAX_ENTRIES) {
             throw RefusedSchema.tooLarge("it has more than " + MAX_ENTRIES + " keywords, properties and enum values");
@@ -33,7 +33,7 @@ final class Budget {
         return container;
     }
 
-    void charge(String text) {
+    void countCharacters(String text) {
         characters += text.length();
         if (characters > MAX_CHARACTERS) {
             throw RefusedSchema.tooLarge("its names and values have more than " + MAX_CHARACTERS + " characters");

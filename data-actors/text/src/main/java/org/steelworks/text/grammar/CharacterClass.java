@@ -42,7 +42,7 @@ record CharacterClass(UnicodeSet certain, UnicodeSet possible) {
                 new UnicodeSet(certain).addAll(other.certain), new UnicodeSet(possible).addAll(other.possible));
     }
 
-    CharacterClass inAnyCase() {
+    CharacterClass caseInsensitive() {
         UnicodeSet ascii = new UnicodeSet(certain)
                 .retain(0, 0x7F)
                 .closeOver(UnicodeSet.CASE_INSENSITIVE)

@@ -28,7 +28,7 @@ final class ClientPatterns {
     /** Versions of Unicode disagree about the pictographs that are not emoji. */
     private static final String EMOJI = "[^\\P{Emoji}\\P{Extended_Pictographic}]";
 
-    private static final Map<String, String> FIXED = Map.of(
+    private static final Map<String, String> KNOWN_REWRITES = Map.of(
             "^P(?:(\\d+W)|(?!.*W)(?=\\d|T\\d)(\\d+Y)?(\\d+M)?(\\d+D)?(T(?=\\d)(\\d+H)?(\\d+M)?(\\d+([.,]\\d+)?S)?)?)$",
             Formats.DURATION,
             "^(?=.{1,253}\\.?$)[a-zA-Z0-9](?:[a-zA-Z0-9-]{0,61}[a-zA-Z0-9])?"
@@ -44,9 +44,9 @@ final class ClientPatterns {
      * Returns patterns without lookahead whose intersection implies the given pattern. An unrecognized pattern is
      * returned unchanged.
      */
-    static List<String> rewritten(String pattern) {
-        if (FIXED.containsKey(pattern)) {
-            return List.of("^(" + FIXED.get(pattern) + ")$");
+    static List<String> rewrite(String pattern) {
+        if (KNOWN_REWRITES.containsKey(pattern)) {
+            return List.of("^(" + KNOWN_REWRITES.get(pattern) + ")$");
         }
         if (pattern.startsWith(EMAIL_START)
                 && pattern.contains("@")

@@ -17,7 +17,7 @@ import java.util.function.Predicate;
  */
 final class Distinct {
     /** The budget cost of reading one byte of a key. */
-    private static final int READ_STEPS = 20;
+    private static final int KEY_BYTE_COST = 20;
 
     /** A kind of entry: a JSON value that must be unique, and the grammar that follows it. */
     record Entry(Grammar key, Grammar rest) {}
@@ -37,11 +37,11 @@ final class Distinct {
          * never required.
          */
         boolean anyExtension(Predicate<Prefix> test) {
-            BitSet edges = Position.edges(positions);
+            BitSet edges = Position.byteRangeBoundaries(positions);
             for (int low = 0; low < Position.BYTE_VALUES; low = edges.nextSetBit(low + 1)) {
                 Set<Position> after = Position.after(positions, low);
                 for (int value = low; after != null && value < edges.nextSetBit(low + 1); value++) {
-                    if (!form.skips(value) && test.test(new Prefix(after, form.after(value)))) {
+                    if (!form.isIgnoredWhitespace(value) && test.test(new Prefix(after, form.append(value)))) {
                         return true;
                     }
                 }
@@ -49,22 +49,22 @@ final class Distinct {
             return false;
         }
 
-        boolean canBecomeNew(NavigableSet<String> used) {
+        boolean canCompleteToUnusedKey(NavigableSet<String> usedKeys) {
             Set<Prefix> seen = new HashSet<>();
-            Deque<Prefix> open = new ArrayDeque<>();
+            Deque<Prefix> worklist = new ArrayDeque<>();
             Predicate<Prefix> visit = prefix -> {
-                if (!isPrefixOfAny(prefix.form.text(), used)
-                        || (prefix.isComplete() && !used.contains(prefix.form.text()))) {
+                if (!isPrefixOfAny(prefix.form.text(), usedKeys)
+                        || (prefix.isComplete() && !usedKeys.contains(prefix.form.text()))) {
                     return true;
                 }
                 if (seen.add(prefix)) {
-                    open.push(prefix);
+                    worklist.push(prefix);
                 }
                 return false;
             };
             boolean found = visit.test(this);
-            while (!found && !open.isEmpty()) {
-                found = open.pop().anyExtension(visit);
+            while (!found && !worklist.isEmpty()) {
+                found = worklist.pop().anyExtension(visit);
             }
             return found;
         }
@@ -72,22 +72,22 @@ final class Distinct {
 
     /** The state before the first entry, or after an entry. */
     private static final class Between implements Progress {
-        private final Distinct list;
-        private final NavigableSet<String> used;
+        private final Distinct grammar;
+        private final NavigableSet<String> usedKeys;
         private final int hash;
 
-        Between(Distinct list, NavigableSet<String> used) {
-            this.list = list;
-            this.used = used;
-            this.hash = list.hashCode() + used.hashCode();
+        Between(Distinct grammar, NavigableSet<String> usedKeys) {
+            this.grammar = grammar;
+            this.usedKeys = usedKeys;
+            this.hash = grammar.hashCode() + usedKeys.hashCode();
         }
 
         @Override
         public boolean equals(Object other) {
             return other instanceof Between that
                     && hash == that.hash
-                    && list.equals(that.list)
-                    && used.equals(that.used);
+                    && grammar.equals(that.grammar)
+                    && usedKeys.equals(that.usedKeys);
         }
 
         @Override
@@ -96,16 +96,16 @@ final class Distinct {
         }
 
         @Override
-        public void expand(Position then, Deque<Position> into) {
-            if (used.size() >= list.minCount) {
-                into.push(then);
+        public void expand(Position continuation, Deque<Position> successors) {
+            if (usedKeys.size() >= grammar.minCount) {
+                successors.push(continuation);
             }
-            for (int i = 0; i < list.entries.size() && used.size() < list.maxCount; i++) {
-                Entry entry = list.entries.get(i);
+            for (int i = 0; i < grammar.entries.size() && usedKeys.size() < grammar.maxCount; i++) {
+                Entry entry = grammar.entries.get(i);
                 Prefix empty = Prefix.of(entry);
-                if (empty.canBecomeNew(used)) {
-                    Position key = new Position(new InKey(this, entry.rest, empty, false), then);
-                    into.push(used.isEmpty() ? key : new Position(JsonGrammar.COMMA, 0, key));
+                if (empty.canCompleteToUnusedKey(usedKeys)) {
+                    Position key = new Position(new InKey(this, entry.rest, empty, false), continuation);
+                    successors.push(usedKeys.isEmpty() ? key : new Position(JsonGrammar.COMMA, 0, key));
                 }
             }
         }
@@ -113,26 +113,26 @@ final class Distinct {
 
     /**
      * The state inside a key. Tracking the key's text makes every prefix a distinct state, which defeats the token mask
-     * cache. Masks are therefore computed from a {@link #forgetful} copy, which discards the text once it cannot
+     * cache. Masks are therefore computed from a {@link #withoutKeyText} copy, which discards the text once it cannot
      * collide with an earlier key. That copy allows the same bytes, except the comma before the next entry.
      */
     record InKey(Between before, Grammar rest, Prefix prefix, boolean forgets) implements Progress {
         @Override
-        public void expand(Position then, Deque<Position> into) {
+        public void expand(Position continuation, Deque<Position> successors) {
             if (!prefix.isComplete()) {
                 return;
             }
             if (prefix.form == null) {
-                into.push(
-                        new Position(rest, 0, before.used.size() + 1 >= before.list.minCount ? then : Position.STUCK));
-            } else if (!before.used.contains(prefix.form.text())) {
-                NavigableSet<String> used = new TreeSet<>(before.used);
-                used.add(prefix.form.text());
-                into.push(new Position(rest, 0, new Position(new Between(before.list, used), then)));
+                successors.push(
+                        new Position(rest, 0, before.usedKeys.size() + 1 >= before.grammar.minCount ? continuation : Position.DEAD));
+            } else if (!before.usedKeys.contains(prefix.form.text())) {
+                NavigableSet<String> usedKeys = new TreeSet<>(before.usedKeys);
+                usedKeys.add(prefix.form.text());
+                successors.push(new Position(rest, 0, new Position(new Between(before.grammar, usedKeys), continuation)));
             }
         }
 
-        boolean reads() {
+        boolean acceptsMoreBytes() {
             return prefix.positions.size() > (prefix.isComplete() ? 1 : 0);
         }
 
@@ -142,30 +142,30 @@ final class Distinct {
             if (after == null) {
                 return null;
             }
-            Prefix longer = new Prefix(after, prefix.form == null ? null : prefix.form.after(value));
-            if (longer.form != null && !longer.canBecomeNew(before.used)) {
+            Prefix extended = new Prefix(after, prefix.form == null ? null : prefix.form.append(value));
+            if (extended.form != null && !extended.canCompleteToUnusedKey(before.usedKeys)) {
                 return null;
             }
-            InKey next = new InKey(before, rest, longer, forgets);
-            return forgets ? next.forgetful() : next;
+            InKey next = new InKey(before, rest, extended, forgets);
+            return forgets ? next.withoutKeyText() : next;
         }
 
-        InKey forgetful() {
-            boolean needed = prefix.form != null && isPrefixOfAny(prefix.form.text(), before.used);
+        InKey withoutKeyText() {
+            boolean needed = prefix.form != null && isPrefixOfAny(prefix.form.text(), before.usedKeys);
             return new InKey(
-                    before, rest, needed ? prefix : new Prefix(Position.forgetful(prefix.positions), null), true);
+                    before, rest, needed ? prefix : new Prefix(Position.withoutKeyTracking(prefix.positions), null), true);
         }
 
         void markEdges(BitSet edges) {
             if (prefix.form == null) {
-                edges.or(Position.edges(prefix.positions));
+                edges.or(Position.byteRangeBoundaries(prefix.positions));
             } else {
                 edges.set(0, Position.BYTE_VALUES);
             }
         }
 
         long bytes() {
-            return Position.bytes(prefix.positions)
+            return Position.estimatedBytes(prefix.positions)
                     + (prefix.form == null ? 0 : prefix.form.text().length());
         }
     }
@@ -186,8 +186,8 @@ final class Distinct {
      * @throws RefusedSchema if there are fewer than {@code minCount} different keys
      */
     static Grammar of(List<Entry> entries, int minCount, int maxCount, Budget budget, String path) {
-        Distinct list = new Distinct(entries, Math.max(1, minCount), maxCount);
-        if (minCount > 1 && !list.hasEnoughKeys(budget, path)) {
+        Distinct grammar = new Distinct(entries, Math.max(1, minCount), maxCount);
+        if (minCount > 1 && !grammar.hasEnoughKeys(budget, path)) {
             throw RefusedSchema.unsatisfiable(
                     path, "it needs " + minCount + " different items or keys, but allows fewer");
         }
@@ -195,14 +195,14 @@ final class Distinct {
                 .mapToLong(entry -> entry.key.minLength() + entry.rest.minLength())
                 .min()
                 .orElseThrow();
-        return Grammar.computed(new Between(list, new TreeSet<>()), minLength * list.minCount);
+        return Grammar.computed(new Between(grammar, new TreeSet<>()), minLength * grammar.minCount);
     }
 
     /** The number of earlier keys that a state holds. */
-    static int usedKeys(Progress state) {
+    static int usedKeyCount(Progress state) {
         return state instanceof InKey key
-                ? key.before.used.size()
-                : state instanceof Between between ? between.used.size() : 0;
+                ? key.before.usedKeys.size()
+                : state instanceof Between between ? between.usedKeys.size() : 0;
     }
 
     /**
@@ -212,10 +212,10 @@ final class Distinct {
     private boolean hasEnoughKeys(Budget budget, String path) {
         NavigableSet<String> leaves = new TreeSet<>();
         Set<Prefix> seen = new HashSet<>();
-        Deque<Prefix> open = new ArrayDeque<>(entries.stream().map(Prefix::of).toList());
+        Deque<Prefix> worklist = new ArrayDeque<>(entries.stream().map(Prefix::of).toList());
         Predicate<Prefix> visit = prefix -> {
             if (!budget.tryCharge(
-                    READ_STEPS + prefix.positions.size() + prefix.form.text().length())) {
+                    KEY_BYTE_COST + prefix.positions.size() + prefix.form.text().length())) {
                 throw RefusedSchema.tooLarge(
                         "minItems or minProperties at " + path + " asks for too many different values");
             }
@@ -228,12 +228,12 @@ final class Distinct {
                 leaves.add(text);
             }
             if (seen.add(prefix)) {
-                open.add(prefix);
+                worklist.add(prefix);
             }
             return leaves.size() >= minCount;
         };
-        while (!open.isEmpty()) {
-            if (open.remove().anyExtension(visit)) {
+        while (!worklist.isEmpty()) {
+            if (worklist.remove().anyExtension(visit)) {
                 return true;
             }
         }

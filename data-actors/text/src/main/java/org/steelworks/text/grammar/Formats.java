@@ -48,11 +48,11 @@ final class Formats {
     /**
      * The pattern of a format, or empty if the format is unknown.
      *
-     * @param noOwnPattern whether the schema has no pattern of its own. A URI must then be an HTTP(S) URL, because clients use
+     * @param hasNoPatternKeyword whether the schema has no pattern of its own. A URI must then be an HTTP(S) URL, because clients use
      *     the same format for types that accept nothing else
      */
-    static Optional<String> pattern(String format, boolean noOwnPattern) {
-        String body = format.equals("uri") && !noOwnPattern
+    static Optional<String> pattern(String format, boolean hasNoPatternKeyword) {
+        String body = format.equals("uri") && !hasNoPatternKeyword
                 ? "[a-z][a-z0-9+.-]{0,19}:(//" + HOSTNAME + AFTER_HOST + "|(///)?[\\w+]" + URI_TEXT + ")"
                 : PATTERNS.get(format);
         return Optional.ofNullable(body).map(known -> "^(" + known + ")$");
@@ -87,8 +87,8 @@ final class Formats {
         all.put("base64", "(#{4})*(#{2}==|#{3}=)?".replace("#", "[a-zA-Z0-9+/]"));
         all.put("base64url", "(#{4})*(#{2}(==)?|#{3}=?)?".replace("#", "[\\w-]"));
         all.put("fraction", "-?\\d{1,18}(/[1-9]\\d{0,17})?");
-        for (String free : List.of("binary", "password", "path", "file-path", "directory-path")) {
-            all.put(free, "[^]*");
+        for (String unconstrainedFormat : List.of("binary", "password", "path", "file-path", "directory-path")) {
+            all.put(unconstrainedFormat, "[^]*");
         }
         return Collections.unmodifiableMap(all);
     }

@@ -34,7 +34,7 @@ public final class Grammar {
 
     final int max;
     /** The initial state of a {@code COMPUTED} grammar. */
-    final Progress first;
+    final Progress initialState;
 
     private final long minLength;
 
@@ -42,8 +42,8 @@ public final class Grammar {
         this(kind, parts, bytes, min, max, minLength, null);
     }
 
-    private Grammar(Kind kind, List<Grammar> parts, byte[] bytes, int min, int max, long minLength, Progress first) {
-        this.first = first;
+    private Grammar(Kind kind, List<Grammar> parts, byte[] bytes, int min, int max, long minLength, Progress initialState) {
+        this.initialState = initialState;
         this.kind = kind;
         this.parts = parts;
         this.bytes = bytes;
@@ -114,8 +114,8 @@ public final class Grammar {
     }
 
     /** Creates a grammar whose states are computed lazily during matching. */
-    static Grammar computed(Progress first, long minLength) {
-        return new Grammar(Kind.COMPUTED, List.of(), null, 0, 0, minLength, first);
+    static Grammar computed(Progress initialState, long minLength) {
+        return new Grammar(Kind.COMPUTED, List.of(), null, 0, 0, minLength, initialState);
     }
 
     /** A lower bound on the length of a text in bytes, which is at most {@link Integer#MAX_VALUE}. */

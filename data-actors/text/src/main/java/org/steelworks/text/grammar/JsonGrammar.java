@@ -23,8 +23,8 @@ public final class JsonGrammar {
 
     private static final int MAX_INDENT = 20;
     private static final Grammar SPACE = optional(literal(" "));
-    private static final Grammar GAP = choice(SPACE, sequence(literal("\n"), repeat(oneOf(" \t"), 0, MAX_INDENT)));
-    static final Grammar COMMA = sequence(literal(","), GAP);
+    private static final Grammar WHITESPACE = choice(SPACE, sequence(literal("\n"), repeat(oneOf(" \t"), 0, MAX_INDENT)));
+    static final Grammar COMMA = sequence(literal(","), WHITESPACE);
     static final Grammar COLON = sequence(literal(":"), SPACE);
     private static final Grammar QUOTE = literal("\"");
     private static final Grammar DIGIT = range('0', '9');
@@ -53,7 +53,7 @@ public final class JsonGrammar {
 
     /** One code point: well-formed UTF-8, or an escape that is not a surrogate. */
     private static Grammar character() {
-        Grammar tail = range(0x80, 0xBF);
+        Grammar continuationByte = range(0x80, 0xBF);
         Grammar firstHalf =
                 choice(sequence(choice(DIGIT, oneOf("abcefABCEF")), HEX), sequence(oneOf("dD"), range('0', '7')));
         return choice(
@@ -61,13 +61,13 @@ public final class JsonGrammar {
                 range('"' + 1, '\\' - 1),
                 range('\\' + 1, 0x7F),
                 sequence(literal("\\"), choice(oneOf("\"\\/bfnrt"), sequence(literal("u"), firstHalf, HEX, HEX))),
-                sequence(range(0xC2, 0xDF), tail),
-                sequence(range(0xE0, 0xE0), range(0xA0, 0xBF), tail),
-                sequence(choice(range(0xE1, 0xEC), range(0xEE, 0xEF)), tail, tail),
-                sequence(range(0xED, 0xED), range(0x80, 0x9F), tail),
-                sequence(range(0xF0, 0xF0), range(0x90, 0xBF), tail, tail),
-                sequence(range(0xF1, 0xF3), tail, tail, tail),
-                sequence(range(0xF4, 0xF4), range(0x80, 0x8F), tail, tail));
+                sequence(range(0xC2, 0xDF), continuationByte),
+                sequence(range(0xE0, 0xE0), range(0xA0, 0xBF), continuationByte),
+                sequence(choice(range(0xE1, 0xEC), range(0xEE, 0xEF)), continuationByte, continuationByte),
+                sequence(range(0xED, 0xED), range(0x80, 0x9F), continuationByte),
+                sequence(range(0xF0, 0xF0), range(0x90, 0xBF), continuationByte, continuationByte),
+                sequence(range(0xF1, 0xF3), continuationByte, continuationByte, continuationByte),
+                sequence(range(0xF4, 0xF4), range(0x80, 0x8F), continuationByte, continuationByte));
     }
 
     private static Grammar value() {
@@ -92,15 +92,15 @@ public final class JsonGrammar {
      * An array of {@code min} to {@code max} items.
      *
      * @param prefixItems the grammars of the leading items, at most {@code max} of them
-     * @param other the grammar of each later item
+     * @param additionalItem the grammar of each later item
      */
-    static Grammar array(List<Grammar> prefixItems, Grammar other, int min, int max) {
+    static Grammar array(List<Grammar> prefixItems, Grammar additionalItem, int min, int max) {
         if (max == 0) {
             return literal("[]");
         }
-        List<Grammar> head = prefixItems.isEmpty() ? List.of(other) : prefixItems;
+        List<Grammar> head = prefixItems.isEmpty() ? List.of(additionalItem) : prefixItems;
         Grammar rest = repeat(
-                sequence(COMMA, other), Math.max(0, min - head.size()), max == UNBOUNDED ? max : max - head.size());
+                sequence(COMMA, additionalItem), Math.max(0, min - head.size()), max == UNBOUNDED ? max : max - head.size());
         for (int i = head.size() - 1; i > 0; i--) {
             rest = sequence(COMMA, head.get(i), rest);
             rest = i < min ? rest : optional(rest);
@@ -134,7 +134,7 @@ public final class JsonGrammar {
     }
 
     static Grammar enclosed(String open, Grammar content, boolean canBeEmpty, String close) {
-        Grammar filled = sequence(GAP, content, GAP);
-        return sequence(literal(open), canBeEmpty ? optional(filled) : filled, literal(close));
+        Grammar nonEmptyBody = sequence(WHITESPACE, content, WHITESPACE);
+        return sequence(literal(open), canBeEmpty ? optional(nonEmptyBody) : nonEmptyBody, literal(close));
     }
 }

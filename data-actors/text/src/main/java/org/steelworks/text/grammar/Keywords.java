@@ -15,7 +15,7 @@ import org.steelworks.text.grammar.StringSchemas.Condition;
 
 /** The supported keywords of JSON Schema, and how the keywords of two schemas combine. */
 final class Keywords {
-    static final List<String> OBJECTS = List.of(
+    static final List<String> OBJECT_KEYWORDS = List.of(
             "properties",
             "additionalProperties",
             "required",
@@ -23,9 +23,9 @@ final class Keywords {
             "patternProperties",
             "minProperties",
             "maxProperties");
-    static final List<String> ARRAYS = List.of("items", "prefixItems", "minItems", "maxItems", "uniqueItems");
-    static final List<String> STRINGS = List.of("minLength", "maxLength", "format", "pattern");
-    static final List<String> NUMBERS =
+    static final List<String> ARRAY_KEYWORDS = List.of("items", "prefixItems", "minItems", "maxItems", "uniqueItems");
+    static final List<String> STRING_KEYWORDS = List.of("minLength", "maxLength", "format", "pattern");
+    static final List<String> NUMBER_KEYWORDS =
             List.of("minimum", "maximum", "exclusiveMinimum", "exclusiveMaximum", "multipleOf");
 
     private static final List<String> GENERAL = List.of("type", "enum", "const", "$ref", "allOf", "anyOf", "oneOf");
@@ -69,7 +69,7 @@ final class Keywords {
      * Returns a copy of a schema with only its constraint keywords, without annotations. Throws for unsupported
      * keywords.
      */
-    static ObjectNode restricting(JsonNode schema, String path) {
+    static ObjectNode constraintsOf(JsonNode schema, String path) {
         JsonNode not = schema.path("not");
         if (schema.equals(BooleanNode.FALSE) || not.booleanValue() || (not.isObject() && not.isEmpty())) {
             throw RefusedSchema.unsatisfiable(path, "it allows no value");
@@ -84,7 +84,7 @@ final class Keywords {
                     || (name.equals("uniqueItems") && field.getValue().equals(BooleanNode.FALSE))) {
                 continue;
             }
-            if (Stream.of(GENERAL, OBJECTS, ARRAYS, STRINGS, NUMBERS).anyMatch(group -> group.contains(name))) {
+            if (Stream.of(GENERAL, OBJECT_KEYWORDS, ARRAY_KEYWORDS, STRING_KEYWORDS, NUMBER_KEYWORDS).anyMatch(group -> group.contains(name))) {
                 kept.set(name, field.getValue());
             } else if (!ANNOTATIONS.contains(name) && !name.startsWith("x-")) {
                 throw RefusedSchema.unsupported(path, name, ": remove it, and check the answer in the client");
@@ -110,7 +110,7 @@ final class Keywords {
      * requires both.
      */
     static ObjectNode merged(ObjectNode outer, JsonNode inner, String keyword, String path) {
-        ObjectNode merged = restricting(inner, path);
+        ObjectNode merged = constraintsOf(inner, path);
         boolean structured = hasAny(merged, STRUCTURAL);
         boolean joinable = hasOnlyProperties(merged) && hasOnlyProperties(outer);
         for (Map.Entry<String, JsonNode> field : outer.properties()) {
@@ -207,7 +207,7 @@ final class Keywords {
         return pattern.isTextual() ? List.of(new Condition(pattern.textValue(), true)) : List.of();
     }
 
-    static int size(ObjectNode schema, String keyword, int defaultValue, String path) {
+    static int nonNegativeInt(ObjectNode schema, String keyword, int defaultValue, String path) {
         JsonNode value = schema.get(keyword);
         if (value != null && !(value.canConvertToExactIntegral() && value.doubleValue() >= 0)) {
             throw RefusedSchema.invalid(path + "/" + keyword, "a whole number of at least 0");

@@ -34,7 +34,7 @@ final class Languages {
         this.tooLarge = tooLarge;
     }
 
-    void spend(long steps) {
+    void charge(long steps) {
         if (steps > MAX_SIZE || !budget.tryCharge(steps)) {
             throw tooLarge.get();
         }
@@ -42,7 +42,7 @@ final class Languages {
 
     /** One character of a set, except surrogates, which UTF-8 cannot hold. */
     Automaton character(UnicodeSet set) {
-        spend(set.getRangeCount());
+        charge(set.getRangeCount());
         Automaton result = new Automaton();
         result.createState();
         result.setAccept(result.createState(), true);
@@ -72,7 +72,7 @@ final class Languages {
             steps += size(part) + acceptStates * (1 + part.getNumTransitions(0));
             acceptStates = acceptStates(part) + (part.isAccept(0) ? acceptStates : 0);
         }
-        spend(steps);
+        charge(steps);
         return Operations.removeDeadStates(Operations.concatenate(parts));
     }
 
@@ -80,7 +80,7 @@ final class Languages {
         if (options.size() == 1) {
             return options.get(0);
         }
-        spend(options.stream().mapToLong(Languages::size).sum());
+        charge(options.stream().mapToLong(Languages::size).sum());
         return Operations.union(options);
     }
 
@@ -88,35 +88,35 @@ final class Languages {
         if (Operations.isEmpty(part)) {
             return min == 0 ? Automata.makeEmptyString() : part;
         }
-        int needed = part.isAccept(0) ? 0 : min;
-        long copies = max == Grammar.UNBOUNDED ? needed + 1L : max;
+        int minRepeats = part.isAccept(0) ? 0 : min;
+        long copies = max == Grammar.UNBOUNDED ? minRepeats + 1L : max;
         if (copies * part.getNumStates() > 2L * MAX_STATES) {
             throw tooLarge.get();
         }
-        spend(copies * (size(part) + acceptStates(part) * part.getNumTransitions(0)));
+        charge(copies * (size(part) + acceptStates(part) * part.getNumTransitions(0)));
         return Operations.removeDeadStates(
-                max == Grammar.UNBOUNDED ? Operations.repeat(part, needed) : Operations.repeat(part, needed, max));
+                max == Grammar.UNBOUNDED ? Operations.repeat(part, minRepeats) : Operations.repeat(part, minRepeats, max));
     }
 
     /** Determinizes an automaton and removes dead states. It is also minimized if that is cheap. */
-    Automaton deterministic(Automaton automaton) {
+    Automaton determinize(Automaton automaton) {
         Automaton live = Operations.removeDeadStates(automaton);
         int ranges = live.getStartPoints().length;
-        int widest = IntStream.range(0, live.getNumStates())
+        int maxFanOut = IntStream.range(0, live.getNumStates())
                 .map(live::getNumTransitions)
                 .reduce(ranges, Math::max);
-        int limit = Math.min(MAX_STATES, MAX_VISITS / STATES_PER_UNIT / widest);
+        int limit = Math.min(MAX_STATES, MAX_VISITS / STATES_PER_UNIT / maxFanOut);
         try {
             Automaton result = Operations.determinize(live, limit);
             if (result.getNumStates() > MAX_STATES) {
                 throw tooLarge.get();
             }
-            spend(size(result));
-            long table = (long) result.getNumStates() * ranges;
-            if (table > MAX_SIZE / 4) {
+            charge(size(result));
+            long tableSize = (long) result.getNumStates() * ranges;
+            if (tableSize > MAX_SIZE / 4) {
                 return result;
             }
-            spend(table);
+            charge(tableSize);
             return MinimizationOperations.minimize(result, limit);
         } catch (TooComplexToDeterminizeException e) {
             throw tooLarge.get();
@@ -128,13 +128,13 @@ final class Languages {
         if (size(left) * right.getNumStates() + size(right) * left.getNumStates() > MAX_VISITS) {
             throw tooLarge.get();
         }
-        spend((long) left.getNumStates() * right.getNumStates() / 4);
-        return deterministic(Operations.intersection(left, right));
+        charge((long) left.getNumStates() * right.getNumStates() / 4);
+        return determinize(Operations.intersection(left, right));
     }
 
     /** The complement of a deterministic automaton. */
     Automaton complement(Automaton language) {
-        Automaton all = deterministic(anyText());
+        Automaton all = determinize(anyText());
         return language.getNumStates() == 0 ? all : intersect(all, Operations.complement(language, MAX_STATES));
     }
 

@@ -20,23 +20,23 @@ import org.apache.lucene.util.automaton.Transition;
 final class MatchingStrings {
     private static final int UNREACHABLE = Integer.MAX_VALUE;
     /** The budget cost of converting one character range to bytes. */
-    private static final int RANGE_STEPS = 20;
+    private static final int RANGE_COST = 20;
 
     private record Edge(Grammar character, int target) {}
 
     private record At(MatchingStrings strings, int state, int length) implements Progress {
         @Override
-        public void expand(Position then, Deque<Position> into) {
+        public void expand(Position continuation, Deque<Position> successors) {
             if (strings.remaining(state, length) == 0) {
-                into.push(then);
+                successors.push(continuation);
             }
             // Without a maximum, all lengths from the minimum upward share a position.
             int nextLength =
                     strings.maxLength == Grammar.UNBOUNDED ? Math.min(length + 1, strings.minLength) : length + 1;
             for (Edge edge : strings.edges.get(state)) {
                 if (strings.canFinish(edge.target, nextLength)) {
-                    into.push(new Position(
-                            edge.character, 0, new Position(new At(strings, edge.target, nextLength), then)));
+                    successors.push(new Position(
+                            edge.character, 0, new Position(new At(strings, edge.target, nextLength), continuation)));
                 }
             }
         }
@@ -49,32 +49,32 @@ final class MatchingStrings {
      * {@code shortest[n][state]} is the length of the shortest accepted suffix from that state with at least n
      * characters, for n up to {@link #minLength}.
      */
-    private final int[][] shortest;
+    private final int[][] minSuffixLength;
 
-    private MatchingStrings(Automaton language, int minLength, int maxLength, Languages languages) {
+    private MatchingStrings(Automaton automaton, int minLength, int maxLength, Languages ops) {
         this.minLength = minLength;
         this.maxLength = maxLength;
-        languages.spend(language.getNumTransitions());
+        ops.charge(automaton.getNumTransitions());
         Map<UnicodeSet, Grammar> characters = new HashMap<>();
-        for (int state = 0; state < language.getNumStates(); state++) {
+        for (int state = 0; state < automaton.getNumStates(); state++) {
             Map<Integer, UnicodeSet> targets = new TreeMap<>();
-            for (Transition step : Languages.transitions(language, state)) {
+            for (Transition step : Languages.transitions(automaton, state)) {
                 targets.computeIfAbsent(step.dest, target -> new UnicodeSet()).add(step.min, step.max);
             }
             List<Edge> outgoing = new ArrayList<>();
             targets.forEach((target, set) -> {
-                languages.spend(characters.containsKey(set) ? 0 : (long) RANGE_STEPS * set.getRangeCount());
+                ops.charge(characters.containsKey(set) ? 0 : (long) RANGE_COST * set.getRangeCount());
                 outgoing.add(new Edge(characters.computeIfAbsent(set, MatchingStrings::character), target));
             });
             edges.add(outgoing);
         }
-        languages.spend(minLength
+        ops.charge(minLength
                 * edges.stream().mapToLong(outgoing -> 1 + outgoing.size()).sum());
-        shortest = new int[minLength + 1][];
-        shortest[0] = distances(language);
+        minSuffixLength = new int[minLength + 1][];
+        minSuffixLength[0] = distances(automaton);
         for (int n = 1; n <= minLength; n++) {
-            int[] after = shortest[n - 1];
-            shortest[n] = edges.stream()
+            int[] after = minSuffixLength[n - 1];
+            minSuffixLength[n] = edges.stream()
                     .mapToInt(outgoing -> outgoing.stream()
                             .mapToInt(edge -> after[edge.target] == UNREACHABLE ? UNREACHABLE : after[edge.target] + 1)
                             .reduce(UNREACHABLE, Math::min))
@@ -83,18 +83,18 @@ final class MatchingStrings {
     }
 
     /** Builds the grammar, or returns empty if no string satisfies the constraints. */
-    static Optional<Grammar> grammar(Automaton language, int minLength, int maxLength, Languages languages) {
-        if (language.getNumStates() == 0) {
+    static Optional<Grammar> grammar(Automaton automaton, int minLength, int maxLength, Languages ops) {
+        if (automaton.getNumStates() == 0) {
             return Optional.empty();
         }
-        MatchingStrings strings = new MatchingStrings(language, minLength, maxLength, languages);
+        MatchingStrings strings = new MatchingStrings(automaton, minLength, maxLength, ops);
         return strings.canFinish(0, 0)
                 ? Optional.of(JsonGrammar.quoted(Grammar.computed(new At(strings, 0, 0), strings.remaining(0, 0))))
                 : Optional.empty();
     }
 
     private int remaining(int state, int length) {
-        return shortest[Math.max(0, minLength - length)][state];
+        return minSuffixLength[Math.max(0, minLength - length)][state];
     }
 
     private boolean canFinish(int state, int length) {
@@ -102,27 +102,27 @@ final class MatchingStrings {
     }
 
     /** Computes each state's distance to an accepting state by a backward search. */
-    private int[] distances(Automaton language) {
-        Map<Integer, List<Integer>> sources = new HashMap<>();
+    private int[] distances(Automaton automaton) {
+        Map<Integer, List<Integer>> predecessors = new HashMap<>();
         int[] distances = new int[edges.size()];
-        Deque<Integer> open = new ArrayDeque<>();
+        Deque<Integer> queue = new ArrayDeque<>();
         for (int state = 0; state < distances.length; state++) {
             for (Edge edge : edges.get(state)) {
-                sources.computeIfAbsent(edge.target, target -> new ArrayList<>())
+                predecessors.computeIfAbsent(edge.target, target -> new ArrayList<>())
                         .add(state);
             }
-            if (language.isAccept(state)) {
-                open.add(state);
+            if (automaton.isAccept(state)) {
+                queue.add(state);
             } else {
                 distances[state] = UNREACHABLE;
             }
         }
-        while (!open.isEmpty()) {
-            int state = open.remove();
-            for (int source : sources.getOrDefault(state, List.of())) {
+        while (!queue.isEmpty()) {
+            int state = queue.remove();
+            for (int source : predecessors.getOrDefault(state, List.of())) {
                 if (distances[source] == UNREACHABLE) {
                     distances[source] = distances[state] + 1;
-                    open.add(source);
+                    queue.add(source);
                 }
             }
         }
@@ -141,20 +141,20 @@ final class MatchingStrings {
             }
             options.add(Grammar.sequence(Grammar.literal("\\"), Grammar.choice(escapes)));
         }
-        options.addAll(bytes(new UnicodeSet(set).removeAll(escaped), 0, 0, 128, 0));
-        options.addAll(bytes(new UnicodeSet(set).retain(0x80, 0x7FF), 0, 0xC0, 32, 1));
-        options.addAll(bytes(new UnicodeSet(set).retain(0x800, 0xFFFF), 0, 0xE0, 16, 2));
-        options.addAll(bytes(new UnicodeSet(set).remove(0, 0xFFFF), 0, 0xF0, 5, 3));
+        options.addAll(utf8Grammars(new UnicodeSet(set).removeAll(escaped), 0, 0, 128, 0));
+        options.addAll(utf8Grammars(new UnicodeSet(set).retain(0x80, 0x7FF), 0, 0xC0, 32, 1));
+        options.addAll(utf8Grammars(new UnicodeSet(set).retain(0x800, 0xFFFF), 0, 0xE0, 16, 2));
+        options.addAll(utf8Grammars(new UnicodeSet(set).remove(0, 0xFFFF), 0, 0xF0, 5, 3));
         return Grammar.choice(options);
     }
 
     /**
      * Builds the UTF-8 byte grammars for the set's characters from {@code base} upward. Each is one of {@code count}
-     * byte values starting at {@code first}, followed by {@code tails} continuation bytes.
+     * byte values starting at {@code first}, followed by {@code continuationBytes} continuation bytes.
      */
-    private static List<Grammar> bytes(UnicodeSet set, int base, int first, int count, int tails) {
+    private static List<Grammar> utf8Grammars(UnicodeSet set, int base, int first, int count, int continuationBytes) {
         List<Grammar> options = new ArrayList<>();
-        int block = 1 << (6 * tails);
+        int block = 1 << (6 * continuationBytes);
         int value = 0;
         while (value < count && base + value * block <= Character.MAX_CODE_POINT) {
             int low = base + value * block;
@@ -167,13 +167,13 @@ final class MatchingStrings {
             if (end > value) {
                 Grammar lead = Grammar.range(first + value, first + end - 1);
                 options.add(
-                        tails == 0
+                        continuationBytes == 0
                                 ? lead
-                                : Grammar.sequence(lead, Grammar.repeat(Grammar.range(0x80, 0xBF), tails, tails)));
+                                : Grammar.sequence(lead, Grammar.repeat(Grammar.range(0x80, 0xBF), continuationBytes, continuationBytes)));
             } else if (set.containsSome(low, Math.min(low + block - 1, Character.MAX_CODE_POINT))) {
                 options.add(Grammar.sequence(
                         Grammar.range(first + value, first + value),
-                        Grammar.choice(bytes(set, low, 0x80, 64, tails - 1))));
+                        Grammar.choice(utf8Grammars(set, low, 0x80, 64, continuationBytes - 1))));
             }
             value = Math.max(end, value + 1);
         }

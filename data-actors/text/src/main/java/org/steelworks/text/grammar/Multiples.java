@@ -12,7 +12,7 @@ import java.util.stream.IntStream;
  * bounds are fixed-point integers with {@code decimals} decimal places.
  */
 final class Multiples {
-    private static final List<BigInteger> POWERS = IntStream.rangeClosed(
+    private static final List<BigInteger> POWERS_OF_TEN = IntStream.rangeClosed(
                     0, NumberRange.MAX_DIGITS + NumberRange.MAX_DECIMALS)
             .mapToObj(BigInteger.TEN::pow)
             .toList();
@@ -25,20 +25,20 @@ final class Multiples {
     /** The digits so far as one integer, and how many of them are before and after the point. */
     private record Prefix(Multiples of, BigInteger value, int whole, int fraction) implements Progress {
         @Override
-        public void expand(Position then, Deque<Position> into) {
-            BigInteger units = value.multiply(POWERS.get(of.decimals - Math.max(0, fraction)));
+        public void expand(Position continuation, Deque<Position> successors) {
+            BigInteger units = value.multiply(POWERS_OF_TEN.get(of.decimals - Math.max(0, fraction)));
             if (whole > 0 && fraction != 0 && of.hasMultiple(units, units, of.steps.get(of.decimals))) {
-                into.push(then);
+                successors.push(continuation);
             }
             if (whole > 0 && fraction == NO_POINT) {
-                new Prefix(of, value, whole, 0).offer(POINT, then, into);
+                new Prefix(of, value, whole, 0).offer(POINT, continuation, successors);
             }
             for (int digit = 0; digit < DIGITS.size() && !isLeadingZero(); digit++) {
-                BigInteger longer = value.multiply(BigInteger.TEN).add(BigInteger.valueOf(digit));
+                BigInteger extendedValue = value.multiply(BigInteger.TEN).add(BigInteger.valueOf(digit));
                 Prefix next = fraction == NO_POINT
-                        ? new Prefix(of, longer, whole + 1, NO_POINT)
-                        : new Prefix(of, longer, whole, fraction + 1);
-                next.offer(DIGITS.get(digit), then, into);
+                        ? new Prefix(of, extendedValue, whole + 1, NO_POINT)
+                        : new Prefix(of, extendedValue, whole, fraction + 1);
+                next.offer(DIGITS.get(digit), continuation, successors);
             }
         }
 
@@ -46,9 +46,9 @@ final class Multiples {
             return whole == 1 && fraction == NO_POINT && value.signum() == 0;
         }
 
-        private void offer(Grammar character, Position then, Deque<Position> into) {
+        private void offer(Grammar character, Position continuation, Deque<Position> successors) {
             if (canFinish()) {
-                into.push(new Position(character, 0, new Position(this, then)));
+                successors.push(new Position(character, 0, new Position(this, continuation)));
             }
         }
 
@@ -56,16 +56,16 @@ final class Multiples {
             if (fraction != NO_POINT) {
                 return Math.max(1, fraction) <= of.decimalsAfter(whole) && canFinish(whole, of.decimals - fraction);
             }
-            return IntStream.rangeClosed(whole, isLeadingZero() ? 1 : of.digits)
+            return IntStream.rangeClosed(whole, isLeadingZero() ? 1 : of.maxDigits)
                     .anyMatch(length -> canFinish(length, of.decimals + length - whole));
         }
 
         /**
-         * Whether a valid multiple exists with {@code length} digits before the point, if its last {@code free} digits
+         * Whether a valid multiple exists with {@code length} digits before the point, if its last {@code freeDigits} digits
          * can be chosen freely.
          */
-        private boolean canFinish(int length, int free) {
-            BigInteger width = POWERS.get(free);
+        private boolean canFinish(int length, int freeDigits) {
+            BigInteger width = POWERS_OF_TEN.get(freeDigits);
             BigInteger low = value.multiply(width);
             return of.hasMultiple(low, low.add(width).subtract(BigInteger.ONE), of.steps.get(of.decimalsAfter(length)));
         }
@@ -74,18 +74,18 @@ final class Multiples {
     private final BigInteger min;
     private final BigInteger max;
     private final int decimals;
-    private final int digits;
+    private final int maxDigits;
     /** For each number of decimal places, the smallest multiple of the step that can be written with that many. */
     private final List<BigInteger> steps;
 
-    /** @param digits the maximum number of digits, before and after the point together */
-    Multiples(BigInteger min, BigInteger max, BigInteger step, int decimals, int digits) {
+    /** @param maxDigits the maximum number of digits, before and after the point together */
+    Multiples(BigInteger min, BigInteger max, BigInteger step, int decimals, int maxDigits) {
         this.min = min;
         this.max = max;
         this.decimals = decimals;
-        this.digits = digits;
+        this.maxDigits = maxDigits;
         this.steps = IntStream.rangeClosed(0, decimals)
-                .mapToObj(decimalPlaces -> POWERS.get(decimals - decimalPlaces))
+                .mapToObj(decimalPlaces -> POWERS_OF_TEN.get(decimals - decimalPlaces))
                 .map(finest -> step.divide(step.gcd(finest)).multiply(finest))
                 .toList();
     }
@@ -99,7 +99,7 @@ final class Multiples {
     }
 
     private int decimalsAfter(int integerDigits) {
-        return Math.min(decimals, digits - integerDigits);
+        return Math.min(decimals, maxDigits - integerDigits);
     }
 
     private boolean hasMultiple(BigInteger from, BigInteger to, BigInteger factor) {

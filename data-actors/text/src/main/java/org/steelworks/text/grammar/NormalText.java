@@ -21,12 +21,12 @@ record NormalText(String text, String pending, Within within) {
     }
 
     /** Whether a byte is white space between tokens. */
-    boolean skips(int value) {
+    boolean isIgnoredWhitespace(int value) {
         return within != Within.STRING && value <= ' ';
     }
 
     /** Returns the canonical form after appending a byte, which must be valid JSON at this point. */
-    NormalText after(int value) {
+    NormalText append(int value) {
         char next = (char) value;
         if (within == Within.STRING) {
             return next == '\\' || !pending.isEmpty()
@@ -39,7 +39,7 @@ record NormalText(String text, String pending, Within within) {
         if (within == Within.FRACTION && Character.isDigit(next)) {
             return new NormalText(text + pending + next, "", within);
         }
-        return new NormalText(skips(value) ? text : text + next, "", next == '"' ? Within.STRING : Within.STRUCTURE);
+        return new NormalText(isIgnoredWhitespace(value) ? text : text + next, "", next == '"' ? Within.STRING : Within.STRUCTURE);
     }
 
     private NormalText afterEscape(String escape) {

@@ -52,7 +52,7 @@ final class NumberRange {
     static Grammar compile(JsonNode schema, boolean integers, boolean exact, String path) {
         NumberRange range = new NumberRange(integers);
         range.step = exact && !integers ? BigInteger.ONE : null;
-        for (String keyword : Keywords.NUMBERS) {
+        for (String keyword : Keywords.NUMBER_KEYWORDS) {
             JsonNode bound = schema.get(keyword);
             if (bound == null) {
                 continue;

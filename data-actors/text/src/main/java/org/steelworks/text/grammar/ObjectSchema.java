@@ -25,7 +25,7 @@ final class ObjectSchema {
     private final JsonNode properties;
     private final JsonNode patterns;
     private final JsonNode additional;
-    private final JsonNode keys;
+    private final JsonNode keySchema;
     private final int minProperties;
     private final int maxProperties;
 
@@ -36,13 +36,13 @@ final class ObjectSchema {
         properties = schemas("properties");
         patterns = schemas("patternProperties");
         additional = Objects.requireNonNullElse(schema.get("additionalProperties"), BooleanNode.TRUE);
-        keys = Objects.requireNonNullElse(schema.get("propertyNames"), BooleanNode.TRUE);
-        minProperties = Keywords.size(schema, "minProperties", 0, path);
-        maxProperties = Keywords.size(schema, "maxProperties", Grammar.UNBOUNDED, path);
+        keySchema = Objects.requireNonNullElse(schema.get("propertyNames"), BooleanNode.TRUE);
+        minProperties = Keywords.nonNegativeInt(schema, "minProperties", 0, path);
+        maxProperties = Keywords.nonNegativeInt(schema, "maxProperties", Grammar.UNBOUNDED, path);
     }
 
     private JsonNode schemas(String keyword) {
-        JsonNode node = compiler.budget.count(schema.path(keyword));
+        JsonNode node = compiler.budget.countEntries(schema.path(keyword));
         if (!node.isObject() && !node.isMissingNode()) {
             throw RefusedSchema.invalid(path + "/" + keyword, "an object of schemas");
         }
@@ -50,7 +50,7 @@ final class ObjectSchema {
     }
 
     Grammar grammar() {
-        JsonNode node = compiler.budget.count(schema.path("required"));
+        JsonNode node = compiler.budget.countEntries(schema.path("required"));
         Set<String> required = new LinkedHashSet<>();
         node.forEach(name -> required.add(name.textValue()));
         if (!(node.isArray() || node.isMissingNode()) || required.contains(null)) {
@@ -63,25 +63,25 @@ final class ObjectSchema {
             throw RefusedSchema.tooLarge(
                     "patternProperties at " + path + " has more than " + MAX_PATTERNS + " patterns");
         }
-        boolean open = properties.isMissingNode()
+        boolean allowsUnnamedKeys = properties.isMissingNode()
                 || Keywords.hasAny(
                         schema, List.of("additionalProperties", "patternProperties", "propertyNames", "minProperties"));
-        return properties.isEmpty() && required.isEmpty() && open ? map() : named(required);
+        return properties.isEmpty() && required.isEmpty() && allowsUnnamedKeys ? mapGrammar() : namedPropertiesGrammar(required);
     }
 
-    private Grammar named(Set<String> required) {
+    private Grammar namedPropertiesGrammar(Set<String> required) {
         Set<String> names = new LinkedHashSet<>();
         properties.fieldNames().forEachRemaining(names::add);
         names.addAll(required);
-        Optional<Automaton> allowed =
+        Optional<Automaton> keyMatcher =
                 allowsAnyKey() ? Optional.empty() : key(List.of()).map(key -> new Automaton(key, TokenTrie.NONE));
         List<JsonGrammar.Member> members = new ArrayList<>();
         for (String name : compiler.ordered(names)) {
             Grammar key = compiler.literal(schema.textNode(name), path);
-            boolean fits = allowsAnyKey()
-                    || (allowed.isPresent()
-                            && allowed.get().matches(schema.textNode(name).toString()));
-            JsonNode property = fits ? property(name) : BooleanNode.FALSE;
+            boolean isKeyAllowed = allowsAnyKey()
+                    || (keyMatcher.isPresent()
+                            && keyMatcher.get().matches(schema.textNode(name).toString()));
+            JsonNode property = isKeyAllowed ? property(name) : BooleanNode.FALSE;
             String childPath = path + "/properties/" + name;
             if (!required.contains(name)) {
                 compiler.ifSatisfiable(property, childPath)
@@ -104,24 +104,24 @@ final class ObjectSchema {
     /** The combined schema for the value of the property with this name. */
     private JsonNode property(String name) {
         List<JsonNode> all = new ArrayList<>();
-        boolean described = properties.has(name);
-        if (described) {
+        boolean hasSchema = properties.has(name);
+        if (hasSchema) {
             all.add(properties.get(name));
         }
         for (Map.Entry<String, JsonNode> pattern : patterns.properties()) {
-            if (!compiler.strings.meets(name, new Condition(pattern.getKey(), false), path)) {
+            if (!compiler.strings.satisfies(name, new Condition(pattern.getKey(), false), path)) {
                 all.add(pattern.getValue());
-                described |= compiler.strings.meets(name, new Condition(pattern.getKey(), true), path);
+                hasSchema |= compiler.strings.satisfies(name, new Condition(pattern.getKey(), true), path);
             }
         }
-        if (!described) {
+        if (!hasSchema) {
             all.add(additional);
         }
         return Keywords.allOf(all);
     }
 
-    private Grammar map() {
-        if (!compiler.inSet()
+    private Grammar mapGrammar() {
+        if (!compiler.inUniqueItems()
                 && allowsAnyKey()
                 && patterns.isEmpty()
                 && minProperties == 0
@@ -147,7 +147,7 @@ final class ObjectSchema {
             }
             return JsonGrammar.object(List.of());
         }
-        if (compiler.inSet()) {
+        if (compiler.inUniqueItems()) {
             throw RefusedSchema.unsupported(
                     path, "uniqueItems", " around an object without named properties: name them, or use a list");
         }
@@ -168,7 +168,7 @@ final class ObjectSchema {
     }
 
     private boolean allowsAnyKey() {
-        return keys.equals(BooleanNode.TRUE);
+        return keySchema.equals(BooleanNode.TRUE);
     }
 
     private Optional<Grammar> key(List<Condition> conditions) {
@@ -179,6 +179,6 @@ final class ObjectSchema {
         String keyword = conditions.isEmpty() ? "propertyNames" : "patternProperties";
         String childPath = path + "/" + keyword;
         return RefusedSchema.ifSatisfiable(() ->
-                compiler.value(Keywords.merged(string, compiler.budget.count(keys), keyword, childPath), childPath));
+                compiler.value(Keywords.merged(string, compiler.budget.countEntries(keySchema), keyword, childPath), childPath));
     }
 }

@@ -15,7 +15,7 @@ final class OneOf {
     private static final int MAX_CASES = 1024;
 
     /** A schema within a branch, after nested unions are flattened. Empty sets mean no restriction. */
-    private record Case(int branch, Set<String> types, Set<Object> values, Map<String, Set<Object>> tags) {
+    private record Case(int branch, Set<String> types, Set<Object> values, Map<String, Set<Object>> constantsByProperty) {
         boolean isObject() {
             return types.equals(Set.of("object"));
         }
@@ -59,9 +59,9 @@ final class OneOf {
     }
 
     private String discriminator(Case left, Case right) {
-        return left.tags.keySet().stream()
+        return left.constantsByProperty.keySet().stream()
                 .filter(name ->
-                        left.isObject() && areDisjoint(left.tags.get(name), right.tags.getOrDefault(name, Set.of())))
+                        left.isObject() && areDisjoint(left.constantsByProperty.get(name), right.constantsByProperty.getOrDefault(name, Set.of())))
                 .findFirst()
                 .orElseThrow(() -> RefusedSchema.unsupported(
                         path,
@@ -80,22 +80,22 @@ final class OneOf {
         JsonNode schema = resolved(node);
         JsonNode nested = schema.has("oneOf") ? schema.get("oneOf") : schema.path("anyOf");
         if (!nested.isEmpty() && !Keywords.hasAny(schema, List.of("type", "const", "enum"))) {
-            budget.count(nested).forEach(option -> add(branch, option));
+            budget.countEntries(nested).forEach(option -> add(branch, option));
             return;
         }
         Set<String> types = new HashSet<>();
         JsonNode type = schema.path("type");
-        (type.isTextual() ? List.of(type) : budget.count(type))
+        (type.isTextual() ? List.of(type) : budget.countEntries(type))
                 .forEach(name -> types.add(name.asText().replace("integer", "number")));
-        Map<String, Set<Object>> tags = new LinkedHashMap<>();
+        Map<String, Set<Object>> constantsByProperty = new LinkedHashMap<>();
         // Prefer discriminators that are already required.
-        budget.count(schema.path("required")).forEach(name -> tags.put(name.asText(), Set.of()));
+        budget.countEntries(schema.path("required")).forEach(name -> constantsByProperty.put(name.asText(), Set.of()));
         for (Map.Entry<String, JsonNode> property :
-                budget.count(schema.path("properties")).properties()) {
-            tags.put(property.getKey(), values(resolved(property.getValue())));
+                budget.countEntries(schema.path("properties")).properties()) {
+            constantsByProperty.put(property.getKey(), values(resolved(property.getValue())));
         }
-        tags.values().removeIf(Set::isEmpty);
-        cases.add(new Case(branch, types, values(schema), tags));
+        constantsByProperty.values().removeIf(Set::isEmpty);
+        cases.add(new Case(branch, types, values(schema), constantsByProperty));
     }
 
     private JsonNode resolved(JsonNode schema) {
@@ -107,7 +107,7 @@ final class OneOf {
     /** Returns a schema's {@code const} or {@code enum} values, or an empty set if any is not a scalar. */
     private Set<Object> values(JsonNode schema) {
         Set<Object> values = new HashSet<>();
-        for (JsonNode value : schema.has("const") ? List.of(schema.get("const")) : budget.count(schema.path("enum"))) {
+        for (JsonNode value : schema.has("const") ? List.of(schema.get("const")) : budget.countEntries(schema.path("enum"))) {
             if (value.isContainerNode()) {
                 return Set.of();
             }

@@ -20,10 +20,10 @@ import org.apache.lucene.util.automaton.Transition;
 final class PatternParser {
     private static final int MAX_DEPTH = 50;
     /** The budget cost of a lookup in the Unicode tables. */
-    private static final int TABLE_STEPS = 2000;
+    private static final int UNICODE_LOOKUP_COST = 2000;
     // During parsing, the anchors are represented by two surrogate code points, which cannot occur in text.
-    private static final int START = Character.MIN_SURROGATE + 1;
-    private static final int END = START + 2;
+    private static final int START_ANCHOR = Character.MIN_SURROGATE + 1;
+    private static final int END_ANCHOR = START_ANCHOR + 2;
 
     private static final Pattern FLAGS = Pattern.compile("\\(\\?[isu]+\\)");
     private static final Pattern QUANTIFIER = Pattern.compile("(?:[*+?]|\\{(\\d+)(,(\\d*))?})\\??");
@@ -42,16 +42,16 @@ final class PatternParser {
 
     private final String source;
     private final boolean matchInAnyValidator;
-    private final Languages languages;
+    private final Languages ops;
     private final String path;
     private String flags = "";
     private Matcher lastMatch;
     private int position;
 
-    private PatternParser(String source, boolean matchInAnyValidator, Languages languages, String path) {
+    private PatternParser(String source, boolean matchInAnyValidator, Languages ops, String path) {
         this.source = source;
         this.matchInAnyValidator = matchInAnyValidator;
-        this.languages = languages;
+        this.ops = ops;
         this.path = path;
     }
 
@@ -60,35 +60,35 @@ final class PatternParser {
      *
      * @param matchInAnyValidator whether a match in one validator is enough; see {@link CharacterClass}
      */
-    static Automaton parse(String source, boolean matchInAnyValidator, Languages languages, String path) {
-        PatternParser parser = new PatternParser(source, matchInAnyValidator, languages, path);
-        if (parser.take(FLAGS)) {
+    static Automaton parse(String source, boolean matchInAnyValidator, Languages ops, String path) {
+        PatternParser parser = new PatternParser(source, matchInAnyValidator, ops, path);
+        if (parser.consumeIf(FLAGS)) {
             parser.flags = parser.lastMatch.group();
         }
         Automaton match = parser.alternatives(0);
         if (parser.position < source.length()) {
             throw parser.malformed("')' closes no group");
         }
-        Automaton search = languages.sequence(List.of(languages.anyText(), match, languages.anyText()));
-        return search.getNumStates() == 0 ? search : languages.deterministic(parser.anchored(search));
+        Automaton search = ops.sequence(List.of(ops.anyText(), match, ops.anyText()));
+        return search.getNumStates() == 0 ? search : ops.determinize(parser.resolveAnchors(search));
     }
 
     /**
      * Eliminates the anchor placeholders. They become epsilon transitions at the start and end of the input, and are
      * dropped elsewhere.
      */
-    private Automaton anchored(Automaton marked) {
+    private Automaton resolveAnchors(Automaton withAnchors) {
         Automaton.Builder result = new Automaton.Builder();
-        for (int state = 0; state <= marked.getNumStates(); state++) {
+        for (int state = 0; state <= withAnchors.getNumStates(); state++) {
             result.createState();
         }
-        result.setAccept(0, reached(marked, 0, START, END).stream().anyMatch(marked::isAccept));
-        Set<Integer> first = reached(marked, 0, START, START);
-        for (int state = 0; state < marked.getNumStates(); state++) {
+        result.setAccept(0, anchorClosure(withAnchors, 0, START_ANCHOR, END_ANCHOR).stream().anyMatch(withAnchors::isAccept));
+        Set<Integer> first = anchorClosure(withAnchors, 0, START_ANCHOR, START_ANCHOR);
+        for (int state = 0; state < withAnchors.getNumStates(); state++) {
             result.setAccept(
-                    state + 1, reached(marked, state, END, END).stream().anyMatch(marked::isAccept));
-            for (Transition step : Languages.transitions(marked, state)) {
-                if (step.min != START && step.min != END) {
+                    state + 1, anchorClosure(withAnchors, state, END_ANCHOR, END_ANCHOR).stream().anyMatch(withAnchors::isAccept));
+            for (Transition step : Languages.transitions(withAnchors, state)) {
+                if (step.min != START_ANCHOR && step.min != END_ANCHOR) {
                     result.addTransition(state + 1, step.dest + 1, step.min, step.max);
                     if (first.contains(state)) {
                         result.addTransition(0, step.dest + 1, step.min, step.max);
@@ -99,18 +99,18 @@ final class PatternParser {
         return result.finish();
     }
 
-    private Set<Integer> reached(Automaton marked, int from, int anchor, int otherAnchor) {
-        Set<Integer> reached = new HashSet<>(Set.of(from));
-        Deque<Integer> open = new ArrayDeque<>(reached);
-        while (!open.isEmpty()) {
-            languages.spend(marked.getNumTransitions(open.peek()));
-            for (Transition step : Languages.transitions(marked, open.pop())) {
-                if ((step.min == anchor || step.min == otherAnchor) && reached.add(step.dest)) {
-                    open.push(step.dest);
+    private Set<Integer> anchorClosure(Automaton withAnchors, int from, int anchor, int otherAnchor) {
+        Set<Integer> anchorClosure = new HashSet<>(Set.of(from));
+        Deque<Integer> worklist = new ArrayDeque<>(anchorClosure);
+        while (!worklist.isEmpty()) {
+            ops.charge(withAnchors.getNumTransitions(worklist.peek()));
+            for (Transition step : Languages.transitions(withAnchors, worklist.pop())) {
+                if ((step.min == anchor || step.min == otherAnchor) && anchorClosure.add(step.dest)) {
+                    worklist.push(step.dest);
                 }
             }
         }
-        return reached;
+        return anchorClosure;
     }
 
     private Automaton alternatives(int depth) {
@@ -123,25 +123,25 @@ final class PatternParser {
             while (position < source.length() && source.charAt(position) != '|' && source.charAt(position) != ')') {
                 parts.add(quantified(atom(depth)));
             }
-            options.add(languages.sequence(parts));
-        } while (take("|"));
-        return languages.choice(options);
+            options.add(ops.sequence(parts));
+        } while (consumeIf("|"));
+        return ops.choice(options);
     }
 
     private Automaton quantified(Automaton part) {
-        if (!take(QUANTIFIER)) {
+        if (!consumeIf(QUANTIFIER)) {
             return part;
         }
         char sign = lastMatch.group().charAt(0);
         if (sign != '{') {
-            return languages.repeat(part, sign == '+' ? 1 : 0, sign == '?' ? 1 : Grammar.UNBOUNDED);
+            return ops.repeat(part, sign == '+' ? 1 : 0, sign == '?' ? 1 : Grammar.UNBOUNDED);
         }
         int min = count(lastMatch.group(1));
         int max = lastMatch.group(2) == null ? min : count(lastMatch.group(3));
         if (min > max) {
             throw malformed("the counts are out of order");
         }
-        return languages.repeat(part, min, max);
+        return ops.repeat(part, min, max);
     }
 
     private static int count(String digits) {
@@ -149,59 +149,59 @@ final class PatternParser {
     }
 
     private Automaton atom(int depth) {
-        if (take(LOOK_AROUND)) {
+        if (consumeIf(LOOK_AROUND)) {
             throw unsupported("needs look-around for '" + lastMatch.group() + "'");
         }
-        if (take(BACK_REFERENCE)) {
+        if (consumeIf(BACK_REFERENCE)) {
             throw unsupported("has a back-reference");
         }
-        if (take(QUANTIFIER) || take(OPEN_COUNT)) {
+        if (consumeIf(QUANTIFIER) || consumeIf(OPEN_COUNT)) {
             throw malformed("the quantifier repeats nothing, or is not one of *, +, ?, {n}, {n,} and {n,m}");
         }
-        if (take(GROUP)) {
+        if (consumeIf(GROUP)) {
             Automaton group = alternatives(depth + 1);
-            if (!take(")")) {
+            if (!consumeIf(")")) {
                 throw malformed("')' is missing");
             }
             return group;
         }
-        if (take("(")) {
+        if (consumeIf("(")) {
             throw unsupported("has a flag or a special group at character " + position);
         }
-        if (take("^") || take("\\A")) {
-            return Automata.makeChar(START);
+        if (consumeIf("^") || consumeIf("\\A")) {
+            return Automata.makeChar(START_ANCHOR);
         }
-        if (take("$") || take("\\z") || take("\\Z")) {
-            return Automata.makeChar(END);
+        if (consumeIf("$") || consumeIf("\\z") || consumeIf("\\Z")) {
+            return Automata.makeChar(END_ANCHOR);
         }
         CharacterClass dot = flags.contains("s") ? CharacterClass.NONE.negated() : CharacterClass.DOT;
-        CharacterClass characterClass = take(".") ? dot : take("[") ? bracket() : cased(character());
-        return languages.character(matchInAnyValidator ? characterClass.possible() : characterClass.certain());
+        CharacterClass characterClass = consumeIf(".") ? dot : consumeIf("[") ? bracket() : applyCaseFlag(character());
+        return ops.character(matchInAnyValidator ? characterClass.possible() : characterClass.certain());
     }
 
-    private CharacterClass cased(CharacterClass characterClass) {
+    private CharacterClass applyCaseFlag(CharacterClass characterClass) {
         if (!flags.contains("i")) {
             return characterClass;
         }
-        languages.spend(Math.min(characterClass.possible().size(), TABLE_STEPS));
-        return characterClass.inAnyCase();
+        ops.charge(Math.min(characterClass.possible().size(), UNICODE_LOOKUP_COST));
+        return characterClass.caseInsensitive();
     }
 
     private CharacterClass bracket() {
-        boolean negated = take("^");
+        boolean negated = consumeIf("^");
         if (source.startsWith("]", position) && source.substring(position + 1).matches("(?s)[^\\[]*].*")) {
             throw unsupported("has a class that starts with an unescaped ']', which validators read differently");
         }
         CharacterClass all = CharacterClass.NONE;
-        while (!take("]")) {
-            if (take(SET_OPERATION)) {
+        while (!consumeIf("]")) {
+            if (consumeIf(SET_OPERATION)) {
                 throw unsupported("has '" + lastMatch.group() + "' in a class, which validators read differently");
             }
             CharacterClass first = character();
-            all = all.or(take(RANGE_DASH) ? range(first, character()) : first);
-            languages.spend(all.possible().getRangeCount());
+            all = all.or(consumeIf(RANGE_DASH) ? range(first, character()) : first);
+            ops.charge(all.possible().getRangeCount());
         }
-        return negated ? cased(all).negated() : cased(all);
+        return negated ? applyCaseFlag(all).negated() : applyCaseFlag(all);
     }
 
     private CharacterClass range(CharacterClass first, CharacterClass last) {
@@ -217,18 +217,18 @@ final class PatternParser {
     }
 
     private CharacterClass character() {
-        if (!take("\\")) {
+        if (!consumeIf("\\")) {
             return CharacterClass.of(next());
         }
-        if (take(PROPERTY)) {
+        if (consumeIf(PROPERTY)) {
             CharacterClass named = property(lastMatch.group(lastMatch.group(1) == null ? 2 : 1));
-            return lastMatch.group().startsWith("P") ? cased(named).negated() : named;
+            return lastMatch.group().startsWith("P") ? applyCaseFlag(named).negated() : named;
         }
-        if (take(SURROGATE_PAIR)) {
+        if (consumeIf(SURROGATE_PAIR)) {
             return CharacterClass.of(Character.toCodePoint(
                     (char) Integer.parseInt(lastMatch.group(1), 16), (char) Integer.parseInt(lastMatch.group(2), 16)));
         }
-        if (take(CODE)) {
+        if (consumeIf(CODE)) {
             return CharacterClass.of(Integer.parseInt(lastMatch.group().replaceAll("[ux{}]", ""), 16));
         }
         int letter = next();
@@ -250,7 +250,7 @@ final class PatternParser {
     }
 
     private CharacterClass property(String name) {
-        languages.spend(TABLE_STEPS);
+        ops.charge(UNICODE_LOOKUP_COST);
         try {
             return CharacterClass.of(new UnicodeSet("[\\p{" + name + "}]").removeAllStrings());
         } catch (IllegalArgumentException e) {
@@ -267,13 +267,13 @@ final class PatternParser {
         return character;
     }
 
-    private boolean take(String text) {
+    private boolean consumeIf(String text) {
         boolean found = source.startsWith(text, position);
         position += found ? text.length() : 0;
         return found;
     }
 
-    private boolean take(Pattern syntax) {
+    private boolean consumeIf(Pattern syntax) {
         lastMatch = syntax.matcher(source).region(position, source.length());
         boolean found = lastMatch.lookingAt();
         position = found ? lastMatch.end() : position;

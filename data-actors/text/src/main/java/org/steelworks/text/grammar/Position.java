@@ -19,9 +19,9 @@ final class Position {
 
     /**
      * A dead state that accepts neither a byte nor the end of input. It is reachable only from positions returned by
-     * {@link #forgetful}; see {@link Distinct.InKey}.
+     * {@link #withoutKeyTracking}; see {@link Distinct.InKey}.
      */
-    static final Position STUCK = new Position((then, into) -> {}, END);
+    static final Position DEAD = new Position((continuation, into) -> {}, END);
 
     static final int BYTE_VALUES = 256;
 
@@ -33,9 +33,9 @@ final class Position {
     private final int consumed;
 
     /** The state of a dynamically computed grammar, used instead of {@link #part}. Null for ordinary positions. */
-    private final Progress progress;
+    private final Progress dynamicState;
 
-    private final Position then;
+    private final Position continuation;
     private final int hash;
     /**
      * The number of keys already used in the innermost uniqueness constraint. It counts towards the memory estimate,
@@ -43,24 +43,24 @@ final class Position {
      */
     private final int usedKeys;
 
-    Position(Grammar part, int consumed, Position then) {
-        this(part, consumed, null, then);
+    Position(Grammar part, int consumed, Position continuation) {
+        this(part, consumed, null, continuation);
     }
 
-    Position(Progress progress, Position then) {
-        this(Grammar.EMPTY, 0, progress, then);
+    Position(Progress dynamicState, Position continuation) {
+        this(Grammar.EMPTY, 0, dynamicState, continuation);
     }
 
-    private Position(Grammar part, int consumed, Progress progress, Position then) {
-        this.progress = progress;
+    private Position(Grammar part, int consumed, Progress dynamicState, Position continuation) {
+        this.dynamicState = dynamicState;
         this.part = part;
         this.consumed = consumed;
-        this.then = then;
-        this.usedKeys = progress == null && then != null ? then.usedKeys : Distinct.usedKeys(progress);
+        this.continuation = continuation;
+        this.usedKeys = dynamicState == null && continuation != null ? continuation.usedKeys : Distinct.usedKeyCount(dynamicState);
         int mixed = (System.identityHashCode(part)
                         + 31 * consumed
-                        + Objects.hashCode(progress)
-                        + (then == null ? 0 : then.hash))
+                        + Objects.hashCode(dynamicState)
+                        + (continuation == null ? 0 : continuation.hash))
                 * 0x9e3779b1;
         this.hash = mixed ^ mixed >>> 15;
     }
@@ -71,97 +71,97 @@ final class Position {
     }
 
     /** Returns the positions after consuming a byte, or null if no position accepts it. */
-    static Set<Position> after(Set<Position> positions, int value) {
-        Deque<Position> open = new ArrayDeque<>();
+    static Set<Position> after(Set<Position> positions, int byteValue) {
+        Deque<Position> worklist = new ArrayDeque<>();
         for (Position position : positions) {
-            Position after = position.isEnd() ? null : position.read(value);
+            Position after = position.isEnd() ? null : position.read(byteValue);
             if (after != null) {
-                open.push(after);
+                worklist.push(after);
             }
         }
-        return open.isEmpty() ? null : closure(open);
+        return worklist.isEmpty() ? null : closure(worklist);
     }
 
     /** Computes the epsilon closure: expands positions until each one consumes a byte or is the end. */
-    private static Set<Position> closure(Deque<Position> open) {
+    private static Set<Position> closure(Deque<Position> worklist) {
         Set<Position> seen = new HashSet<>();
-        Set<Position> reading = new HashSet<>();
+        Set<Position> consumingPositions = new HashSet<>();
         Map<Grammar, List<Position>> shared = new HashMap<>();
-        while (!open.isEmpty()) {
-            Position position = open.pop();
-            if (seen.add(position) && (position.isEnd() || position.expand(open, shared))) {
-                reading.add(position);
+        while (!worklist.isEmpty()) {
+            Position position = worklist.pop();
+            if (seen.add(position) && (position.isEnd() || position.expand(worklist, shared))) {
+                consumingPositions.add(position);
             }
-            if (open.isEmpty()) {
-                shared.forEach((part, followers) -> open.push(new Position(part, 0, anyOf(followers))));
+            if (worklist.isEmpty()) {
+                shared.forEach((part, continuations) -> worklist.push(new Position(part, 0, anyOf(continuations))));
                 shared.clear();
             }
         }
-        return reading;
+        return consumingPositions;
     }
 
     private static Position anyOf(List<Position> options) {
-        return options.size() == 1 ? options.get(0) : new Position((then, into) -> into.addAll(options), END);
+        return options.size() == 1 ? options.get(0) : new Position((continuation, into) -> into.addAll(options), END);
     }
 
     /** Returns the boundaries of the byte ranges within which {@link #after} gives the same result. */
-    static BitSet edges(Set<Position> positions) {
-        BitSet edges = new BitSet(BYTE_VALUES + 1);
-        edges.set(0);
-        edges.set(BYTE_VALUES);
-        positions.stream().filter(position -> !position.isEnd()).forEach(position -> position.markEdges(edges));
-        return edges;
+    static BitSet byteRangeBoundaries(Set<Position> positions) {
+        BitSet byteRangeBoundaries = new BitSet(BYTE_VALUES + 1);
+        byteRangeBoundaries.set(0);
+        byteRangeBoundaries.set(BYTE_VALUES);
+        positions.stream().filter(position -> !position.isEnd()).forEach(position -> position.markByteRangeBoundaries(byteRangeBoundaries));
+        return byteRangeBoundaries;
     }
 
     /**
      * Drops the tracked text of keys that are already unique. The result allows the same comma-free continuations, and
      * a subset of those with a comma. See {@link Distinct.InKey}.
      */
-    static Set<Position> forgetful(Set<Position> positions) {
+    static Set<Position> withoutKeyTracking(Set<Position> positions) {
         return positions.stream()
-                .map(position -> position.progress instanceof Distinct.InKey key
-                        ? new Position(key.forgetful(), position.then)
+                .map(position -> position.dynamicState instanceof Distinct.InKey key
+                        ? new Position(key.withoutKeyText(), position.continuation)
                         : position)
                 .collect(Collectors.toSet());
     }
 
     /** An estimate of the memory that positions hold. */
-    static long bytes(Set<Position> positions) {
-        long bytes = (long) POSITION_BYTES * (positions.size() + 2);
+    static long estimatedBytes(Set<Position> positions) {
+        long estimatedBytes = (long) POSITION_BYTES * (positions.size() + 2);
         int keys = 0;
         for (Position position : positions) {
-            bytes += position.progress instanceof Distinct.InKey key ? key.bytes() : 0;
+            estimatedBytes += position.dynamicState instanceof Distinct.InKey key ? key.bytes() : 0;
             keys = Math.max(keys, position.usedKeys);
         }
-        return bytes + (long) KEY_BYTES * keys;
+        return estimatedBytes + (long) KEY_BYTES * keys;
     }
 
     private boolean isEnd() {
-        return then == null;
+        return continuation == null;
     }
 
     /** Adds the positions that follow without reading a byte, and returns whether this one reads a byte. */
     private boolean expand(Deque<Position> into, Map<Grammar, List<Position>> shared) {
-        if (progress != null) {
-            progress.expand(then, into);
-            return progress instanceof Distinct.InKey key && key.reads();
+        if (dynamicState != null) {
+            dynamicState.expand(continuation, into);
+            return dynamicState instanceof Distinct.InKey key && key.acceptsMoreBytes();
         }
         switch (part.kind) {
-            case COMPUTED -> into.push(new Position(part.first, then));
+            case COMPUTED -> into.push(new Position(part.initialState, continuation));
             case SHARED ->
                 shared.computeIfAbsent(part.parts.get(0), inner -> new ArrayList<>())
-                        .add(then);
+                        .add(continuation);
             case SEQUENCE -> {
                 int left = part.parts.size() - consumed;
                 into.push(
                         left == 0
-                                ? then
-                                : new Position(part.parts.get(consumed), 0, left == 1 ? then : advanced(consumed + 1)));
+                                ? continuation
+                                : new Position(part.parts.get(consumed), 0, left == 1 ? continuation : advanced(consumed + 1)));
             }
-            case CHOICE -> part.parts.forEach(option -> into.push(new Position(option, 0, then)));
+            case CHOICE -> part.parts.forEach(option -> into.push(new Position(option, 0, continuation)));
             case REPEAT -> {
                 if (consumed >= part.min) {
-                    into.push(then);
+                    into.push(continuation);
                 }
                 if (consumed < part.max) {
                     // Without a maximum, all counts from the minimum upward share a position.
@@ -173,11 +173,11 @@ final class Position {
                 if (consumed < part.bytes.length) {
                     return true;
                 }
-                into.push(then);
+                into.push(continuation);
             }
             case TEXT_UNTIL -> {
                 if (part.min == 0) {
-                    into.push(then);
+                    into.push(continuation);
                 }
                 return true;
             }
@@ -189,45 +189,45 @@ final class Position {
     }
 
     /** Returns the position after consuming a byte, or null if the byte is rejected. */
-    private Position read(int value) {
-        if (progress instanceof Distinct.InKey key) {
-            Progress next = key.read(value);
-            return next == null ? null : new Position(next, then);
+    private Position read(int byteValue) {
+        if (dynamicState instanceof Distinct.InKey key) {
+            Progress next = key.read(byteValue);
+            return next == null ? null : new Position(next, continuation);
         }
         if (part.kind == Grammar.Kind.BYTE) {
-            return value >= part.min && value <= part.max ? then : null;
+            return byteValue >= part.min && byteValue <= part.max ? continuation : null;
         }
-        boolean fits = (part.bytes[consumed] & 0xFF) == value;
+        boolean matches = (part.bytes[consumed] & 0xFF) == byteValue;
         if (part.kind == Grammar.Kind.LITERAL) {
-            return fits ? advanced(consumed + 1) : null;
+            return matches ? advanced(consumed + 1) : null;
         }
-        if (!fits) {
-            return advanced((part.bytes[0] & 0xFF) == value ? 1 : 0);
+        if (!matches) {
+            return advanced((part.bytes[0] & 0xFF) == byteValue ? 1 : 0);
         }
-        return consumed + 1 < part.bytes.length ? advanced(consumed + 1) : new Position(part.parts.get(0), 0, then);
+        return consumed + 1 < part.bytes.length ? advanced(consumed + 1) : new Position(part.parts.get(0), 0, continuation);
     }
 
     /** Marks the byte values at which the result of {@link #read} may differ from that of the value before. */
-    private void markEdges(BitSet edges) {
-        if (progress instanceof Distinct.InKey key) {
-            key.markEdges(edges);
+    private void markByteRangeBoundaries(BitSet byteRangeBoundaries) {
+        if (dynamicState instanceof Distinct.InKey key) {
+            key.markEdges(byteRangeBoundaries);
             return;
         }
         if (part.kind == Grammar.Kind.BYTE) {
-            edges.set(part.min);
-            edges.set(part.max + 1);
+            byteRangeBoundaries.set(part.min);
+            byteRangeBoundaries.set(part.max + 1);
             return;
         }
         int next = part.bytes[consumed] & 0xFF;
-        edges.set(next, next + 2);
+        byteRangeBoundaries.set(next, next + 2);
         if (part.kind == Grammar.Kind.TEXT_UNTIL) {
             int first = part.bytes[0] & 0xFF;
-            edges.set(first, first + 2);
+            byteRangeBoundaries.set(first, first + 2);
         }
     }
 
     private Position advanced(int count) {
-        return new Position(part, count, then);
+        return new Position(part, count, continuation);
     }
 
     @Override
@@ -244,11 +244,11 @@ final class Position {
                     || a.hash != b.hash
                     || a.part != b.part
                     || a.consumed != b.consumed
-                    || !Objects.equals(a.progress, b.progress)) {
+                    || !Objects.equals(a.dynamicState, b.dynamicState)) {
                 return false;
             }
-            a = a.then;
-            b = b.then;
+            a = a.continuation;
+            b = b.continuation;
         }
         return true;
     }

@@ -8,8 +8,8 @@ import java.util.Deque;
  */
 interface Progress {
     /**
-     * Adds the positions that are reachable without reading a byte. {@code then} is the continuation after the whole
+     * Adds the positions that are reachable without reading a byte. {@code continuation} is the continuation after the whole
      * language.
      */
-    void expand(Position then, Deque<Position> into);
+    void expand(Position continuation, Deque<Position> into);
 }

@@ -27,7 +27,7 @@ final class References {
     private final List<Use> expanding = new ArrayList<>();
     private final List<Use> recursive = new ArrayList<>();
     /** The grammars of {@link #recursive} at the last finished level. */
-    private List<Optional<Grammar>> inner = List.of();
+    private List<Optional<Grammar>> previousLevel = List.of();
     /** Whether this is the first pass, which finds the recursive definitions. */
     private boolean discovering = true;
 
@@ -56,13 +56,13 @@ final class References {
                 Use use = recursive.get(grammars.size());
                 grammars.add(RefusedSchema.ifSatisfiable(() -> Grammar.shared(expand(use, use.reference))));
             }
-            inner = grammars;
+            previousLevel = grammars;
         }
         return compileRoot.get();
     }
 
     /** The grammar of a schema with {@code $ref}. */
-    Grammar follow(ObjectNode schema, boolean inSet, String path) {
+    Grammar compileRef(ObjectNode schema, boolean inUniqueItems, String path) {
         Use use = new Use(schema.remove("$ref").asText(), schema);
         if (!recursive.contains(use)) {
             if (!expanding.contains(use)) {
@@ -70,7 +70,7 @@ final class References {
             }
             recursive.add(use);
         }
-        if (inSet) {
+        if (inUniqueItems) {
             throw RefusedSchema.unsupported(path, "$ref", " to a recursive schema within uniqueItems: use a list");
         }
         if (discovering) {
@@ -78,7 +78,7 @@ final class References {
             return JsonGrammar.VALUE;
         }
         int index = recursive.indexOf(use);
-        return (index < inner.size() ? inner.get(index) : Optional.<Grammar>empty())
+        return (index < previousLevel.size() ? previousLevel.get(index) : Optional.<Grammar>empty())
                 .orElseThrow(() -> RefusedSchema.unsatisfiable(
                         path,
                         "the recursive schema " + use.reference + " has no value of at most " + MAX_RECURSION
@@ -86,7 +86,7 @@ final class References {
     }
 
     private Grammar expand(Use use, String path) {
-        JsonNode target = budget.count(target(use.reference, path));
+        JsonNode target = budget.countEntries(target(use.reference, path));
         expanding.add(use);
         try {
             return compiler.apply(Keywords.merged(use.keywords, target, "$ref", use.reference), use.reference);
@@ -99,7 +99,7 @@ final class References {
         if (!reference.equals("#") && !reference.startsWith("#/")) {
             throw RefusedSchema.unsupported(path, "$ref", " outside this schema: use a pointer such as #/$defs/Name");
         }
-        budget.charge(reference);
+        budget.countCharacters(reference);
         JsonNode target = root.at(reference.substring(1));
         if (target.isMissingNode()) {
             target = root.at(PERCENT_ESCAPE

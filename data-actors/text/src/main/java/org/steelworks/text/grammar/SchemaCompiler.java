@@ -28,24 +28,24 @@ public final class SchemaCompiler {
     private static final int MAX_BRANCHES = 256;
     private static final int MAX_DEPTH = 100;
     /** The maximum nesting of {@code uniqueItems} arrays. Each level multiplies the cost of finding an unused item. */
-    private static final int MAX_SET_DEPTH = 2;
+    private static final int MAX_UNIQUE_ITEMS_DEPTH = 2;
 
     private static final List<String> TYPES =
             List.of("object", "array", "string", "number", "integer", "boolean", "null");
 
     private static final List<String> SCALARS = List.of("string", "number", "boolean", "null");
 
-    private record NumberKey(List<JsonNode> keywords, boolean integers, boolean inSet) {}
+    private record NumberKey(List<JsonNode> keywords, boolean integers, boolean inUniqueItems) {}
 
     final Budget budget = new Budget();
     final StringSchemas strings = new StringSchemas(budget);
 
     private final Map<NumberKey, Grammar> numbers = new HashMap<>();
     /** The canonical order of property names within the current {@code uniqueItems} array. */
-    private final Map<String, Integer> ranks = new HashMap<>();
+    private final Map<String, Integer> propertyOrder = new HashMap<>();
 
     private References references;
-    private int setDepth;
+    private int uniqueItemsDepth;
     private int depth;
 
     /**
@@ -83,12 +83,12 @@ public final class SchemaCompiler {
         if (depth >= MAX_DEPTH) {
             throw RefusedSchema.tooLarge("it is nested more than " + MAX_DEPTH + " levels deep");
         }
-        budget.count(node);
-        ObjectNode schema = Keywords.restricting(node, path);
+        budget.countEntries(node);
+        ObjectNode schema = Keywords.constraintsOf(node, path);
         depth++;
         try {
             if (schema.has("$ref")) {
-                return references.follow(schema, inSet(), path);
+                return references.compileRef(schema, inUniqueItems(), path);
             }
             for (String keyword : List.of("allOf", "anyOf", "oneOf")) {
                 if (schema.has(keyword)) {
@@ -98,9 +98,9 @@ public final class SchemaCompiler {
             if (schema.has("const") || schema.has("enum")) {
                 return enumOrConst(schema, path);
             }
-            return schema.isEmpty() && !inSet()
+            return schema.isEmpty() && !inUniqueItems()
                     ? JsonGrammar.VALUE
-                    : any(types(schema, path), type -> typed(schema, type, path));
+                    : unionOfSatisfiable(types(schema, path), type -> typed(schema, type, path));
         } finally {
             depth--;
         }
@@ -110,8 +110,8 @@ public final class SchemaCompiler {
      * Returns whether the current value is inside a {@code uniqueItems} array. Equal values must then have the same
      * {@link NormalText}.
      */
-    boolean inSet() {
-        return setDepth > 0;
+    boolean inUniqueItems() {
+        return uniqueItemsDepth > 0;
     }
 
     /**
@@ -119,11 +119,11 @@ public final class SchemaCompiler {
      * order.
      */
     List<String> ordered(Set<String> names) {
-        if (!inSet()) {
+        if (!inUniqueItems()) {
             return List.copyOf(names);
         }
-        names.forEach(name -> ranks.putIfAbsent(name, ranks.size()));
-        return names.stream().sorted(Comparator.comparing(ranks::get)).toList();
+        names.forEach(name -> propertyOrder.putIfAbsent(name, propertyOrder.size()));
+        return names.stream().sorted(Comparator.comparing(propertyOrder::get)).toList();
     }
 
     private Grammar branches(ObjectNode schema, String keyword, String path) {
@@ -139,24 +139,24 @@ public final class SchemaCompiler {
             for (int i = 1; i < branches.size(); i++) {
                 schema.withArray(keyword).add(branches.get(i));
             }
-            return value(Keywords.merged(schema, budget.count(branches.get(0)), keyword, path), path);
+            return value(Keywords.merged(schema, budget.countEntries(branches.get(0)), keyword, path), path);
         }
-        List<Set<String>> tags = keyword.equals("oneOf")
+        List<Set<String>> discriminators = keyword.equals("oneOf")
                 ? OneOf.discriminators(branches, references, budget, path)
                 : Collections.nCopies(branches.size(), Set.of());
-        return any(IntStream.range(0, branches.size()).boxed().toList(), i -> {
+        return unionOfSatisfiable(IntStream.range(0, branches.size()).boxed().toList(), i -> {
             String childPath = path + "/" + keyword + "/" + i;
             ObjectNode tagged = schema.objectNode();
-            tags.get(i).forEach(name -> tagged.withArray("required").add(name));
+            discriminators.get(i).forEach(name -> tagged.withArray("required").add(name));
             ObjectNode outer = Keywords.merged(tagged, schema, keyword, childPath);
-            return value(Keywords.merged(outer, budget.count(branches.get(i)), keyword, childPath), childPath);
+            return value(Keywords.merged(outer, budget.countEntries(branches.get(i)), keyword, childPath), childPath);
         });
     }
 
     /** Returns the union of the satisfiable options. Throws if none is satisfiable. */
-    private static <T> Grammar any(List<T> options, Function<T, Grammar> compile) {
+    private static <T> Grammar unionOfSatisfiable(List<T> options, Function<T, Grammar> compile) {
         List<Grammar> possible = new ArrayList<>();
-        RefusedSchema last = null;
+        RefusedSchema lastError = null;
         for (T option : options) {
             try {
                 possible.add(compile.apply(option));
@@ -164,11 +164,11 @@ public final class SchemaCompiler {
                 if (e.reason() != RefusedSchema.Reason.UNSATISFIABLE) {
                     throw e;
                 }
-                last = e;
+                lastError = e;
             }
         }
         if (possible.isEmpty()) {
-            throw Objects.requireNonNull(last);
+            throw Objects.requireNonNull(lastError);
         }
         return Grammar.choice(possible);
     }
@@ -181,7 +181,7 @@ public final class SchemaCompiler {
     private Grammar enumOrConst(ObjectNode schema, String path) {
         JsonNode constant = schema.remove("const");
         JsonNode values = schema.has("enum")
-                ? budget.count(schema.remove("enum"))
+                ? budget.countEntries(schema.remove("enum"))
                 : schema.arrayNode().add(constant);
         if (!values.isArray()) {
             throw RefusedSchema.invalid(path + "/enum", "a list");
@@ -212,17 +212,17 @@ public final class SchemaCompiler {
 
     Grammar literal(JsonNode value, String path) {
         String text = value.toString();
-        budget.charge(text);
+        budget.countCharacters(text);
         if (!StandardCharsets.UTF_8.newEncoder().canEncode(text)
                 || (value.isDouble() && Double.isInfinite(value.doubleValue()))) {
             throw RefusedSchema.invalid(path, "free of unpaired surrogates and of numbers beyond 1e308");
         }
-        if (inSet() && value.isContainerNode()) {
+        if (inUniqueItems() && value.isContainerNode()) {
             throw RefusedSchema.unsupported(
                     path, "uniqueItems", " around an enum or const of objects or arrays: use a list");
         }
         return Grammar.literal(
-                inSet() && value.isNumber() ? value.decimalValue().toPlainString() : text);
+                inUniqueItems() && value.isNumber() ? value.decimalValue().toPlainString() : text);
     }
 
     /** Returns the allowed types. If {@code type} is absent, it is inferred from the other keywords. */
@@ -232,16 +232,16 @@ public final class SchemaCompiler {
             return SCALARS;
         }
         if (type == null) {
-            if (Keywords.hasAny(schema, Keywords.OBJECTS)) {
+            if (Keywords.hasAny(schema, Keywords.OBJECT_KEYWORDS)) {
                 return List.of("object");
             }
-            if (Keywords.hasAny(schema, Keywords.ARRAYS)) {
+            if (Keywords.hasAny(schema, Keywords.ARRAY_KEYWORDS)) {
                 return List.of("array");
             }
-            return List.of(Keywords.hasAny(schema, Keywords.NUMBERS) ? "number" : "string");
+            return List.of(Keywords.hasAny(schema, Keywords.NUMBER_KEYWORDS) ? "number" : "string");
         }
         Set<String> types = new LinkedHashSet<>();
-        (type.isArray() ? budget.count(type) : List.of(type)).forEach(name -> types.add(name.asText()));
+        (type.isArray() ? budget.countEntries(type) : List.of(type)).forEach(name -> types.add(name.asText()));
         if (types.isEmpty() || !TYPES.containsAll(types)) {
             throw RefusedSchema.invalid(path + "/type", "one or more of " + String.join(", ", TYPES));
         }
@@ -260,45 +260,45 @@ public final class SchemaCompiler {
     }
 
     private Grammar array(ObjectNode schema, String path) {
-        int minItems = Keywords.size(schema, "minItems", 0, path);
-        int maxItems = Keywords.size(schema, "maxItems", Grammar.UNBOUNDED, path);
+        int minItems = Keywords.nonNegativeInt(schema, "minItems", 0, path);
+        int maxItems = Keywords.nonNegativeInt(schema, "maxItems", Grammar.UNBOUNDED, path);
         JsonNode prefix = schema.path("prefixItems");
         if (!prefix.isArray() && !prefix.isMissingNode()) {
             throw RefusedSchema.invalid(path + "/prefixItems", "a list of schemas");
         }
         if (schema.has("uniqueItems") && maxItems > 1 && minItems <= maxItems) {
-            return set(schema, minItems, maxItems, path);
+            return uniqueArray(schema, minItems, maxItems, path);
         }
-        List<Grammar> first = new ArrayList<>();
+        List<Grammar> prefixItems = new ArrayList<>();
         for (int i = 0; i < Math.min(maxItems, prefix.size()); i++) {
-            ifSatisfiable(prefix.get(i), path + "/prefixItems/" + i).ifPresent(first::add);
-            maxItems = first.size() > i ? maxItems : i;
+            ifSatisfiable(prefix.get(i), path + "/prefixItems/" + i).ifPresent(prefixItems::add);
+            maxItems = prefixItems.size() > i ? maxItems : i;
         }
-        Optional<Grammar> other = ifSatisfiable(schema.get("items"), path + "/items");
-        maxItems = other.isPresent() ? maxItems : Math.min(maxItems, first.size());
+        Optional<Grammar> remainingItems = ifSatisfiable(schema.get("items"), path + "/items");
+        maxItems = remainingItems.isPresent() ? maxItems : Math.min(maxItems, prefixItems.size());
         if (minItems > maxItems) {
             throw RefusedSchema.unsatisfiable(
                     path, "minItems is " + minItems + ", but maxItems and items allow " + maxItems);
         }
-        return JsonGrammar.array(first, other.orElse(JsonGrammar.NULL), minItems, maxItems);
+        return JsonGrammar.array(prefixItems, remainingItems.orElse(JsonGrammar.NULL), minItems, maxItems);
     }
 
-    private Grammar set(ObjectNode schema, int minItems, int maxItems, String path) {
+    private Grammar uniqueArray(ObjectNode schema, int minItems, int maxItems, String path) {
         if (!schema.get("uniqueItems").isBoolean()) {
             throw RefusedSchema.invalid(path + "/uniqueItems", "true or false");
         }
-        if (schema.has("prefixItems") || setDepth == MAX_SET_DEPTH) {
+        if (schema.has("prefixItems") || uniqueItemsDepth == MAX_UNIQUE_ITEMS_DEPTH) {
             throw RefusedSchema.unsupported(
-                    path, "uniqueItems", " for a tuple, or within " + MAX_SET_DEPTH + " other sets: remove it");
+                    path, "uniqueItems", " for a tuple, or within " + MAX_UNIQUE_ITEMS_DEPTH + " other sets: remove it");
         }
-        if (setDepth++ == 0) {
-            ranks.clear();
+        if (uniqueItemsDepth++ == 0) {
+            propertyOrder.clear();
         }
         Optional<Grammar> item;
         try {
             item = ifSatisfiable(schema.get("items"), path + "/items");
         } finally {
-            setDepth--;
+            uniqueItemsDepth--;
         }
         if (item.isEmpty() && minItems > 0) {
             throw RefusedSchema.unsatisfiable(path, "minItems is " + minItems + ", but no item is allowed");
@@ -310,11 +310,11 @@ public final class SchemaCompiler {
     }
 
     private Grammar number(ObjectNode schema, boolean integers, String path) {
-        if (!inSet() && !Keywords.hasAny(schema, Keywords.NUMBERS)) {
+        if (!inUniqueItems() && !Keywords.hasAny(schema, Keywords.NUMBER_KEYWORDS)) {
             return integers ? JsonGrammar.INTEGER : JsonGrammar.NUMBER;
         }
         return numbers.computeIfAbsent(
-                new NumberKey(Keywords.NUMBERS.stream().map(schema::path).toList(), integers, inSet()),
-                key -> NumberRange.compile(schema, integers, inSet(), path));
+                new NumberKey(Keywords.NUMBER_KEYWORDS.stream().map(schema::path).toList(), integers, inUniqueItems()),
+                key -> NumberRange.compile(schema, integers, inUniqueItems(), path));
     }
 }

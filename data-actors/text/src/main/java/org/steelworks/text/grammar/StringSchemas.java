@@ -29,8 +29,8 @@ final class StringSchemas {
     }
 
     Grammar compile(ObjectNode schema, String path) {
-        int minLength = Keywords.size(schema, "minLength", 0, path);
-        int maxLength = Keywords.size(schema, "maxLength", Grammar.UNBOUNDED, path);
+        int minLength = Keywords.nonNegativeInt(schema, "minLength", 0, path);
+        int maxLength = Keywords.nonNegativeInt(schema, "maxLength", Grammar.UNBOUNDED, path);
         if (minLength > maxLength) {
             throw RefusedSchema.unsatisfiable(path, "minLength is greater than maxLength");
         }
@@ -45,8 +45,8 @@ final class StringSchemas {
     }
 
     /** Returns whether the text satisfies the condition in every validator's regex dialect. */
-    boolean meets(String text, Condition condition, String path) {
-        languages(condition.pattern, path).spend(1 + text.length());
+    boolean satisfies(String text, Condition condition, String path) {
+        languages(condition.pattern, path).charge(1 + text.length());
         Automaton language = automaton(condition, path);
         return language.getNumStates() > 0 && Operations.run(language, text);
     }
@@ -89,12 +89,12 @@ final class StringSchemas {
                     path, condition.pattern, "is too large, with more than " + MAX_PATTERN_LENGTH + " characters");
         }
         return automata.computeIfAbsent(condition, key -> {
-            budget.charge(key.pattern);
+            budget.countCharacters(key.pattern);
             Languages languages = languages(key.pattern, path);
             if (!key.matches) {
                 return languages.complement(PatternParser.parse(key.pattern, true, languages, path));
             }
-            return ClientPatterns.rewritten(key.pattern).stream()
+            return ClientPatterns.rewrite(key.pattern).stream()
                     .map(pattern -> PatternParser.parse(pattern, false, languages, path))
                     .reduce(languages::intersect)
                     .orElseThrow();

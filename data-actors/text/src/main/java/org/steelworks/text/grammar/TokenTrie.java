@@ -18,13 +18,13 @@ public final class TokenTrie {
     /** The token IDs, sorted by their bytes. */
     private final int[] ids;
     // The nodes in preorder: the byte, its index in the token, the node after the subtree, and the first of its ids.
-    private final byte[] values;
+    private final byte[] nodeBytes;
     private final int[] depths;
-    private final int[] skips;
+    private final int[] subtreeEnds;
     private final int[] firstIds;
     private final int maxTokenLength;
     private final int maskWords;
-    private final Map<Integer, byte[]> withComma = new HashMap<>();
+    private final Map<Integer, byte[]> tokensWithComma = new HashMap<>();
 
     /** @param tokens the bytes of each id; empty for a token that is never allowed */
     public TokenTrie(List<byte[]> tokens) {
@@ -36,32 +36,32 @@ public final class TokenTrie {
                 .toArray();
         maxTokenLength = tokens.stream().mapToInt(token -> token.length).max().orElse(0);
         maskWords = tokens.size() / Long.SIZE + 1;
-        int[] shared = new int[ids.length];
+        int[] sharedPrefixLengths = new int[ids.length];
         int count = 0;
         for (int i = 0; i < ids.length; i++) {
             byte[] token = tokens.get(ids[i]);
             int mismatch = i == 0 ? 0 : Arrays.mismatch(tokens.get(ids[i - 1]), token);
-            shared[i] = mismatch < 0 ? token.length : mismatch;
+            sharedPrefixLengths[i] = mismatch < 0 ? token.length : mismatch;
             if (IntStream.range(0, token.length).anyMatch(at -> token[at] == ',')) {
-                withComma.put(ids[i], token.clone());
+                tokensWithComma.put(ids[i], token.clone());
             }
-            count += token.length - shared[i];
+            count += token.length - sharedPrefixLengths[i];
         }
-        values = new byte[count];
+        nodeBytes = new byte[count];
         depths = new int[count];
-        skips = new int[count];
+        subtreeEnds = new int[count];
         firstIds = new int[count + 1];
-        Arrays.fill(skips, count);
+        Arrays.fill(subtreeEnds, count);
         int[] path = new int[maxTokenLength];
         int length = 0;
         int node = 0;
         for (int i = 0; i < ids.length; i++) {
             byte[] token = tokens.get(ids[i]);
-            while (length > shared[i]) {
-                skips[path[--length]] = node;
+            while (length > sharedPrefixLengths[i]) {
+                subtreeEnds[path[--length]] = node;
             }
             while (length < token.length) {
-                values[node] = token[length];
+                nodeBytes[node] = token[length];
                 depths[node] = length;
                 firstIds[node] = i;
                 path[length++] = node++;
@@ -71,20 +71,20 @@ public final class TokenTrie {
     }
 
     /** The tokens that contain a comma, by id. The caller must not change them. */
-    Map<Integer, byte[]> withComma() {
-        return withComma;
+    Map<Integer, byte[]> tokensWithComma() {
+        return tokensWithComma;
     }
 
     /** Returns the mask of token IDs that the automaton accepts from a state. */
-    BitSet walk(Automaton.State from, Automaton automaton) {
+    BitSet allowedTokens(Automaton.State from, Automaton automaton) {
         long[] allowed = new long[maskWords];
         Automaton.State[] path = new Automaton.State[maxTokenLength + 1];
         path[0] = from;
         int node = 0;
-        while (node < values.length) {
-            Automaton.State state = automaton.step(path[depths[node]], values[node] & 0xFF);
+        while (node < nodeBytes.length) {
+            Automaton.State state = automaton.step(path[depths[node]], nodeBytes[node] & 0xFF);
             if (state == null) {
-                node = skips[node];
+                node = subtreeEnds[node];
                 continue;
             }
             path[depths[node] + 1] = state;

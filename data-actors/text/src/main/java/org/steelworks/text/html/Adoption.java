@@ -22,47 +22,47 @@ record Adoption(OpenElements open, FormattingElements formatting) {
 
     /** Runs one iteration of the outer loop, and returns whether to continue. */
     private boolean closeOnce(String name) {
-        Element closed = formatting.last(name);
-        if (closed == null) {
+        Element formattingElement = formatting.last(name);
+        if (formattingElement == null) {
             return false;
         }
-        if (closed.index == Element.CLOSED) {
-            formatting.remove(closed);
+        if (formattingElement.index == Element.CLOSED) {
+            formatting.remove(formattingElement);
             return false;
         }
-        if (!open.isWithin(closed, Categories.SCOPE)) {
+        if (!open.isInScope(formattingElement, Categories.SCOPE)) {
             return false;
         }
-        Element block = open.firstAbove(closed, Categories.SPECIAL);
-        if (block == null) {
-            open.popThrough(closed);
-            formatting.remove(closed);
+        Element furthestBlock = open.firstAbove(formattingElement, Categories.SPECIAL);
+        if (furthestBlock == null) {
+            open.popThrough(formattingElement);
+            formatting.remove(formattingElement);
             return false;
         }
-        int bookmark = copyBetween(closed, block);
-        int index = formatting.indexOf(closed);
+        int bookmark = copyBetween(formattingElement, furthestBlock);
+        int index = formatting.indexOf(formattingElement);
         if (index < 0) {
             return false;
         }
-        Element reopened = closed.copy();
-        reopened.insertionPoint = block.insertionPoint;
-        reopened.lastText = block.lastText;
-        block.lastText = null;
+        Element reopened = formattingElement.copy();
+        reopened.insertionPoint = furthestBlock.insertionPoint;
+        reopened.lastText = furthestBlock.lastText;
+        furthestBlock.lastText = null;
         formatting.removeAt(index);
         formatting.insert(index < bookmark ? bookmark - 1 : bookmark, reopened);
-        open.move(closed, reopened, block);
+        open.move(formattingElement, reopened, furthestBlock);
         return true;
     }
 
     /**
-     * Clones the formatting elements between {@code closed} and {@code block}, and drops the other elements there.
-     * Returns the bookmark at which to insert the clone of {@code closed}.
+     * Clones the formatting elements between {@code formattingElement} and {@code furthestBlock}, and drops the other elements there.
+     * Returns the bookmark at which to insert the clone of {@code formattingElement}.
      */
-    private int copyBetween(Element closed, Element block) {
-        int bookmark = formatting.indexOf(closed) + 1;
-        Element last = block;
+    private int copyBetween(Element formattingElement, Element furthestBlock) {
+        int bookmark = formatting.indexOf(formattingElement) + 1;
+        Element last = furthestBlock;
         int round = 0;
-        for (Element node = open.below(block); node != closed; ) {
+        for (Element node = open.below(furthestBlock); node != formattingElement; ) {
             Element below = open.below(node);
             int index = formatting.indexOf(node);
             round++;
@@ -77,7 +77,7 @@ record Adoption(OpenElements open, FormattingElements formatting) {
                 copy.insertionPoint = node.insertionPoint;
                 formatting.replace(index, copy);
                 open.replace(node, copy);
-                bookmark = last == block ? index + 1 : bookmark;
+                bookmark = last == furthestBlock ? index + 1 : bookmark;
                 last = copy;
             }
             node = below;

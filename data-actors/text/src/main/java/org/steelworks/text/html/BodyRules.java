@@ -10,10 +10,10 @@ record BodyRules(Tree tree, TreeBuilder rules) {
 
     /** Processes a token, and returns whether it must be reprocessed. */
     boolean apply(HtmlToken token) {
-        return token.isClosing() ? end(token) : start(token);
+        return token.isClosing() ? endTag(token) : startTag(token);
     }
 
-    private boolean end(HtmlToken token) {
+    private boolean endTag(HtmlToken token) {
         String name = token.name();
         switch (name) {
             case "template" -> {
@@ -62,7 +62,7 @@ record BodyRules(Tree tree, TreeBuilder rules) {
             case "dt", "dd" -> close(name, Categories.SCOPE, name);
             case "h1", "h2", "h3", "h4", "h5", "h6" -> {
                 Element heading = tree.open.last(Categories.HEADINGS);
-                if (heading != null && tree.open.isWithin(heading, Categories.SCOPE)) {
+                if (heading != null && tree.open.isInScope(heading, Categories.SCOPE)) {
                     tree.open.popThrough(heading);
                 }
             }
@@ -88,9 +88,9 @@ record BodyRules(Tree tree, TreeBuilder rules) {
         return false;
     }
 
-    private void close(String name, int scope, String notImplied) {
+    private void close(String name, int scope, String exceptTag) {
         if (tree.open.inScope(name, scope) != null) {
-            tree.closeImplied(notImplied);
+            tree.closeImplied(exceptTag);
             tree.open.popThrough(name);
         }
     }
@@ -102,13 +102,13 @@ record BodyRules(Tree tree, TreeBuilder rules) {
         }
         Element form = tree.form;
         tree.form = null;
-        if (form != null && tree.open.isWithin(form, Categories.SCOPE)) {
+        if (form != null && tree.open.isInScope(form, Categories.SCOPE)) {
             tree.closeImplied();
             tree.open.remove(form);
         }
     }
 
-    private boolean start(HtmlToken token) {
+    private boolean startTag(HtmlToken token) {
         switch (token.name()) {
             case HtmlToken.TEXT -> text(token);
             case HtmlToken.COMMENT -> tree.insertComment();
@@ -203,7 +203,7 @@ record BodyRules(Tree tree, TreeBuilder rules) {
             }
             case "applet", "marquee", "object" -> {
                 insertInline(token);
-                tree.formatting.mark();
+                tree.formatting.pushMarker();
                 tree.framesetAllowed = false;
             }
             case "table" -> {
@@ -322,15 +322,15 @@ record BodyRules(Tree tree, TreeBuilder rules) {
     private void item(HtmlToken token) {
         tree.framesetAllowed = false;
         Element open = token.name().equals("li") ? tree.open.last("li") : tree.open.last(ITEMS);
-        if (open != null && tree.open.isWithin(open, Categories.ITEM_SCOPE)) {
+        if (open != null && tree.open.isInScope(open, Categories.ITEM_SCOPE)) {
             tree.open.popThrough(open);
         }
         insertBlock(token);
     }
 
-    private void ruby(HtmlToken token, String notImplied) {
+    private void ruby(HtmlToken token, String exceptTag) {
         if (tree.open.inScope("ruby", Categories.SCOPE) != null) {
-            tree.closeImplied(notImplied);
+            tree.closeImplied(exceptTag);
         }
         tree.insert(token);
     }

@@ -39,7 +39,7 @@ final class CharacterReferences {
     private final int to;
     private final boolean keepNuls;
     private final ByteBuilder out;
-    private boolean afterReturn;
+    private boolean afterCarriageReturn;
 
     private CharacterReferences(byte[] html, int from, int to, boolean keepNuls) {
         this.html = html;
@@ -92,11 +92,11 @@ final class CharacterReferences {
 
     /** Appends bytes with line ends as {@code \n}. */
     private void copy(int from, int end) {
-        int at = afterReturn && from < end && html[from] == '\n' ? from + 1 : from;
+        int at = afterCarriageReturn && from < end && html[from] == '\n' ? from + 1 : from;
         if (at == end) {
             return;
         }
-        afterReturn = html[end - 1] == '\r';
+        afterCarriageReturn = html[end - 1] == '\r';
         int run = at;
         for (; at < end; at++) {
             byte b = html[at];
@@ -116,7 +116,7 @@ final class CharacterReferences {
 
     /** Decodes the reference at an ampersand, and returns the offset at which to continue. */
     private int reference(int ampersand) {
-        int mark = out.size();
+        int referenceStart = out.size();
         out.append('&');
         int at = ampersand + 1;
         if (at == to) {
@@ -124,12 +124,12 @@ final class CharacterReferences {
         }
         if (html[at] == '#') {
             out.append('#');
-            return numeric(at + 1, mark);
+            return numeric(at + 1, referenceStart);
         }
-        return AsciiBytes.isLetter(html[at]) ? named(at, mark) : at;
+        return AsciiBytes.isLetter(html[at]) ? named(at, referenceStart) : at;
     }
 
-    private int numeric(int from, int mark) {
+    private int numeric(int from, int referenceStart) {
         int first = from;
         int radix = 10;
         if (first < to && (html[first] == 'x' || html[first] == 'X')) {
@@ -146,7 +146,7 @@ final class CharacterReferences {
         if (at == first) {
             return first;
         }
-        out.truncate(mark);
+        out.truncate(referenceStart);
         out.appendCodePoint(codePoint(value));
         return at < to && html[at] == ';' ? at + 1 : at;
     }
@@ -160,7 +160,7 @@ final class CharacterReferences {
         return invalid ? REPLACEMENT : number;
     }
 
-    private int named(int from, int mark) {
+    private int named(int from, int referenceStart) {
         int end = from;
         while (end < to && end - from < MAX_NAME_LENGTH && AsciiBytes.isLetterOrDigit(html[end])) {
             end++;
@@ -169,14 +169,14 @@ final class CharacterReferences {
         if (end < to && html[end] == ';') {
             String value = Entities.getByName(run);
             if (!value.isEmpty()) {
-                replace(mark, value);
+                replace(referenceStart, value);
                 return end + 1;
             }
         }
         for (int length = Math.min(MAX_LEGACY_NAME_LENGTH, run.length()); length > 1; length--) {
             String name = run.substring(0, length);
             if (Entities.isBaseNamedEntity(name)) {
-                replace(mark, Entities.getByName(name));
+                replace(referenceStart, Entities.getByName(name));
                 return end == to && startsLongerName(run) ? to : from + length;
             }
         }
@@ -189,8 +189,8 @@ final class CharacterReferences {
         return LONGER_NAMES.stream().anyMatch(name -> name.startsWith(run));
     }
 
-    private void replace(int mark, String value) {
-        out.truncate(mark);
+    private void replace(int referenceStart, String value) {
+        out.truncate(referenceStart);
         value.codePoints().forEach(out::appendCodePoint);
     }
 }

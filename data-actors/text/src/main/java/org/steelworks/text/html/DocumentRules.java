@@ -86,7 +86,7 @@ record DocumentRules(Tree tree, TreeBuilder rules) {
     private boolean inHeadStart(HtmlToken token) {
         switch (token.name()) {
             case HtmlToken.TEXT -> {
-                return !tree.insertSpace(token) && leaveHead();
+                return !tree.insertLeadingWhitespace(token) && leaveHead();
             }
             case HtmlToken.COMMENT -> tree.insertComment();
             case HtmlToken.DOCTYPE, "head" -> {}
@@ -103,7 +103,7 @@ record DocumentRules(Tree tree, TreeBuilder rules) {
             case "script" -> tree.insertTextElement(token, Content.SCRIPT);
             case "template" -> {
                 tree.insert(token);
-                tree.formatting.mark();
+                tree.formatting.pushMarker();
                 tree.framesetAllowed = false;
                 tree.mode = Mode.IN_TEMPLATE;
                 tree.templateModes.push(Mode.IN_TEMPLATE);
@@ -153,7 +153,7 @@ record DocumentRules(Tree tree, TreeBuilder rules) {
         }
         switch (token.name()) {
             case HtmlToken.TEXT -> {
-                return !tree.insertSpace(token) && openBody();
+                return !tree.insertLeadingWhitespace(token) && openBody();
             }
             case HtmlToken.COMMENT -> tree.insertComment();
             case HtmlToken.DOCTYPE, "head" -> {}

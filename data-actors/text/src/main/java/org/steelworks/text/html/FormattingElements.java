@@ -24,7 +24,7 @@ final class FormattingElements {
         sections.push(new ArrayList<>());
     }
 
-    void mark() {
+    void pushMarker() {
         sections.push(new ArrayList<>());
     }
 
@@ -32,21 +32,21 @@ final class FormattingElements {
     void clearToMark() {
         sections.pop().forEach(element -> element.formatting = false);
         if (sections.isEmpty()) {
-            mark();
+            pushMarker();
         }
     }
 
     /** A view of the elements after the last marker, oldest first. */
-    List<Element> recent() {
+    List<Element> currentSection() {
         return sections.peek();
     }
 
     /** The newest element with this name after the last marker, or null. */
     Element last(String name) {
-        List<Element> recent = recent();
-        for (int i = recent.size() - 1; i >= 0; i--) {
-            if (recent.get(i).name().equals(name)) {
-                return recent.get(i);
+        List<Element> currentSection = currentSection();
+        for (int i = currentSection.size() - 1; i >= 0; i--) {
+            if (currentSection.get(i).name().equals(name)) {
+                return currentSection.get(i);
             }
         }
         return null;
@@ -54,25 +54,25 @@ final class FormattingElements {
 
     /** Adds an element. If there are already three equal ones, the oldest of them is removed. */
     void add(Element element) {
-        List<Element> recent = recent();
+        List<Element> currentSection = currentSection();
         int equal = 0;
         int oldest = -1;
-        for (int i = recent.size() - 1; i >= 0; i--) {
-            if (isLike(recent.get(i), element)) {
+        for (int i = currentSection.size() - 1; i >= 0; i--) {
+            if (hasSameNameAndAttributes(currentSection.get(i), element)) {
                 equal++;
                 oldest = i;
             }
         }
         if (equal >= MAX_EQUAL_ELEMENTS) {
             removeAt(oldest);
-        } else if (recent.size() == LIMIT) {
+        } else if (currentSection.size() == LIMIT) {
             removeAt(0);
         }
         element.formatting = true;
-        recent.add(element);
+        currentSection.add(element);
     }
 
-    private static boolean isLike(Element left, Element right) {
+    private static boolean hasSameNameAndAttributes(Element left, Element right) {
         if (!left.name().equals(right.name())
                 || left.attributes().size() != right.attributes().size()) {
             return false;
@@ -90,7 +90,7 @@ final class FormattingElements {
 
     /** The element's index after the last marker, or -1. */
     int indexOf(Element element) {
-        return element.formatting ? recent().lastIndexOf(element) : -1;
+        return element.formatting ? currentSection().lastIndexOf(element) : -1;
     }
 
     void remove(Element element) {
@@ -101,17 +101,17 @@ final class FormattingElements {
     }
 
     void removeAt(int index) {
-        recent().remove(index).formatting = false;
+        currentSection().remove(index).formatting = false;
     }
 
     void insert(int index, Element element) {
         element.formatting = true;
-        recent().add(index, element);
+        currentSection().add(index, element);
     }
 
     void replace(int index, Element replacement) {
-        recent().get(index).formatting = false;
+        currentSection().get(index).formatting = false;
         replacement.formatting = true;
-        recent().set(index, replacement);
+        currentSection().set(index, replacement);
     }
 }

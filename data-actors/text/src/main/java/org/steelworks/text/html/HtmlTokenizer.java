@@ -17,13 +17,13 @@ final class HtmlTokenizer {
     private final TokenSink sink;
 
     private Content content = Content.DATA;
-    private int at;
+    private int cursor;
 
     /** Where the text since the last token begins. */
-    private int from;
+    private int textStart;
 
     private boolean blank = true;
-    private boolean nul;
+    private boolean hasNul;
 
     /** Whether the text since the last token is discarded, which happens after an empty CDATA section. */
     private boolean discardText;
@@ -36,9 +36,9 @@ final class HtmlTokenizer {
     /** Passes every token to the sink, including the end-of-document token. */
     static void run(byte[] html, TokenSink sink) {
         HtmlTokenizer tokenizer = new HtmlTokenizer(html, sink);
-        while (tokenizer.at < html.length) {
+        while (tokenizer.cursor < html.length) {
             String textElement = tokenizer.next();
-            while (textElement != null && tokenizer.at < html.length) {
+            while (textElement != null && tokenizer.cursor < html.length) {
                 textElement = tokenizer.textOnlyContent(textElement);
             }
         }
@@ -47,25 +47,25 @@ final class HtmlTokenizer {
 
     /** Reads text and the markup after it. Returns the tag name if it opens a text-only element, and otherwise null. */
     private String next() {
-        while (at < html.length) {
-            if (html[at] != '<') {
+        while (cursor < html.length) {
+            if (html[cursor] != '<') {
                 data();
             } else {
-                int tagStart = at++;
-                if (at == html.length) {
+                int tagStart = cursor++;
+                if (cursor == html.length) {
                     endAfterLessThan();
                     return null;
                 }
-                byte b = html[at];
+                byte b = html[cursor];
                 if (AsciiBytes.isLetter(b)) {
                     flush(tagStart);
-                    from = at;
+                    textStart = cursor;
                     return tag(false);
                 }
                 if (b == '!' || b == '?') {
                     flush(tagStart);
-                    at += b == '!' ? 1 : 0;
-                    from = at;
+                    cursor += b == '!' ? 1 : 0;
+                    textStart = cursor;
                     if (b == '?') {
                         bogusComment();
                     } else {
@@ -74,18 +74,18 @@ final class HtmlTokenizer {
                     return null;
                 }
                 if (b == '/') {
-                    at++;
-                    if (at == html.length) {
+                    cursor++;
+                    if (cursor == html.length) {
                         blank = false;
-                    } else if (AsciiBytes.isLetter(html[at])) {
+                    } else if (AsciiBytes.isLetter(html[cursor])) {
                         flush(tagStart);
-                        from = at;
+                        textStart = cursor;
                         return tag(true);
-                    } else if (html[at] == '>') {
-                        at++;
+                    } else if (html[cursor] == '>') {
+                        cursor++;
                     } else {
                         flush(tagStart);
-                        from = at;
+                        textStart = cursor;
                         bogusComment();
                         return null;
                     }
@@ -100,63 +100,63 @@ final class HtmlTokenizer {
 
     /** Scans text up to the next {@code <}. */
     private void data() {
-        int end = at;
+        int end = cursor;
         for (; end < html.length && html[end] != '<'; end++) {
             byte b = html[end];
-            if (b == 0 && !nul) {
-                nul = true;
+            if (b == 0 && !hasNul) {
+                hasNul = true;
             } else if (blank && !AsciiBytes.isSpace(b)) {
                 blank = false;
             }
         }
-        at = end;
+        cursor = end;
     }
 
     private void endAfterLessThan() {
-        if (from == 0) {
+        if (textStart == 0) {
             blank = false;
             flush(html.length);
         } else {
-            emit(HtmlToken.tag(AsciiBytes.lowerCase(html, from, html.length), false, false, List.of()));
+            emit(HtmlToken.tag(AsciiBytes.lowerCase(html, textStart, html.length), false, false, List.of()));
         }
     }
 
     /** Emits the pending text up to {@code end}, if there is any. */
     private void flush(int end) {
-        if (!discardText && end > from) {
-            emit(HtmlToken.text(CharacterReferences.decode(html, from, end, true), false, blank, nul));
+        if (!discardText && end > textStart) {
+            emit(HtmlToken.text(CharacterReferences.decode(html, textStart, end, true), false, blank, hasNul));
         }
     }
 
     /** Emits a token and starts a new text run. */
     private void emit(HtmlToken token) {
         content = sink.accept(token);
-        from = at;
+        textStart = cursor;
         blank = true;
-        nul = false;
+        hasNul = false;
         discardText = false;
     }
 
     /** Reads a tag, starting at its name. */
     private String tag(boolean closing) {
-        while (at < html.length && !AsciiBytes.isSpace(html[at]) && html[at] != '/' && html[at] != '>') {
-            at++;
+        while (cursor < html.length && !AsciiBytes.isSpace(html[cursor]) && html[cursor] != '/' && html[cursor] != '>') {
+            cursor++;
         }
-        if (at == html.length) {
+        if (cursor == html.length) {
             if (!discardText) {
-                TokenText name = CharacterReferences.decode(html, from, at, true);
+                TokenText name = CharacterReferences.decode(html, textStart, cursor, true);
                 emit(HtmlToken.text(name, closing, !closing && blank, false));
             }
             return null;
         }
-        return attributes(AsciiBytes.lowerCase(html, from, at), closing);
+        return attributes(AsciiBytes.lowerCase(html, textStart, cursor), closing);
     }
 
     /** Reads the rest of a tag after its name. */
     private String attributes(String name, boolean closing) {
-        TagReader reader = new TagReader(html, at, Element.keepsAttributes(name));
+        TagReader reader = new TagReader(html, cursor, Element.keepsAttributes(name));
         boolean complete = reader.read();
-        at = reader.end();
+        cursor = reader.end();
         if (!complete) {
             return null;
         }
@@ -165,14 +165,14 @@ final class HtmlTokenizer {
     }
 
     private void declaration() {
-        if (html.length - from >= 2 && html[from] == '-' && html[from + 1] == '-') {
-            at = from + 2;
+        if (html.length - textStart >= 2 && html[textStart] == '-' && html[textStart + 1] == '-') {
+            cursor = textStart + 2;
             comment();
-        } else if (html.length - from < OPENS_CDATA.length()) {
+        } else if (html.length - textStart < OPENS_CDATA.length()) {
             shortDeclaration();
-        } else if (AsciiBytes.matchesIgnoringCase(html, from, html.length, DOCTYPE)) {
+        } else if (AsciiBytes.matchesIgnoringCase(html, textStart, html.length, DOCTYPE)) {
             doctype();
-        } else if (new String(html, from, OPENS_CDATA.length(), StandardCharsets.ISO_8859_1).equals(OPENS_CDATA)
+        } else if (new String(html, textStart, OPENS_CDATA.length(), StandardCharsets.ISO_8859_1).equals(OPENS_CDATA)
                 && sink.isForeign()) {
             cdataSection();
         } else {
@@ -186,18 +186,18 @@ final class HtmlTokenizer {
      */
     private void shortDeclaration() {
         bogusComment();
-        if (at < html.length) {
-            int rest = at;
-            at = html.length;
-            emit(HtmlToken.text(CharacterReferences.decode(html, rest, at, true), false, false, false));
+        if (cursor < html.length) {
+            int rest = cursor;
+            cursor = html.length;
+            emit(HtmlToken.text(CharacterReferences.decode(html, rest, cursor, true), false, false, false));
         }
     }
 
     private void bogusComment() {
-        while (at < html.length && html[at] != '>') {
-            at++;
+        while (cursor < html.length && html[cursor] != '>') {
+            cursor++;
         }
-        at = Math.min(html.length, at + 1);
+        cursor = Math.min(html.length, cursor + 1);
         emit(HtmlToken.of(HtmlToken.COMMENT));
     }
 
@@ -206,8 +206,8 @@ final class HtmlTokenizer {
      */
     private void comment() {
         CommentState state = CommentState.START;
-        while (at < html.length) {
-            byte b = html[at++];
+        while (cursor < html.length) {
+            byte b = html[cursor++];
             if (b == '>' && state.mayEnd) {
                 break;
             }
@@ -218,18 +218,18 @@ final class HtmlTokenizer {
 
     /** Skips a doctype. If it continues after its name and fewer than six bytes remain, it consumes them all. */
     private void doctype() {
-        at = skipSpace(from + DOCTYPE.length());
-        while (at < html.length && html[at] != '>' && !AsciiBytes.isSpace(html[at])) {
-            at++;
+        cursor = skipSpace(textStart + DOCTYPE.length());
+        while (cursor < html.length && html[cursor] != '>' && !AsciiBytes.isSpace(html[cursor])) {
+            cursor++;
         }
-        at = skipSpace(at);
-        if (at < html.length && html[at] != '>' && html.length - at < "public".length()) {
-            at = html.length;
+        cursor = skipSpace(cursor);
+        if (cursor < html.length && html[cursor] != '>' && html.length - cursor < "public".length()) {
+            cursor = html.length;
         }
-        while (at < html.length && html[at] != '>') {
-            at++;
+        while (cursor < html.length && html[cursor] != '>') {
+            cursor++;
         }
-        at = Math.min(html.length, at + 1);
+        cursor = Math.min(html.length, cursor + 1);
         emit(HtmlToken.of(HtmlToken.DOCTYPE));
     }
 
@@ -246,17 +246,17 @@ final class HtmlTokenizer {
      * discarded.
      */
     private void cdataSection() {
-        int text = from + OPENS_CDATA.length();
+        int text = textStart + OPENS_CDATA.length();
         int end = text;
         while (end < html.length && !(html[end] == '>' && html[end - 1] == ']' && html[end - 2] == ']')) {
             end++;
         }
         int textEnd = end == html.length ? end : end - 2;
-        at = Math.min(html.length, end + 1);
+        cursor = Math.min(html.length, end + 1);
         if (textEnd > text) {
             emit(HtmlToken.text(CharacterReferences.decode(html, text, textEnd, false), false, false, false));
         } else {
-            from = at;
+            textStart = cursor;
             blank = false;
             discardText = true;
         }
@@ -265,19 +265,19 @@ final class HtmlTokenizer {
     /** Reads the content of an element that has no markup inside, and its end tag. */
     private String textOnlyContent(String name) {
         if (content == Content.PLAIN) {
-            int text = at;
-            at = html.length;
-            emit(HtmlToken.text(CharacterReferences.plain(html, text, at), false, false, false));
+            int text = cursor;
+            cursor = html.length;
+            emit(HtmlToken.text(CharacterReferences.plain(html, text, cursor), false, false, false));
             return null;
         }
         return content == Content.SCRIPT ? script(name) : rawText(name);
     }
 
     private String script(String name) {
-        int text = at;
-        int endOfName = new ScriptScanner(html, at).endOfName();
+        int text = cursor;
+        int endOfName = new ScriptScanner(html, cursor).endOfName();
         int end = endOfName < 0 ? html.length : endOfName - name.length() - 2;
-        at = endOfName < 0 ? end : endOfName;
+        cursor = endOfName < 0 ? end : endOfName;
         if (end > text) {
             emit(HtmlToken.text(CharacterReferences.plain(html, text, end), false, false, false));
         }
@@ -290,37 +290,37 @@ final class HtmlTokenizer {
      * tag.
      */
     private String rawText(String name) {
-        int text = at;
+        int text = cursor;
         boolean otherTag = false;
-        boolean references = content == Content.ESCAPABLE;
-        while (at < html.length) {
-            if (html[at++] != '<') {
+        boolean decodeReferences = content == Content.ESCAPABLE;
+        while (cursor < html.length) {
+            if (html[cursor++] != '<') {
                 continue;
             }
-            if (at < html.length && html[at] == '/') {
-                at++;
-                int nameFrom = at;
-                while (at < html.length && AsciiBytes.isLetter(html[at])) {
-                    at++;
+            if (cursor < html.length && html[cursor] == '/') {
+                cursor++;
+                int nameFrom = cursor;
+                while (cursor < html.length && AsciiBytes.isLetter(html[cursor])) {
+                    cursor++;
                 }
-                if (at < html.length && at > nameFrom && endsName(html[at])) {
-                    if (name.equals(AsciiBytes.lowerCase(html, nameFrom, at))) {
+                if (cursor < html.length && cursor > nameFrom && endsName(html[cursor])) {
+                    if (name.equals(AsciiBytes.lowerCase(html, nameFrom, cursor))) {
                         if (nameFrom - 2 > text) {
-                            emit(rawTextToken(text, nameFrom - 2, references));
+                            emit(rawTextToken(text, nameFrom - 2, decodeReferences));
                         }
                         return attributes(name, true);
                     }
                     otherTag = true;
-                    references = true;
-                    at++;
+                    decodeReferences = true;
+                    cursor++;
                     continue;
                 }
             }
-            if (at == html.length && otherTag) {
+            if (cursor == html.length && otherTag) {
                 return null;
             }
         }
-        emit(rawTextToken(text, html.length, references));
+        emit(rawTextToken(text, html.length, decodeReferences));
         return null;
     }
 
@@ -328,8 +328,8 @@ final class HtmlTokenizer {
         return AsciiBytes.isSpace(b) || b == '/' || b == '>';
     }
 
-    private HtmlToken rawTextToken(int text, int end, boolean references) {
-        TokenText decoded = references
+    private HtmlToken rawTextToken(int text, int end, boolean decodeReferences) {
+        TokenText decoded = decodeReferences
                 ? CharacterReferences.decode(html, text, end, false)
                 : CharacterReferences.plain(html, text, end);
         return HtmlToken.text(decoded, false, false, false);

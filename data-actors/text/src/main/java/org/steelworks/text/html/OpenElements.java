@@ -16,10 +16,10 @@ final class OpenElements {
 
     private Element[] stack = new Element[32];
     private int size;
-    private int runs;
+    private int foreignRunCount;
 
-    private final Map<String, List<Element>> html = new HashMap<>();
-    private final Map<String, List<Element>> foreign = new HashMap<>();
+    private final Map<String, List<Element>> htmlByName = new HashMap<>();
+    private final Map<String, List<Element>> foreignByName = new HashMap<>();
     private final List<List<Element>> categories = new ArrayList<>();
 
     OpenElements() {
@@ -62,7 +62,7 @@ final class OpenElements {
         }
         if (!element.isHtml()) {
             Element current = current();
-            element.foreignRun = current == null || current.isHtml() ? ++runs : current.foreignRun;
+            element.foreignRun = current == null || current.isHtml() ? ++foreignRunCount : current.foreignRun;
         }
         element.index = size;
         stack[size++] = element;
@@ -107,7 +107,7 @@ final class OpenElements {
     }
 
     private Map<String, List<Element>> byName(Element element) {
-        return element.isHtml() ? html : foreign;
+        return element.isHtml() ? htmlByName : foreignByName;
     }
 
     /** Pops elements up to and including this one, but never the root. */
@@ -135,7 +135,7 @@ final class OpenElements {
 
     /** The topmost HTML element of that name, null if there is none. */
     Element last(String name) {
-        return last(html.getOrDefault(name, NONE));
+        return last(htmlByName.getOrDefault(name, NONE));
     }
 
     /** The topmost HTML element of these names, null if there is none. */
@@ -155,7 +155,7 @@ final class OpenElements {
      * element.
      */
     Element lastForeign(String name) {
-        Element last = last(foreign.getOrDefault(name, NONE));
+        Element last = last(foreignByName.getOrDefault(name, NONE));
         Element current = current();
         return last != null && !current.isHtml() && last.foreignRun == current.foreignRun ? last : null;
     }
@@ -182,11 +182,11 @@ final class OpenElements {
      */
     Element inScope(String name, int category) {
         Element last = last(name);
-        return last != null && isWithin(last, category) ? last : null;
+        return last != null && isInScope(last, category) ? last : null;
     }
 
     /** Whether the element is open and in scope, meaning that no element in the category is above it. */
-    boolean isWithin(Element element, int category) {
+    boolean isInScope(Element element, int category) {
         Element barrier = last(category);
         return element.index != Element.CLOSED && (barrier == null || element.index >= barrier.index);
     }
@@ -226,7 +226,7 @@ final class OpenElements {
         replacement.index = element.index;
         stack[replacement.index] = replacement;
         element.index = Element.CLOSED;
-        insert(html.get(replacement.name()), replacement);
+        insert(htmlByName.get(replacement.name()), replacement);
     }
 
     /**
@@ -252,7 +252,7 @@ final class OpenElements {
         stack[top] = inserted;
         inserted.index = top;
         size = Math.max(size, top + 1);
-        insert(html.get(inserted.name()), inserted);
+        insert(htmlByName.get(inserted.name()), inserted);
     }
 
     private static void insert(List<Element> list, Element element) {

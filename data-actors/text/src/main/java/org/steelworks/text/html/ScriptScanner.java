@@ -9,58 +9,58 @@ final class ScriptScanner {
     private static final String SCRIPT = "script";
 
     private final byte[] html;
-    private int at;
+    private int position;
 
     /** @param from the first byte of the script */
     ScriptScanner(byte[] html, int from) {
         this.html = html;
-        at = from;
+        position = from;
     }
 
     /** The offset after the end tag's name, or -1 if the script has no end tag. */
     int endOfName() {
         State state = State.PLAIN;
-        while (at < html.length) {
-            byte b = html[at];
+        while (position < html.length) {
+            byte b = html[position];
             switch (state) {
                 case PLAIN -> {
                     state = b == '<' ? State.PLAIN_LESS : State.PLAIN;
-                    at++;
+                    position++;
                 }
                 case PLAIN_LESS -> {
                     state = b == '/' ? State.PLAIN_END : b == '!' ? State.BANG : State.PLAIN;
-                    at += state == State.PLAIN ? 0 : 1;
+                    position += state == State.PLAIN ? 0 : 1;
                 }
                 case BANG -> {
                     state = b == '-' ? State.BANG_DASH : State.PLAIN;
-                    at += b == '-' ? 1 : 0;
+                    position += b == '-' ? 1 : 0;
                 }
                 case BANG_DASH -> {
                     state = b == '-' ? State.ESCAPED_DASHES : State.PLAIN;
-                    at += b == '-' ? 1 : 0;
+                    position += b == '-' ? 1 : 0;
                 }
                 case PLAIN_END, ESCAPED_END -> {
                     if (readScriptName()) {
-                        return at;
+                        return position;
                     }
                     state = state == State.PLAIN_END ? State.PLAIN : State.ESCAPED;
                 }
                 case ESCAPED -> {
                     state = b == '-' ? State.ESCAPED_DASH : b == '<' ? State.ESCAPED_LESS : State.ESCAPED;
-                    at++;
+                    position++;
                 }
                 case ESCAPED_DASH -> {
                     state = b == '-' ? State.ESCAPED_DASHES : State.ESCAPED;
-                    at += b == '<' || b == 0 ? 0 : 1;
+                    position += b == '<' || b == 0 ? 0 : 1;
                 }
                 case ESCAPED_DASHES -> {
                     state = afterDashes(b, State.ESCAPED_DASHES, State.ESCAPED_LESS, State.ESCAPED);
-                    at++;
+                    position++;
                 }
                 case ESCAPED_LESS -> {
                     if (b == '/') {
                         state = State.ESCAPED_END;
-                        at++;
+                        position++;
                     } else if (AsciiBytes.isLetter(b)) {
                         state = readScriptName() ? State.DOUBLE : State.ESCAPED;
                         skipEndOfName(state == State.DOUBLE);
@@ -70,20 +70,20 @@ final class ScriptScanner {
                 }
                 case DOUBLE -> {
                     state = b == '-' ? State.DOUBLE_DASH : b == '<' ? State.DOUBLE_LESS : State.DOUBLE;
-                    at++;
+                    position++;
                 }
                 case DOUBLE_DASH -> {
                     state = b == '-' ? State.DOUBLE_DASHES : b == '<' ? State.DOUBLE_LESS : State.DOUBLE;
-                    at++;
+                    position++;
                 }
                 case DOUBLE_DASHES -> {
                     state = afterDashes(b, State.DOUBLE_DASHES, State.DOUBLE_LESS, State.DOUBLE);
-                    at++;
+                    position++;
                 }
                 case DOUBLE_LESS -> {
                     state = State.DOUBLE;
                     if (b == '/') {
-                        at++;
+                        position++;
                         state = readScriptName() ? State.ESCAPED : State.DOUBLE;
                         skipEndOfName(state == State.ESCAPED);
                     }
@@ -107,22 +107,22 @@ final class ScriptScanner {
      * match it stops after the name. For another name it also consumes that delimiter.
      */
     private boolean readScriptName() {
-        int from = at;
-        while (at < html.length && AsciiBytes.isLetter(html[at])) {
-            at++;
+        int from = position;
+        while (position < html.length && AsciiBytes.isLetter(html[position])) {
+            position++;
         }
-        if (at == html.length || (!AsciiBytes.isSpace(html[at]) && html[at] != '/' && html[at] != '>')) {
+        if (position == html.length || (!AsciiBytes.isSpace(html[position]) && html[position] != '/' && html[position] != '>')) {
             return false;
         }
-        if (at - from == SCRIPT.length() && AsciiBytes.matchesIgnoringCase(html, from, at, SCRIPT)) {
+        if (position - from == SCRIPT.length() && AsciiBytes.matchesIgnoringCase(html, from, position, SCRIPT)) {
             return true;
         }
-        at += at > from ? 1 : 0;
+        position += position > from ? 1 : 0;
         return false;
     }
 
-    private void skipEndOfName(boolean ends) {
-        at += ends ? 1 : 0;
+    private void skipEndOfName(boolean matched) {
+        position += matched ? 1 : 0;
     }
 
     private enum State {

@@ -16,7 +16,7 @@ final class TableRules {
 
     private final Tree tree;
     private final TreeBuilder rules;
-    private final List<HtmlToken> pending = new ArrayList<>();
+    private final List<HtmlToken> pendingText = new ArrayList<>();
 
     TableRules(Tree tree, TreeBuilder rules) {
         this.tree = tree;
@@ -34,7 +34,7 @@ final class TableRules {
             case "template" -> {
                 return rules.inHead(token);
             }
-            default -> foster(token);
+            default -> fosterParent(token);
         }
         return false;
     }
@@ -43,18 +43,18 @@ final class TableRules {
         switch (token.name()) {
             case HtmlToken.TEXT -> {
                 if (tree.isTablePart(tree.open.current())) {
-                    pending.clear();
+                    pendingText.clear();
                     tree.originalMode = tree.mode;
                     tree.mode = Mode.IN_TABLE_TEXT;
                     return true;
                 }
-                foster(token);
+                fosterParent(token);
             }
             case HtmlToken.COMMENT -> tree.insertComment();
             case HtmlToken.DOCTYPE -> {}
             case "caption" -> {
                 enter(token, Mode.IN_CAPTION);
-                tree.formatting.mark();
+                tree.formatting.pushMarker();
             }
             case "colgroup" -> enter(token, Mode.IN_COLUMN_GROUP);
             case "col" -> {
@@ -74,7 +74,7 @@ final class TableRules {
                 if ("hidden".equalsIgnoreCase(token.attribute("type"))) {
                     tree.insertAndPop(token);
                 } else {
-                    foster(token);
+                    fosterParent(token);
                 }
             }
             case "form" -> {
@@ -86,7 +86,7 @@ final class TableRules {
             case HtmlToken.END -> {
                 return rules.inBody(token);
             }
-            default -> foster(token);
+            default -> fosterParent(token);
         }
         return false;
     }
@@ -114,7 +114,7 @@ final class TableRules {
     }
 
     /** Foster parenting: content that is not allowed in a table is inserted before it. */
-    private void foster(HtmlToken token) {
+    private void fosterParent(HtmlToken token) {
         tree.fosterParenting = true;
         rules.inBody(token);
         tree.fosterParenting = false;
@@ -127,16 +127,16 @@ final class TableRules {
                 token.text().dropNuls();
             }
             if (!token.hasNul() || !token.text().isEmpty()) {
-                pending.add(token);
+                pendingText.add(token);
             }
             return false;
         }
-        boolean allBlank = pending.stream().allMatch(HtmlToken::isBlank);
-        for (HtmlToken text : pending) {
+        boolean allBlank = pendingText.stream().allMatch(HtmlToken::isBlank);
+        for (HtmlToken text : pendingText) {
             if (allBlank) {
                 tree.insertText(text.text());
             } else {
-                foster(text);
+                fosterParent(text);
             }
         }
         tree.mode = tree.originalMode;
@@ -152,7 +152,7 @@ final class TableRules {
             };
         }
         return switch (token.name()) {
-            case HtmlToken.TEXT -> !tree.insertSpace(token) && leaveColumnGroup();
+            case HtmlToken.TEXT -> !tree.insertLeadingWhitespace(token) && leaveColumnGroup();
             case HtmlToken.COMMENT -> {
                 tree.insertComment();
                 yield false;
@@ -207,7 +207,7 @@ final class TableRules {
 
     private boolean leaveTableBody() {
         Element body = tree.open.last(BODIES);
-        if (body == null || !tree.open.isWithin(body, Categories.TABLE_SCOPE)) {
+        if (body == null || !tree.open.isInScope(body, Categories.TABLE_SCOPE)) {
             return false;
         }
         popTableBody();
@@ -226,7 +226,7 @@ final class TableRules {
                 if (!token.isClosing()) {
                     tree.open.popTo(ROW_CONTEXT);
                     tree.insert(token);
-                    tree.formatting.mark();
+                    tree.formatting.pushMarker();
                     tree.mode = Mode.IN_CELL;
                 }
                 yield false;

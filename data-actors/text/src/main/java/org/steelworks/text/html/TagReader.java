@@ -9,9 +9,9 @@ final class TagReader {
     private final byte[] html;
     private final boolean keepAttributes;
     private final List<String> attributes = new ArrayList<>(0);
-    private int at;
+    private int position;
     private boolean selfClosing;
-    private int nameFrom;
+    private int tokenStart;
 
     /**
      * @param from the offset after the tag name
@@ -20,33 +20,33 @@ final class TagReader {
     TagReader(byte[] html, int from, boolean keepAttributes) {
         this.html = html;
         this.keepAttributes = keepAttributes;
-        at = from;
+        position = from;
     }
 
     /** Reads the rest of the tag. Returns false if the document is truncated in a way that drops the tag. */
     boolean read() {
-        State state = State.BEHIND_NAME;
-        while (at < html.length) {
-            byte b = html[at];
+        State state = State.AFTER_NAME;
+        while (position < html.length) {
+            byte b = html[position];
             if (b == '>' && state != State.DOUBLE_QUOTED && state != State.SINGLE_QUOTED) {
                 if (state == State.SLASH) {
                     selfClosing = true;
                 }
-                leave(state);
-                at++;
+                finishToken(state);
+                position++;
                 return true;
             }
             state = step(state, b);
         }
-        leave(state);
+        finishToken(state);
         return state != State.SLASH && state != State.DOUBLE_QUOTED && state != State.SINGLE_QUOTED;
     }
 
     private State step(State state, byte b) {
         boolean space = AsciiBytes.isSpace(b);
         switch (state) {
-            case BEHIND_NAME, BEHIND_QUOTE -> {
-                at += space || b == '/' ? 1 : 0;
+            case AFTER_NAME, AFTER_QUOTE -> {
+                position += space || b == '/' ? 1 : 0;
                 return b == '/' ? State.SLASH : State.BETWEEN;
             }
             case SLASH -> {
@@ -55,56 +55,56 @@ final class TagReader {
             case BETWEEN -> {
                 selfClosing |= b == '/';
                 if (space || b == '/') {
-                    at++;
+                    position++;
                     return State.BETWEEN;
                 }
-                nameFrom = at;
-                at += b == '=' ? 1 : 0;
+                tokenStart = position;
+                position += b == '=' ? 1 : 0;
                 return State.NAME;
             }
             case NAME -> {
                 if (space || b == '=' || b == '/') {
                     selfClosing |= b == '/';
-                    leave(state);
-                    at++;
-                    return space ? State.BEHIND_ATTRIBUTE : b == '=' ? State.BEFORE_VALUE : State.BETWEEN;
+                    finishToken(state);
+                    position++;
+                    return space ? State.AFTER_ATTRIBUTE : b == '=' ? State.BEFORE_VALUE : State.BETWEEN;
                 }
-                at++;
+                position++;
                 return State.NAME;
             }
-            case BEHIND_ATTRIBUTE -> {
+            case AFTER_ATTRIBUTE -> {
                 if (space || b == '=') {
-                    at++;
-                    return space ? State.BEHIND_ATTRIBUTE : State.BEFORE_VALUE;
+                    position++;
+                    return space ? State.AFTER_ATTRIBUTE : State.BEFORE_VALUE;
                 }
-                nameFrom = at;
+                tokenStart = position;
                 return State.NAME;
             }
             case BEFORE_VALUE -> {
                 if (space) {
-                    at++;
+                    position++;
                     return state;
                 }
-                at += b == '"' || b == '\'' ? 1 : 0;
-                nameFrom = at;
+                position += b == '"' || b == '\'' ? 1 : 0;
+                tokenStart = position;
                 return b == '"' ? State.DOUBLE_QUOTED : b == '\'' ? State.SINGLE_QUOTED : State.UNQUOTED;
             }
             case DOUBLE_QUOTED, SINGLE_QUOTED -> {
                 if (b == (state == State.DOUBLE_QUOTED ? '"' : '\'')) {
-                    leave(state);
-                    at++;
-                    return State.BEHIND_QUOTE;
+                    finishToken(state);
+                    position++;
+                    return State.AFTER_QUOTE;
                 }
-                at++;
+                position++;
                 return state;
             }
             case UNQUOTED -> {
                 if (space) {
-                    leave(state);
-                    at++;
+                    finishToken(state);
+                    position++;
                     return State.BETWEEN;
                 }
-                at++;
+                position++;
                 return state;
             }
             default -> throw new IllegalStateException(state.name());
@@ -112,22 +112,22 @@ final class TagReader {
     }
 
     /** Records the attribute name or value that ends at the current offset. */
-    private void leave(State state) {
+    private void finishToken(State state) {
         if (!keepAttributes) {
             return;
         }
         if (state == State.NAME) {
-            attributes.add(AsciiBytes.lowerCase(html, nameFrom, at));
+            attributes.add(AsciiBytes.lowerCase(html, tokenStart, position));
             attributes.add("");
         } else if (state == State.UNQUOTED || state == State.DOUBLE_QUOTED || state == State.SINGLE_QUOTED) {
             attributes.set(
-                    attributes.size() - 1, new String(html, nameFrom, at - nameFrom, StandardCharsets.ISO_8859_1));
+                    attributes.size() - 1, new String(html, tokenStart, position - tokenStart, StandardCharsets.ISO_8859_1));
         }
     }
 
     /** The offset after the tag. */
     int end() {
-        return at;
+        return position;
     }
 
     boolean isSelfClosing() {
@@ -140,15 +140,15 @@ final class TagReader {
     }
 
     private enum State {
-        BEHIND_NAME,
+        AFTER_NAME,
         SLASH,
         BETWEEN,
         NAME,
-        BEHIND_ATTRIBUTE,
+        AFTER_ATTRIBUTE,
         BEFORE_VALUE,
         UNQUOTED,
         DOUBLE_QUOTED,
         SINGLE_QUOTED,
-        BEHIND_QUOTE
+        AFTER_QUOTE
     }
 }

@@ -18,7 +18,7 @@ final class TextPiece {
     private TextPiece next;
 
     /** Creates the sentinel of an empty list. */
-    static TextPiece endOfList() {
+    static TextPiece newSentinel() {
         TextPiece end = new TextPiece();
         end.previous = end;
         end.next = end;
@@ -41,14 +41,14 @@ final class TextPiece {
 
     /** Concatenates all pieces of the list whose sentinel this is. Each piece is truncated at its first NUL. */
     String listText() {
-        ByteBuilder all = new ByteBuilder(256);
+        ByteBuilder bytes = new ByteBuilder(256);
         boolean aligned = true;
         for (TextPiece piece = next; piece != this; piece = piece.next) {
-            int start = all.size();
-            piece.appendTo(all);
-            aligned &= all.size() == start || !all.isInsideCharacter(start);
+            int start = bytes.size();
+            piece.appendTo(bytes);
+            aligned &= bytes.size() == start || !bytes.isInsideCharacter(start);
         }
-        String text = all.toString();
+        String text = bytes.toString();
         return aligned && text.indexOf(REPLACEMENT) < 0 ? text : textByPieces();
     }
 

@@ -31,15 +31,15 @@ final class TokenText {
 
     /** Removes and returns the leading whitespace, or returns null if there is none. */
     TokenText splitLeadingSpace() {
-        int text = start;
-        while (text < end && AsciiBytes.isSpace(bytes[text])) {
-            text++;
+        int textStart = start;
+        while (textStart < end && AsciiBytes.isSpace(bytes[textStart])) {
+            textStart++;
         }
-        if (text == start) {
+        if (textStart == start) {
             return null;
         }
-        TokenText space = new TokenText(Arrays.copyOfRange(bytes, start, text));
-        start = text;
+        TokenText space = new TokenText(Arrays.copyOfRange(bytes, start, textStart));
+        start = textStart;
         return space;
     }
 
@@ -49,21 +49,21 @@ final class TokenText {
      */
     void dropNuls() {
         int size = end - start;
-        int runs = 0;
+        int nulRuns = 0;
         for (int i = 0; i < size; i++) {
             if (bytes[start + i] == 0) {
-                int text = i;
-                while (text < size && bytes[start + text] == 0) {
-                    text++;
+                int textStart = i;
+                while (textStart < size && bytes[start + textStart] == 0) {
+                    textStart++;
                 }
-                end -= text - i;
-                int next = text;
+                end -= textStart - i;
+                int next = textStart;
                 while (next < size && bytes[start + next] != 0) {
                     next++;
                 }
-                System.arraycopy(bytes, start + text, bytes, start + i - runs, next - text);
+                System.arraycopy(bytes, start + textStart, bytes, start + i - nulRuns, next - textStart);
                 i = next - 1;
-                runs++;
+                nulRuns++;
             }
         }
     }
@@ -81,8 +81,8 @@ final class TokenText {
         return new TokenText(out.toArray());
     }
 
-    /** Appends the text. If it is {@code alone} in its node, the stale bytes after its end are appended too. */
-    void appendTo(ByteBuilder out, boolean alone) {
-        out.append(bytes, start, alone ? bytes.length : end);
+    /** Appends the text. If it is {@code isOnlyToken} in its node, the stale bytes after its end are appended too. */
+    void appendTo(ByteBuilder out, boolean isOnlyToken) {
+        out.append(bytes, start, isOnlyToken ? bytes.length : end);
     }
 }

@@ -10,7 +10,7 @@ import org.steelworks.text.html.TokenSink.Content;
 /** The shared state of tree construction: the element lists, the insertion mode and the text insertion points. */
 final class Tree {
     private static final Set<String> TABLE_PARTS = Set.of("table", "tbody", "tfoot", "thead", "tr");
-    private static final Set<String> IMPLIED =
+    private static final Set<String> IMPLIED_END_TAGS =
             Set.of("dd", "dt", "li", "menuitem", "optgroup", "option", "p", "rb", "rp", "rt", "rtc");
     private static final Set<String> IMPLIED_IN_TEMPLATE =
             Categories.words("caption colgroup dd dt li optgroup option p rb rp rt rtc tbody td tfoot th thead tr");
@@ -29,7 +29,7 @@ final class Tree {
     Element head;
     Element form;
 
-    private TextPiece body = TextPiece.endOfList();
+    private TextPiece body = TextPiece.newSentinel();
 
     /** The text of the last body that was opened. */
     String bodyText() {
@@ -59,10 +59,10 @@ final class Tree {
                 element.textBefore = table.textBefore;
                 table.textBefore = null;
             } else {
-                Element into = fosteringParent(parent);
-                element.insertionPoint = into.insertionPoint;
-                element.textBefore = into.lastText;
-                into.lastText = null;
+                Element container = fosteringParent(parent);
+                element.insertionPoint = container.insertionPoint;
+                element.textBefore = container.lastText;
+                container.lastText = null;
             }
         }
         if (element.insertionPoint != null) {
@@ -81,7 +81,7 @@ final class Tree {
     /** Inserts and opens the body element, whose text becomes the extraction result. */
     void insertBody(HtmlToken token) {
         Element element = token == null ? insert("body") : insert(token);
-        body = TextPiece.endOfList();
+        body = TextPiece.newSentinel();
         element.insertionPoint = body;
     }
 
@@ -113,17 +113,17 @@ final class Tree {
             }
             return;
         }
-        Element into = fosteringParent(parent);
-        if (into.insertionPoint != null) {
-            if (into.lastText == null) {
-                into.lastText = into.insertionPoint.insertBefore();
+        Element container = fosteringParent(parent);
+        if (container.insertionPoint != null) {
+            if (container.lastText == null) {
+                container.lastText = container.insertionPoint.insertBefore();
             }
-            into.lastText.append(text);
+            container.lastText.append(text);
         }
     }
 
     /** Inserts a text token's leading whitespace. Returns true if the token contains only whitespace. */
-    boolean insertSpace(HtmlToken token) {
+    boolean insertLeadingWhitespace(HtmlToken token) {
         TokenText space = token.isBlank() ? token.text() : token.text().splitLeadingSpace();
         if (space != null) {
             insertText(space);
@@ -167,7 +167,7 @@ final class Tree {
 
     /** Reopens the formatting elements that other elements' end tags have closed. */
     void reconstructFormatting() {
-        List<Element> recent = formatting.recent();
+        List<Element> recent = formatting.currentSection();
         int first = recent.size();
         while (first > 0 && recent.get(first - 1).index == Element.CLOSED) {
             first--;
@@ -180,7 +180,7 @@ final class Tree {
     /** Generates implied end tags, except for the element with the given name. */
     void closeImplied(String except) {
         while (open.current() != null
-                && IMPLIED.contains(open.current().name())
+                && IMPLIED_END_TAGS.contains(open.current().name())
                 && !open.current().is(except)) {
             open.pop();
         }
@@ -235,10 +235,10 @@ final class Tree {
     }
 
     /** Inserts a text-only element, and switches the tokenizer to its content mode. */
-    void insertTextElement(HtmlToken token, Content inside) {
+    void insertTextElement(HtmlToken token, Content contentMode) {
         insert(token);
         originalMode = mode;
         mode = Mode.TEXT;
-        content = inside;
+        content = contentMode;
     }
 }

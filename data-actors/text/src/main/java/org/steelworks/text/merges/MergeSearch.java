@@ -54,14 +54,14 @@ public final class MergeSearch {
                         .sum())];
         int[] byteIds = alphabet();
         int word = 0;
-        int at = 0;
+        int position = 0;
         for (WordTable table : words) {
             for (int index = 0; index < table.size(); index++) {
-                starts[word] = at;
+                starts[word] = position;
                 lengths[word] = table.end(index) - table.start(index);
                 counts[word] = table.count(index);
                 for (int i = table.start(index); i < table.end(index); i++) {
-                    symbols[at++] = byteIds[table.bytes()[i] & 0xFF];
+                    symbols[position++] = byteIds[table.bytes()[i] & 0xFF];
                 }
                 word++;
             }
@@ -77,7 +77,7 @@ public final class MergeSearch {
      * @param progress periodically receives the current vocabulary size
      */
     public static LearnedMerges run(WordCounts words, int vocabularySize, long minCount, IntConsumer progress) {
-        MergeSearch search = new MergeSearch(words.take());
+        MergeSearch search = new MergeSearch(words.drain());
         search.countPairs();
         return search.merge(vocabularySize, minCount, progress);
     }
@@ -91,7 +91,7 @@ public final class MergeSearch {
         char[] sorted = characters.clone();
         Arrays.sort(sorted);
         for (char character : sorted) {
-            token(Character.toString(character));
+            getOrAddToken(Character.toString(character));
         }
         int[] byteIds = new int[BYTES];
         for (int value = 0; value < BYTES; value++) {
@@ -100,7 +100,7 @@ public final class MergeSearch {
         return byteIds;
     }
 
-    private int token(String text) {
+    private int getOrAddToken(String text) {
         Integer existingId = ids.putIfAbsent(text, tokens.size());
         if (existingId != null) {
             return existingId;
@@ -113,13 +113,13 @@ public final class MergeSearch {
         IntArrayList[] occurrences = new IntArrayList[BYTES * BYTES];
         for (int word = 0; word < starts.length; word++) {
             int end = starts[word] + lengths[word] - 1;
-            for (int at = starts[word]; at < end; at++) {
-                int pair = symbols[at] * BYTES + symbols[at + 1];
+            for (int position = starts[word]; position < end; position++) {
+                int pair = symbols[position] * BYTES + symbols[position + 1];
                 if (occurrences[pair] == null) {
                     occurrences[pair] = new IntArrayList(INITIAL_CAPACITY, IntArrayList.DEFAULT_NULL_VALUE);
                 }
                 addOnce(occurrences[pair], word);
-                count(PairQueue.pair(symbols[at], symbols[at + 1]), counts[word]);
+                count(PairQueue.pair(symbols[position], symbols[position + 1]), counts[word]);
             }
         }
         for (int pair = 0; pair < occurrences.length; pair++) {
@@ -130,9 +130,9 @@ public final class MergeSearch {
         }
     }
 
-    private void count(long pair, long change) {
+    private void count(long pair, long delta) {
         long before = pairCounts.get(pair);
-        pairCounts.put(pair, before == MISSING ? change : before + change);
+        pairCounts.put(pair, before == MISSING ? delta : before + delta);
     }
 
     /** Words are visited in order, so a duplicate can only be the last entry. */
@@ -149,7 +149,7 @@ public final class MergeSearch {
             if (next == null || next.count() < minCount) {
                 break;
             }
-            int mergedId = token(tokens.get(next.left()) + tokens.get(next.right()));
+            int mergedId = getOrAddToken(tokens.get(next.left()) + tokens.get(next.right()));
             merged.remove(next.pair());
             merged.add(next.pair());
             IntArrayList words = next.words();

@@ -117,7 +117,7 @@ public final class WordCounts {
     }
 
     /** The number of documents that remain in the sample. */
-    public long counted() {
+    public long sampledDocuments() {
         return documentsFrom(minLevel);
     }
 
@@ -130,7 +130,7 @@ public final class WordCounts {
     }
 
     /** Removes and returns all word counts. Call it once, after every document has been added. */
-    List<WordTable> take() {
+    List<WordTable> drain() {
         List<WordTable> words = new ArrayList<>();
         for (int i = 0; i < TABLES; i++) {
             WordTable merged = tables[minLevel][i];

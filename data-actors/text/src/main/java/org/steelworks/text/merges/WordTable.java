@@ -5,7 +5,7 @@ import java.util.Arrays;
 /** A hash table of word frequencies. Not thread-safe. */
 final class WordTable {
     private byte[] bytes = new byte[1 << 8];
-    private int[] ends = new int[1 << 4];
+    private int[] endOffsets = new int[1 << 4];
     private long[] counts = new long[1 << 4];
     /** Word indices plus one, placed by linear probing. 0 marks a free slot. */
     private int[] slots = new int[1 << 5];
@@ -18,7 +18,7 @@ final class WordTable {
         int slot = hash(text, from, to) & mask;
         while (slots[slot] != 0) {
             int index = slots[slot] - 1;
-            if (Arrays.equals(bytes, start(index), ends[index], text, from, to)) {
+            if (Arrays.equals(bytes, start(index), endOffsets[index], text, from, to)) {
                 counts[index] += count;
                 return false;
             }
@@ -47,12 +47,12 @@ final class WordTable {
         if (bytes.length - start < to - from) {
             bytes = Arrays.copyOf(bytes, Math.max(Math.addExact(start, to - from), start + (start >> 1)));
         }
-        if (size == ends.length) {
-            ends = Arrays.copyOf(ends, 2 * size);
+        if (size == endOffsets.length) {
+            endOffsets = Arrays.copyOf(endOffsets, 2 * size);
             counts = Arrays.copyOf(counts, 2 * size);
         }
         System.arraycopy(text, from, bytes, start, to - from);
-        ends[size] = start + to - from;
+        endOffsets[size] = start + to - from;
         counts[size] = count;
         size++;
     }
@@ -61,7 +61,7 @@ final class WordTable {
         slots = new int[2 * slots.length];
         int mask = slots.length - 1;
         for (int index = 0; index < size; index++) {
-            int slot = hash(bytes, start(index), ends[index]) & mask;
+            int slot = hash(bytes, start(index), endOffsets[index]) & mask;
             while (slots[slot] != 0) {
                 slot = slot + 1 & mask;
             }
@@ -72,7 +72,7 @@ final class WordTable {
     /** Adds all words of another table. */
     void addAll(WordTable other) {
         for (int index = 0; index < other.size; index++) {
-            add(other.bytes, other.start(index), other.ends[index], other.counts[index]);
+            add(other.bytes, other.start(index), other.endOffsets[index], other.counts[index]);
         }
     }
 
@@ -89,10 +89,10 @@ final class WordTable {
     }
 
     int start(int index) {
-        return index == 0 ? 0 : ends[index - 1];
+        return index == 0 ? 0 : endOffsets[index - 1];
     }
 
     int end(int index) {
-        return ends[index];
+        return endOffsets[index];
     }
 }

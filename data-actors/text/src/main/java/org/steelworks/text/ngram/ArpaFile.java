@@ -30,7 +30,7 @@ final class ArpaFile implements Closeable {
     }
 
     /** Advances to the next non-blank line. */
-    void next() throws IOException {
+    void nextLine() throws IOException {
         do {
             if (!read()) {
                 throw error("the file ends here, so it is cut off; copy it again");
@@ -40,7 +40,7 @@ final class ArpaFile implements Closeable {
     }
 
     /** Advances by one line. Returns false if that line is blank or the file has ended. */
-    boolean nextOfBlock() throws IOException {
+    boolean nextLineInBlock() throws IOException {
         fieldEnd = 0;
         return read() && !isBlank();
     }
@@ -111,7 +111,7 @@ final class ArpaFile implements Closeable {
     }
 
     /** The hash of the next field, a word. */
-    long word() throws InvalidLanguageModel {
+    long nextWordHash() throws InvalidLanguageModel {
         if (!nextField()) {
             throw error("a word is missing in \"" + text() + "\"");
         }

@@ -26,7 +26,7 @@ final class ArpaLoader {
     private final long[] counts;
     private final ProbingTables tables;
     private final long[] entries;
-    private int words = 1;
+    private int wordCount = 1;
     private boolean sawUnknown;
 
     private ArpaLoader(ArpaFile file, long[] counts, LargeBytes memory) {
@@ -52,7 +52,7 @@ final class ArpaLoader {
 
     private static long[] counts(ArpaFile file) throws IOException {
         do {
-            file.next();
+            file.nextLine();
         } while (file.text().startsWith("#"));
         if (!file.text().equals("\\data\\")) {
             String text = file.text();
@@ -60,7 +60,7 @@ final class ArpaLoader {
                     + text.substring(0, Math.min(40, text.length())) + "\"");
         }
         List<Long> counts = new ArrayList<>();
-        while (file.nextOfBlock()) {
+        while (file.nextLineInBlock()) {
             Matcher count = COUNT.matcher(file.text());
             if (!count.matches() || Long.parseLong(count.group(1)) != counts.size() + 1) {
                 throw file.error(
@@ -83,10 +83,10 @@ final class ArpaLoader {
         for (long i = 0; i < counts[0]; i++) {
             readUnigram();
         }
-        tables.bytes.putInt(tables.start + 4, words);
-        for (String mark : List.of("<s>", "</s>")) {
-            if (tables.word(WordHash.of(mark)) == 0) {
-                throw file.error("the model has no word " + mark + ", so sentences have no probability; write it with"
+        tables.bytes.putInt(tables.start + 4, wordCount);
+        for (String boundaryToken : List.of("<s>", "</s>")) {
+            if (tables.word(WordHash.of(boundaryToken)) == 0) {
+                throw file.error("the model has no word " + boundaryToken + ", so sentences have no probability; write it with"
                         + " sentence marks");
             }
         }
@@ -104,7 +104,7 @@ final class ArpaLoader {
     }
 
     private void expect(String header) throws IOException {
-        file.next();
+        file.nextLine();
         if (!file.text().equals(header)) {
             throw file.error(
                     "expected " + header + ", found \"" + file.text() + "\"; the counts at the beginning do not fit");
@@ -112,27 +112,27 @@ final class ArpaLoader {
     }
 
     private void readUnigram() throws IOException {
-        float probability = probability();
-        long hash = file.word();
+        float logProb = logProb();
+        long hash = file.nextWordHash();
         float backoff = backoff();
         int word = 0;
         if (WordHash.isUnknown(hash)) {
             sawUnknown = true;
         } else {
-            word = words++;
+            word = wordCount++;
             tables.bytes.putInt(tables.vocabulary.insert(hash, word - 1L), word);
         }
-        putWeights(tables.unigram(word), probability, backoff);
+        putWeights(tables.unigram(word), logProb, backoff);
     }
 
     private void readNGram(int length) throws IOException {
         boolean isHighestOrder = length == counts.length;
-        float probability = probability();
-        int[] lastToFirst = new int[length];
+        float logProb = logProb();
+        int[] reversedWords = new int[length];
         for (int i = length - 1; i >= 0; i--) {
-            long hash = file.word();
-            lastToFirst[i] = tables.word(hash);
-            if (lastToFirst[i] == 0 && !WordHash.isUnknown(hash)) {
+            long hash = file.nextWordHash();
+            reversedWords[i] = tables.word(hash);
+            if (reversedWords[i] == 0 && !WordHash.isUnknown(hash)) {
                 throw file.error("word \"" + file.field() + "\" is not among the 1-grams, which must have all words");
             }
         }
@@ -140,24 +140,24 @@ final class ArpaLoader {
         if (isHighestOrder && backoff != 0) {
             throw file.error("one of the longest n-grams has a back-off weight, " + backoff);
         }
-        long[] keys = keys(lastToFirst, 0, length);
-        long at = tables.tables[length - 2].insert(keys[length - 2], entries[length - 2]++);
-        tables.bytes.putInt(at, Float.floatToRawIntBits(probability) | SIGN);
+        long[] keys = keys(reversedWords, 0, length);
+        long offset = tables.tables[length - 2].insert(keys[length - 2], entries[length - 2]++);
+        tables.bytes.putInt(offset, Float.floatToRawIntBits(logProb) | SIGN);
         if (!isHighestOrder) {
-            tables.bytes.putFloat(at + Float.BYTES, backoff);
+            tables.bytes.putFloat(offset + Float.BYTES, backoff);
         }
-        markSuffix(lastToFirst, keys);
-        markPrefix(lastToFirst);
+        markSuffix(reversedWords, keys);
+        markPrefix(reversedWords);
     }
 
-    private float probability() throws IOException {
-        file.next();
+    private float logProb() throws IOException {
+        file.nextLine();
         file.nextField();
-        float probability = file.number();
-        if (probability > 0) {
-            throw file.error("the logarithm of a probability is above zero, " + probability);
+        float logProb = file.number();
+        if (logProb > 0) {
+            throw file.error("the logarithm of a probability is above zero, " + logProb);
         }
-        return probability;
+        return logProb;
     }
 
     private float backoff() throws IOException {
@@ -174,11 +174,11 @@ final class ArpaLoader {
     /**
      * The hash keys of the successively longer n-grams that start at index {@code from}, indexed by length minus two.
      */
-    private static long[] keys(int[] lastToFirst, int from, int to) {
+    private static long[] keys(int[] reversedWords, int from, int to) {
         long[] keys = new long[to - from - 1];
-        long key = lastToFirst[from];
+        long key = reversedWords[from];
         for (int i = from + 1; i < to; i++) {
-            key = ProbingTables.key(key, lastToFirst[i]);
+            key = ProbingTables.key(key, reversedWords[i]);
             keys[i - from - 1] = key;
         }
         return keys;
@@ -187,58 +187,58 @@ final class ArpaLoader {
     /**
      * Flags the n-gram's suffix (all but its first word) as having a left extension, and creates any missing suffixes.
      */
-    private void markSuffix(int[] lastToFirst, long[] keys) throws InvalidLanguageModel {
-        int existingLength = lastToFirst.length - 1;
+    private void markSuffix(int[] reversedWords, long[] keys) throws InvalidLanguageModel {
+        int existingLength = reversedWords.length - 1;
         while (existingLength > 1
                 && tables.tables[existingLength - 2].find(keys[existingLength - 2]) == HashTable.ABSENT) {
             existingLength--;
         }
-        long at = existingLength == 1
-                ? tables.unigram(lastToFirst[0])
+        long offset = existingLength == 1
+                ? tables.unigram(reversedWords[0])
                 : tables.tables[existingLength - 2].find(keys[existingLength - 2]);
-        float probability = -Math.abs(tables.bytes.getFloat(at));
-        markLeftExtension(at);
-        long[] contexts = keys(lastToFirst, 1, lastToFirst.length);
-        for (int length = existingLength + 1; length < lastToFirst.length; length++) {
+        float logProb = -Math.abs(tables.bytes.getFloat(offset));
+        markLeftExtension(offset);
+        long[] contexts = keys(reversedWords, 1, reversedWords.length);
+        for (int length = existingLength + 1; length < reversedWords.length; length++) {
             long context =
-                    length == 2 ? tables.unigram(lastToFirst[1]) : tables.tables[length - 3].find(contexts[length - 3]);
+                    length == 2 ? tables.unigram(reversedWords[1]) : tables.tables[length - 3].find(contexts[length - 3]);
             if (context != HashTable.ABSENT) {
-                probability += markRightExtension(context + Float.BYTES);
+                logProb += markRightExtension(context + Float.BYTES);
             }
             long inserted = tables.tables[length - 2].insert(keys[length - 2], entries[length - 2]++);
-            putWeights(inserted, probability, NO_EXTENSION);
+            putWeights(inserted, logProb, NO_EXTENSION);
             markLeftExtension(inserted);
         }
     }
 
-    private void markLeftExtension(long at) {
-        tables.bytes.putInt(at, tables.bytes.getInt(at) & ~SIGN);
+    private void markLeftExtension(long offset) {
+        tables.bytes.putInt(offset, tables.bytes.getInt(offset) & ~SIGN);
     }
 
     /** Flags the n-gram's prefix (all but its last word) as having a right extension. */
-    private void markPrefix(int[] lastToFirst) throws InvalidLanguageModel {
-        int length = lastToFirst.length - 1;
-        long at = length == 1
-                ? tables.unigram(lastToFirst[1])
-                : tables.tables[length - 2].find(keys(lastToFirst, 1, length + 1)[length - 2]);
-        if (at == HashTable.ABSENT) {
+    private void markPrefix(int[] reversedWords) throws InvalidLanguageModel {
+        int length = reversedWords.length - 1;
+        long offset = length == 1
+                ? tables.unigram(reversedWords[1])
+                : tables.tables[length - 2].find(keys(reversedWords, 1, length + 1)[length - 2]);
+        if (offset == HashTable.ABSENT) {
             throw file.error("the beginning of \"" + file.text() + "\" is not among the " + length + "-grams");
         }
-        markRightExtension(at + Float.BYTES);
+        markRightExtension(offset + Float.BYTES);
     }
 
     /** Changes a back-off weight of -0.0 to +0.0, and returns the weight. */
-    private float markRightExtension(long at) {
-        float backoff = tables.bytes.getFloat(at);
+    private float markRightExtension(long offset) {
+        float backoff = tables.bytes.getFloat(offset);
         if (backoff == 0) {
             backoff = 0.0F;
-            tables.bytes.putFloat(at, backoff);
+            tables.bytes.putFloat(offset, backoff);
         }
         return backoff;
     }
 
-    private void putWeights(long at, float probability, float backoff) {
-        tables.bytes.putFloat(at, probability);
-        tables.bytes.putFloat(at + Float.BYTES, backoff);
+    private void putWeights(long offset, float logProb, float backoff) {
+        tables.bytes.putFloat(offset, logProb);
+        tables.bytes.putFloat(offset + Float.BYTES, backoff);
     }
 }

@@ -11,11 +11,11 @@ import org.steelworks.text.bytes.LargeBytes;
  *
  * @param multiplier the number of hash buckets per entry
  * @param kind how the n-grams are stored
- * @param hasWords whether the vocabulary strings are at the end of the file
+ * @param hasVocabularyStrings whether the vocabulary strings are at the end of the file
  * @param counts the n-gram counts, indexed by length minus one
  * @param end the offset after the header
  */
-record BinaryHeader(float multiplier, Kind kind, boolean hasWords, long[] counts, long end) {
+record BinaryHeader(float multiplier, Kind kind, boolean hasVocabularyStrings, long[] counts, long end) {
     private static final String MAGIC = "mmap lm http://kheafield.com/code";
     private static final String VERSION = MAGIC + " format version 5\n";
     private static final int TEST_VALUES_OFFSET = 56;

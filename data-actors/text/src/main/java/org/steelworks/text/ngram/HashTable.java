@@ -25,10 +25,10 @@ record HashTable(LargeBytes bytes, long start, long buckets, int stride) {
         long bucket = Long.remainderUnsigned(key, buckets);
         // A valid table has a free bucket. The bound prevents an infinite loop on a corrupt one.
         for (long probes = 0; probes < buckets; probes++) {
-            long at = start + bucket * stride;
-            long storedKey = bytes.getLong(at);
+            long offset = start + bucket * stride;
+            long storedKey = bytes.getLong(offset);
             if (storedKey == key) {
-                return at + Long.BYTES;
+                return offset + Long.BYTES;
             }
             if (storedKey == 0) {
                 return ABSENT;
@@ -54,8 +54,8 @@ record HashTable(LargeBytes bytes, long start, long buckets, int stride) {
         while (bytes.getLong(start + bucket * stride) != 0) {
             bucket = bucket + 1 == buckets ? 0 : bucket + 1;
         }
-        long at = start + bucket * stride;
-        bytes.putLong(at, key);
-        return at + Long.BYTES;
+        long offset = start + bucket * stride;
+        bytes.putLong(offset, key);
+        return offset + Long.BYTES;
     }
 }

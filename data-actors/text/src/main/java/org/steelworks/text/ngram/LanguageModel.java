@@ -60,7 +60,7 @@ public final class LanguageModel {
             tables = trie;
         }
         // The vocabulary strings start with "<unk>". If it is not here, the layout does not match the header.
-        if (header.hasWords()
+        if (header.hasVocabularyStrings()
                 && (end + UNKNOWN_WORD_BYTES > bytes.size()
                         || (bytes.getLong(end) & 0xFFFFFFFFFFFFL) != 0x003E6B6E753CL)) {
             throw new InvalidLanguageModel("its words are not where they should be; build it again");
@@ -78,15 +78,15 @@ public final class LanguageModel {
         Context context = new Context(tables.order());
         context.begin(begin);
         float sum = 0;
-        for (int at = 0; at < length && sentence[at] != 0; ) {
-            int start = at;
-            while (at < length && sentence[at] != 0 && !isBlank(sentence[at])) {
-                at++;
+        for (int position = 0; position < length && sentence[position] != 0; ) {
+            int start = position;
+            while (position < length && sentence[position] != 0 && !isBlank(sentence[position])) {
+                position++;
             }
-            if (at > start) {
-                sum += context.score(tables.word(WordHash.of(sentence, start, at)));
+            if (position > start) {
+                sum += context.score(tables.word(WordHash.of(sentence, start, position)));
             } else {
-                at++;
+                position++;
             }
         }
         return sum + context.score(end);
@@ -98,7 +98,7 @@ public final class LanguageModel {
 
     /** The preceding words that can affect the next score, most recent first, with their back-off weights. */
     private final class Context {
-        private final NGramTables.Match found = new NGramTables.Match();
+        private final NGramTables.Match match = new NGramTables.Match();
         private int[] words;
         private float[] backoffs;
         private int length;
@@ -113,42 +113,42 @@ public final class LanguageModel {
         }
 
         void begin(int word) {
-            tables.unigram(word, found);
+            tables.unigram(word, match);
             words[0] = word;
-            backoffs[0] = found.backoff;
+            backoffs[0] = match.backoff;
             length = 1;
         }
 
         /** Returns the word's log10 probability, and appends the word to the context. */
         float score(int word) {
-            tables.unigram(word, found);
+            tables.unigram(word, match);
             int matched = 1;
-            int contextLength = extendsRight(found.backoff) ? 1 : 0;
-            float probability = found.probability;
-            nextBackoffs[0] = found.backoff;
-            while (matched <= length && found.extendsLeft) {
-                int before = words[matched - 1];
+            int contextLength = extendsRight(match.backoff) ? 1 : 0;
+            float logProb = match.logProb;
+            nextBackoffs[0] = match.backoff;
+            while (matched <= length && match.extendsLeft) {
+                int previousWord = words[matched - 1];
                 if (matched + 1 == tables.order()) {
-                    if (tables.longest(before, found)) {
-                        probability = found.probability;
+                    if (tables.extendHighestOrder(previousWord, match)) {
+                        logProb = match.logProb;
                         matched++;
                     }
                     break;
                 }
-                if (!tables.middle(matched + 1, before, found)) {
+                if (!tables.extendMiddleOrder(matched + 1, previousWord, match)) {
                     break;
                 }
-                probability = found.probability;
-                nextBackoffs[matched++] = found.backoff;
-                if (extendsRight(found.backoff)) {
+                logProb = match.logProb;
+                nextBackoffs[matched++] = match.backoff;
+                if (extendsRight(match.backoff)) {
                     contextLength = matched;
                 }
             }
             for (int i = matched - 1; i < length; i++) {
-                probability += backoffs[i];
+                logProb += backoffs[i];
             }
             advance(word, contextLength);
-            return probability;
+            return logProb;
         }
 
         private void advance(int word, int contextLength) {

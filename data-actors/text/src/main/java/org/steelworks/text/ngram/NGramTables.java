@@ -21,15 +21,15 @@ interface NGramTables {
      * @param word the word to prepend
      * @return whether the n-gram exists. If not, {@code match} is no longer valid
      */
-    boolean middle(int length, int word, Match match);
+    boolean extendMiddleOrder(int length, int word, Match match);
 
     /** Extends the match to an n-gram of the highest order. Only its probability is set. */
-    boolean longest(int word, Match match);
+    boolean extendHighestOrder(int word, Match match);
 
     /** The most recently matched n-gram. */
     final class Match {
         /** The log10 probability, which is never positive. */
-        float probability;
+        float logProb;
         /** The log10 back-off weight. */
         float backoff;
         /** Whether this n-gram may be the suffix of a longer one. */

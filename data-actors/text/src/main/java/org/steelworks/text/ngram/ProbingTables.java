@@ -27,25 +27,25 @@ final class ProbingTables implements NGramTables {
     private final long unigrams;
     private final int weightBytes;
     private final long end;
-    private final long words;
+    private final long wordCount;
 
     private ProbingTables(LargeBytes bytes, Layout layout) {
         this.bytes = bytes;
         this.start = layout.start;
         this.weightBytes = layout.weightBytes;
-        this.words = layout.counts[0];
+        this.wordCount = layout.counts[0];
         vocabulary = new HashTable(
-                bytes, start + VOCABULARY_HEADER_BYTES, HashTable.buckets(words, layout.multiplier), VOCABULARY_STRIDE);
+                bytes, start + VOCABULARY_HEADER_BYTES, HashTable.buckets(wordCount, layout.multiplier), VOCABULARY_STRIDE);
         unigrams = layout.unigrams();
         tables = new HashTable[layout.counts.length - 1];
-        long at = unigrams + (words + 1) * weightBytes;
+        long offset = unigrams + (wordCount + 1) * weightBytes;
         for (int i = 0; i < tables.length; i++) {
             long buckets = HashTable.buckets(layout.counts[i + 1], layout.multiplier);
             int stride = i + 1 == tables.length ? HIGHEST_ORDER_STRIDE : Long.BYTES + weightBytes;
-            tables[i] = new HashTable(bytes, at, buckets, stride);
-            at += buckets * stride;
+            tables[i] = new HashTable(bytes, offset, buckets, stride);
+            offset += buckets * stride;
         }
-        end = at;
+        end = offset;
     }
 
     /** The parameters that determine the offsets and sizes of the tables. */
@@ -108,10 +108,10 @@ final class ProbingTables implements NGramTables {
 
     @Override
     public int word(long hash) {
-        long at = vocabulary.find(hash);
-        int word = at == HashTable.ABSENT ? 0 : bytes.getInt(at);
+        long offset = vocabulary.find(hash);
+        int word = offset == HashTable.ABSENT ? 0 : bytes.getInt(offset);
         // A corrupt file must not cause a read outside the unigram array.
-        return word < 0 || word > words ? 0 : word;
+        return word < 0 || word > wordCount ? 0 : word;
     }
 
     @Override
@@ -121,30 +121,30 @@ final class ProbingTables implements NGramTables {
     }
 
     @Override
-    public boolean middle(int length, int word, Match match) {
+    public boolean extendMiddleOrder(int length, int word, Match match) {
         match.node = key(match.node, word);
-        long at = tables[length - 2].find(match.node);
-        if (at == HashTable.ABSENT) {
+        long offset = tables[length - 2].find(match.node);
+        if (offset == HashTable.ABSENT) {
             return false;
         }
-        read(at, match);
+        read(offset, match);
         return true;
     }
 
-    private void read(long at, Match match) {
-        int probability = bytes.getInt(at);
-        match.probability = Float.intBitsToFloat(probability | SIGN);
+    private void read(long offset, Match match) {
+        int probability = bytes.getInt(offset);
+        match.logProb = Float.intBitsToFloat(probability | SIGN);
         match.extendsLeft = (probability & SIGN) == 0;
-        match.backoff = bytes.getFloat(at + Float.BYTES);
+        match.backoff = bytes.getFloat(offset + Float.BYTES);
     }
 
     @Override
-    public boolean longest(int word, Match match) {
-        long at = tables[tables.length - 1].find(key(match.node, word));
-        if (at == HashTable.ABSENT) {
+    public boolean extendHighestOrder(int word, Match match) {
+        long offset = tables[tables.length - 1].find(key(match.node, word));
+        if (offset == HashTable.ABSENT) {
             return false;
         }
-        match.probability = bytes.getFloat(at);
+        match.logProb = bytes.getFloat(offset);
         return true;
     }
 }

@@ -15,9 +15,9 @@ public record TextPerplexity(SentencePieces pieces, LanguageModel model) impleme
 
     @Override
     public double applyAsDouble(String text) {
-        String joined = pieces.joined(text);
+        String joined = pieces.encodeJoined(text);
         double score = 0;
-        long length = 0;
+        long tokenCount = 0;
         for (int start = 0; start < joined.length(); ) {
             int end = start;
             while (end < joined.length() && !PythonCharacters.isLineEnd(joined.charAt(end))) {
@@ -25,20 +25,20 @@ public record TextPerplexity(SentencePieces pieces, LanguageModel model) impleme
             }
             byte[] line = joined.substring(start, end).getBytes(StandardCharsets.UTF_8);
             score += model.score(line, line.length);
-            length += words(joined, start, end) + 1;
+            tokenCount += words(joined, start, end) + 1;
             start = joined.startsWith("\r\n", end) ? end + 2 : end + 1;
         }
         // Not Math.pow, which may differ between machines in the last bit.
-        return length == 0 ? 0 : StrictMath.pow(10, -score / length);
+        return tokenCount == 0 ? 0 : StrictMath.pow(10, -score / tokenCount);
     }
 
     private static long words(String text, int from, int to) {
         long words = 0;
-        boolean inside = false;
+        boolean inWord = false;
         for (int i = from; i < to; i++) {
             boolean space = PythonCharacters.isSpace(text.charAt(i));
-            words += inside || space ? 0 : 1;
-            inside = !space;
+            words += inWord || space ? 0 : 1;
+            inWord = !space;
         }
         return words;
     }

@@ -13,9 +13,9 @@ import org.steelworks.text.bytes.LargeBytes;
 record TriePointers(LargeBytes bytes, int lowBits, long array, long entries, long size) {
     private static final int VERSION = 0;
 
-    /** @param largest number of n-grams of the next length */
-    static TriePointers inline(LargeBytes bytes, long largest) {
-        return new TriePointers(bytes, PackedBits.width(largest), 0, 0, 0);
+    /** @param maxPointer number of n-grams of the next length */
+    static TriePointers inline(LargeBytes bytes, long maxPointer) {
+        return new TriePointers(bytes, PackedBits.width(maxPointer), 0, 0, 0);
     }
 
     /**
@@ -23,13 +23,13 @@ record TriePointers(LargeBytes bytes, int lowBits, long array, long entries, lon
      *
      * @param start the offset of the array's header
      * @param pointers the number of pointers
-     * @param largest the number of n-grams of the next length
+     * @param maxPointer the number of n-grams of the next length
      * @param maxHighBits the result of {@link #maxHighBits}
      */
-    static TriePointers array(LargeBytes bytes, long start, long pointers, long largest, int maxHighBits) {
-        int width = PackedBits.width(largest);
-        int high = highBits(pointers, largest, Math.min(width, maxHighBits));
-        long entries = (largest >>> (width - high)) + 1;
+    static TriePointers array(LargeBytes bytes, long start, long pointers, long maxPointer, int maxHighBits) {
+        int width = PackedBits.width(maxPointer);
+        int high = highBits(pointers, maxPointer, Math.min(width, maxHighBits));
+        long entries = (maxPointer >>> (width - high)) + 1;
         // The size covers an 8-byte header, the array, and padding to align the array to 8 bytes.
         long array = (start + 7 & ~7L) + Long.BYTES;
         return new TriePointers(bytes, width - high, array, entries, Long.BYTES * (1 + entries) + 7);
@@ -44,12 +44,12 @@ record TriePointers(LargeBytes bytes, int lowBits, long array, long entries, lon
     }
 
     /** The number of high bits that minimizes the total size. Ties go to the shorter array. */
-    private static int highBits(long pointers, long largest, int maxBits) {
-        int width = PackedBits.width(largest);
+    private static int highBits(long pointers, long maxPointer, int maxBits) {
+        int width = PackedBits.width(maxPointer);
         int best = 0;
         long minCost = Long.MAX_VALUE;
         for (int high = 0; high <= maxBits; high++) {
-            long cost = (largest >>> (width - high)) * Long.SIZE - pointers * high;
+            long cost = (maxPointer >>> (width - high)) * Long.SIZE - pointers * high;
             if (cost < minCost) {
                 minCost = cost;
                 best = high;
@@ -81,13 +81,13 @@ record TriePointers(LargeBytes bytes, int lowBits, long array, long entries, lon
      */
     private long high(long index, long from) {
         long low = from;
-        long above = entries;
-        while (above - low > 1) {
-            long middle = (low + above) >>> 1;
+        long upperBound = entries;
+        while (upperBound - low > 1) {
+            long middle = (low + upperBound) >>> 1;
             if (bytes.getLong(array + Long.BYTES * middle) <= index) {
                 low = middle;
             } else {
-                above = middle;
+                upperBound = middle;
             }
         }
         return low;

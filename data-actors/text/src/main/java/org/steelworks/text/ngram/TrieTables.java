@@ -13,10 +13,10 @@ final class TrieTables implements NGramTables {
     private static final int UNIGRAM_BYTES = 16;
 
     private final LargeBytes bytes;
-    private final long vocabulary;
-    private final long words;
+    private final long vocabularyOffset;
+    private final long wordCount;
     private final TrieWeights weights;
-    private final long unigrams;
+    private final long unigramsOffset;
     /** Indexed by n-gram length minus two. */
     private final Level[] levels;
 
@@ -28,35 +28,35 @@ final class TrieTables implements NGramTables {
     TrieTables(LargeBytes file, BinaryHeader header) throws InvalidLanguageModel {
         bytes = file;
         long[] counts = header.counts();
-        vocabulary = header.end() + Long.BYTES;
-        long quantization = vocabulary + Long.BYTES * counts[0];
-        weights = new TrieWeights(file, quantization, header);
-        unigrams = quantization + weights.size();
-        long at = unigrams + (counts[0] + 2) * UNIGRAM_BYTES;
+        vocabularyOffset = header.end() + Long.BYTES;
+        long quantizationOffset = vocabularyOffset + Long.BYTES * counts[0];
+        weights = new TrieWeights(file, quantizationOffset, header);
+        unigramsOffset = quantizationOffset + weights.tableBytes();
+        long offset = unigramsOffset + (counts[0] + 2) * UNIGRAM_BYTES;
         int maxHighBits =
-                header.kind().hasArrayPointers() && counts.length > 2 ? TriePointers.maxHighBits(file, at) : 0;
+                header.kind().hasArrayPointers() && counts.length > 2 ? TriePointers.maxHighBits(file, offset) : 0;
         levels = new Level[counts.length - 1];
         for (int i = 0; i < levels.length; i++) {
             boolean longest = i + 1 == levels.length;
             TriePointers pointers = longest
                     ? TriePointers.inline(file, 0)
                     : header.kind().hasArrayPointers()
-                            ? TriePointers.array(file, at, counts[i + 1] + 1, counts[i + 2], maxHighBits)
+                            ? TriePointers.array(file, offset, counts[i + 1] + 1, counts[i + 2], maxHighBits)
                             : TriePointers.inline(file, counts[i + 2]);
             int wordBits = PackedBits.width(counts[0]);
             int stride = wordBits + weights.bits(longest) + pointers.lowBits();
-            levels[i] = new Level(at + pointers.size(), wordBits, stride, pointers, counts[i + 1]);
+            levels[i] = new Level(offset + pointers.size(), wordBits, stride, pointers, counts[i + 1]);
             // Add one entry whose pointer ends the last range, and padding for 8-byte reads.
-            at = levels[i].base + ((counts[i + 1] + 1) * stride + 7) / 8 + Long.BYTES;
+            offset = levels[i].base + ((counts[i + 1] + 1) * stride + 7) / 8 + Long.BYTES;
         }
-        end = at;
+        end = offset;
         if (end > file.size()) {
             throw new InvalidLanguageModel(
                     "it is cut off: it has " + file.size() + " bytes of at least " + end + "; copy or build it again");
         }
-        words = file.getLong(header.end());
-        if (words < 0 || words > counts[0]) {
-            throw new InvalidLanguageModel("it is damaged: " + words + " of " + counts[0] + " words have a hash");
+        wordCount = file.getLong(header.end());
+        if (wordCount < 0 || wordCount > counts[0]) {
+            throw new InvalidLanguageModel("it is damaged: " + wordCount + " of " + counts[0] + " words have a hash");
         }
     }
 
@@ -73,10 +73,10 @@ final class TrieTables implements NGramTables {
     @Override
     public int word(long hash) {
         long low = 0;
-        long high = words;
+        long high = wordCount;
         while (low < high) {
             long middle = (low + high) >>> 1;
-            int order = Long.compareUnsigned(bytes.getLong(vocabulary + Long.BYTES * middle), hash);
+            int order = Long.compareUnsigned(bytes.getLong(vocabularyOffset + Long.BYTES * middle), hash);
             if (order == 0) {
                 return (int) middle + 1;
             }
@@ -91,16 +91,16 @@ final class TrieTables implements NGramTables {
 
     @Override
     public void unigram(int word, Match match) {
-        long at = unigrams + (long) word * UNIGRAM_BYTES;
-        match.probability = bytes.getFloat(at);
-        match.backoff = bytes.getFloat(at + 4);
-        match.node = bytes.getLong(at + 8);
-        match.nodeEnd = bytes.getLong(at + UNIGRAM_BYTES + 8);
+        long offset = unigramsOffset + (long) word * UNIGRAM_BYTES;
+        match.logProb = bytes.getFloat(offset);
+        match.backoff = bytes.getFloat(offset + 4);
+        match.node = bytes.getLong(offset + 8);
+        match.nodeEnd = bytes.getLong(offset + UNIGRAM_BYTES + 8);
         match.extendsLeft = match.node != match.nodeEnd;
     }
 
     @Override
-    public boolean middle(int length, int word, Match match) {
+    public boolean extendMiddleOrder(int length, int word, Match match) {
         Level level = levels[length - 2];
         long index = find(level, word, match);
         if (index < 0) {
@@ -113,7 +113,7 @@ final class TrieTables implements NGramTables {
     }
 
     @Override
-    public boolean longest(int word, Match match) {
+    public boolean extendHighestOrder(int word, Match match) {
         Level level = levels[levels.length - 1];
         long index = find(level, word, match);
         if (index < 0) {

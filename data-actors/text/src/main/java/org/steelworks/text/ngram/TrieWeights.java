@@ -45,7 +45,7 @@ final class TrieWeights {
     }
 
     /** The size of the quantization tables, in bytes. */
-    long size() {
+    long tableBytes() {
         return quantized ? HEADER_BYTES + (order - 2) * tableBytesPerOrder() + (Float.BYTES << probabilityBits) : 0;
     }
 
@@ -64,16 +64,16 @@ final class TrieWeights {
             long probabilities = start + HEADER_BYTES + (length - 2) * tableBytesPerOrder();
             long backoffs = probabilities + ((long) Float.BYTES << probabilityBits);
             match.backoff = bytes.getFloat(backoffs + Float.BYTES * PackedBits.read(bytes, base, bit, backoffBits));
-            match.probability = quantizedProbability(probabilities, base, bit + backoffBits);
+            match.logProb = quantizedProbability(probabilities, base, bit + backoffBits);
         } else {
-            match.probability = plainProbability(base, bit);
+            match.logProb = plainProbability(base, bit);
             match.backoff = Float.intBitsToFloat((int) PackedBits.read(bytes, base, bit + 31, 32));
         }
     }
 
     /** Reads the probability of a highest-order n-gram. */
     void readLongest(long base, long bit, NGramTables.Match match) {
-        match.probability = quantized
+        match.logProb = quantized
                 ? quantizedProbability(start + HEADER_BYTES + (order - 2) * tableBytesPerOrder(), base, bit)
                 : plainProbability(base, bit);
     }

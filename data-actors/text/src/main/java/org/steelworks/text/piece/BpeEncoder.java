@@ -52,7 +52,7 @@ final class BpeEncoder implements PieceEncoder {
         private int[] next;
         private boolean[] frozen;
         private int count;
-        private final PriorityQueue<Pair> agenda = new PriorityQueue<>();
+        private final PriorityQueue<Pair> mergeQueue = new PriorityQueue<>();
         /** The length of the left part of each UNUSED piece, which is needed to split it again at the end. */
         private final Map<Integer, Integer> leftLengths = new HashMap<>();
 
@@ -61,18 +61,18 @@ final class BpeEncoder implements PieceEncoder {
             starts = new int[Math.max(16, length / 2)];
             lengths = new int[starts.length];
             frozen = new boolean[starts.length];
-            for (int at = 0; at < length; ) {
+            for (int offset = 0; offset < length; ) {
                 if (count == starts.length) {
                     starts = Arrays.copyOf(starts, 2 * count);
                     lengths = Arrays.copyOf(lengths, 2 * count);
                     frozen = Arrays.copyOf(frozen, 2 * count);
                 }
-                int userDefinedLength = userDefined.longestMatch(text, at, length);
-                starts[count] = at;
+                int userDefinedLength = userDefined.longestMatch(text, offset, length);
+                starts[count] = offset;
                 lengths[count] =
-                        userDefinedLength > 0 ? userDefinedLength : PieceBytes.sequenceLength(text, at, length);
+                        userDefinedLength > 0 ? userDefinedLength : PieceBytes.sequenceLength(text, offset, length);
                 frozen[count] = userDefinedLength > 0;
-                at += lengths[count++];
+                offset += lengths[count++];
             }
             previous = new int[count];
             next = new int[count];
@@ -86,7 +86,7 @@ final class BpeEncoder implements PieceEncoder {
             for (int i = 1; i < count; i++) {
                 offer(i - 1, i);
             }
-            for (Pair pair = agenda.poll(); pair != null; pair = agenda.poll()) {
+            for (Pair pair = mergeQueue.poll(); pair != null; pair = mergeQueue.poll()) {
                 int left = pair.left();
                 int right = pair.right();
                 if (lengths[left] > 0 && lengths[right] > 0 && lengths[left] + lengths[right] == pair.length()) {
@@ -114,7 +114,7 @@ final class BpeEncoder implements PieceEncoder {
             int length = lengths[left] + lengths[right];
             int id = trie.find(text, starts[left], starts[left] + length);
             if (id != PieceTrie.NONE) {
-                agenda.add(new Pair(left, right, scores[id], length));
+                mergeQueue.add(new Pair(left, right, scores[id], length));
                 if (kinds[id] == PieceModel.Kind.UNUSED) {
                     leftLengths.put(id, lengths[left]);
                 }
@@ -122,17 +122,17 @@ final class BpeEncoder implements PieceEncoder {
         }
 
         private void add(Segmentation result, int start, int end) {
-            Deque<int[]> open = new ArrayDeque<>();
-            open.push(new int[] {start, end});
-            while (!open.isEmpty()) {
-                int[] part = open.pop();
+            Deque<int[]> stack = new ArrayDeque<>();
+            stack.push(new int[] {start, end});
+            while (!stack.isEmpty()) {
+                int[] part = stack.pop();
                 int id = trie.find(text, part[0], part[1]);
                 Integer left = id != PieceTrie.NONE && kinds[id] == PieceModel.Kind.UNUSED ? leftLengths.get(id) : null;
                 if (left == null) {
                     result.add(part[1], id == PieceTrie.NONE);
                 } else {
-                    open.push(new int[] {part[0] + left, part[1]});
-                    open.push(new int[] {part[0], part[0] + left});
+                    stack.push(new int[] {part[0] + left, part[1]});
+                    stack.push(new int[] {part[0], part[0] + left});
                 }
             }
         }

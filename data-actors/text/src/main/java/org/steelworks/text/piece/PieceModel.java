@@ -70,7 +70,7 @@ record PieceModel(Algorithm algorithm, List<Piece> pieces, boolean byteFallback,
         Normalizer normalizer = new Normalizer(new byte[0], true, true, true);
         WireFields fields = new WireFields(file);
         while (fields.advance()) {
-            switch (fields.number()) {
+            switch (fields.fieldNumber()) {
                 case 1 -> pieces.add(piece(fields.message()));
                 case 2 -> trainer = trainer(fields.message());
                 case 3 -> normalizer = normalizer(fields.message());
@@ -100,8 +100,8 @@ record PieceModel(Algorithm algorithm, List<Piece> pieces, boolean byteFallback,
         float score = 0;
         Kind kind = Kind.NORMAL;
         while (fields.advance()) {
-            switch (fields.number()) {
-                case 1 -> text = fields.content();
+            switch (fields.fieldNumber()) {
+                case 1 -> text = fields.bytesValue();
                 case 2 -> score = fields.floatValue();
                 case 3 -> kind = kind(fields.intValue());
                 default -> {
@@ -140,10 +140,10 @@ record PieceModel(Algorithm algorithm, List<Piece> pieces, boolean byteFallback,
         boolean addSuffixSpace = false;
         boolean byteFallback = false;
         while (fields.advance()) {
-            switch (fields.number()) {
+            switch (fields.fieldNumber()) {
                 case 3 -> type = fields.intValue();
-                case 24 -> addSuffixSpace = fields.flag();
-                case 35 -> byteFallback = fields.flag();
+                case 24 -> addSuffixSpace = fields.boolValue();
+                case 35 -> byteFallback = fields.boolValue();
                 default -> {
                     // The other fields only affect training.
                 }
@@ -160,11 +160,11 @@ record PieceModel(Algorithm algorithm, List<Piece> pieces, boolean byteFallback,
         boolean collapseSpaces = true;
         boolean escapeSpaces = true;
         while (fields.advance()) {
-            switch (fields.number()) {
-                case 2 -> charsMap = fields.content();
-                case 3 -> addDummySpace = fields.flag();
-                case 4 -> collapseSpaces = fields.flag();
-                case 5 -> escapeSpaces = fields.flag();
+            switch (fields.fieldNumber()) {
+                case 2 -> charsMap = fields.bytesValue();
+                case 3 -> addDummySpace = fields.boolValue();
+                case 4 -> collapseSpaces = fields.boolValue();
+                case 5 -> escapeSpaces = fields.boolValue();
                 default -> {
                     // the rules' name and source
                 }

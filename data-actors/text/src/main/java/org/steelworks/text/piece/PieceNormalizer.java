@@ -76,8 +76,8 @@ final class PieceNormalizer {
     /** Iterates over a text, one replaceable sequence at a time. */
     private final class Source {
         private final byte[] text;
-        private int at;
-        private int last;
+        private int position;
+        private int previousPosition;
         private byte[] bytes;
         private int start;
         private int end;
@@ -88,33 +88,33 @@ final class PieceNormalizer {
 
         /** Consumes the next sequence. Its replacement is then {@code bytes[start, end)}. */
         boolean next() {
-            last = at;
-            if (at == text.length) {
+            previousPosition = position;
+            if (position == text.length) {
                 return false;
             }
-            int userDefinedLength = userDefined.longestMatch(text, at, text.length);
-            long replaced = userDefinedLength > 0 ? 0 : table.longestMatch(text, at, text.length);
-            if (replaced != 0) {
+            int userDefinedLength = userDefined.longestMatch(text, position, text.length);
+            long match = userDefinedLength > 0 ? 0 : table.longestMatch(text, position, text.length);
+            if (match != 0) {
                 bytes = table.replacements();
-                start = (int) replaced;
+                start = (int) match;
                 end = table.end(start);
-                at += (int) (replaced >>> 32);
+                position += (int) (match >>> 32);
             } else {
                 bytes = text;
-                start = at;
-                at += userDefinedLength > 0 ? userDefinedLength : PieceBytes.sequenceLength(text, at, text.length);
-                end = at;
+                start = position;
+                position += userDefinedLength > 0 ? userDefinedLength : PieceBytes.sequenceLength(text, position, text.length);
+                end = position;
             }
             return true;
         }
 
         /** Rewinds to the start of the last consumed sequence. */
         void rewind() {
-            at = last;
+            position = previousPosition;
         }
 
         boolean ended() {
-            return at == text.length;
+            return position == text.length;
         }
 
         boolean isSingleSpace() {

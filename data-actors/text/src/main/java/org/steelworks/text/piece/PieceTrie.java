@@ -17,11 +17,11 @@ final class PieceTrie {
     private final int[] ids;
     private final int mask;
 
-    /** @param wanted selects the piece types to include. Duplicate pieces are rejected */
-    PieceTrie(List<PieceModel.Piece> pieces, Predicate<PieceModel.Kind> wanted) {
+    /** @param kindFilter selects the piece types to include. Duplicate pieces are rejected */
+    PieceTrie(List<PieceModel.Piece> pieces, Predicate<PieceModel.Kind> kindFilter) {
         long bytes = 0;
         for (PieceModel.Piece piece : pieces) {
-            bytes += wanted.test(piece.kind()) ? piece.utf8().length : 0;
+            bytes += kindFilter.test(piece.kind()) ? piece.utf8().length : 0;
         }
         if (bytes >= MAX_TOTAL_BYTES) {
             throw new InvalidPieceModel("the SentencePiece model has " + bytes + " bytes of pieces; at most "
@@ -35,7 +35,7 @@ final class PieceTrie {
         Arrays.fill(idOfNode, NONE);
         int nodes = 1;
         for (int id = 0; id < pieces.size(); id++) {
-            if (wanted.test(pieces.get(id).kind())) {
+            if (kindFilter.test(pieces.get(id).kind())) {
                 int node = ROOT;
                 for (byte b : pieces.get(id).utf8()) {
                     int slot = slot(node, b);

@@ -34,7 +34,7 @@ public final class SentencePieces {
     }
 
     /** Returns the pieces, joined by single spaces. An unpaired surrogate is read as a question mark. */
-    public String joined(String text) {
+    public String encodeJoined(String text) {
         ByteSink out = new ByteSink(text.length() * 2);
         segment(text, (bytes, from, to) -> {
             if (out.length() > 0) {
@@ -46,7 +46,7 @@ public final class SentencePieces {
     }
 
     /** Passes the pieces to the callback in order. An unpaired surrogate is read as a question mark. */
-    public void each(String text, Consumer<String> piece) {
+    public void forEachPiece(String text, Consumer<String> piece) {
         segment(text, (bytes, from, to) -> piece.accept(new String(bytes, from, to - from, StandardCharsets.UTF_8)));
     }
 
@@ -65,7 +65,7 @@ public final class SentencePieces {
         for (int end = pieces.end(0); end > 0; end = pieces.end(start)) {
             boolean isUnknown = pieces.isUnknown(end);
             if (isUnknown && byteFallback) {
-                asBytes(bytes, start, end, sink);
+                emitBytePieces(bytes, start, end, sink);
             } else if (isUnknown) {
                 unknownFrom = unknownFrom < 0 ? start : unknownFrom;
             } else {
@@ -83,7 +83,7 @@ public final class SentencePieces {
     }
 
     /** Byte fallback: emits each byte as a piece such as {@code <0xE4>}. */
-    private static void asBytes(byte[] bytes, int from, int to, Sink sink) {
+    private static void emitBytePieces(byte[] bytes, int from, int to, Sink sink) {
         byte[] piece = {'<', '0', 'x', 0, 0, '>'};
         for (int i = from; i < to; i++) {
             piece[3] = HEXADECIMAL[bytes[i] >> 4 & 15];

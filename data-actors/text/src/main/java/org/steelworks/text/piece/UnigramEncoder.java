@@ -49,23 +49,23 @@ final class UnigramEncoder implements PieceEncoder {
 
     @Override
     public Segmentation encode(byte[] text, int length) {
-        Paths paths = new Paths(length, maxPieceBytes);
+        Paths lattice = new Paths(length, maxPieceBytes);
         for (int start = 0; start < length; ) {
             int charBytes = PieceBytes.sequenceLength(text, start, length);
-            float sum = paths.sum(start);
-            if (!offerPieces(paths, text, length, start, charBytes, sum)) {
-                paths.offer(start + charBytes, (short) -charBytes, unknownScore + sum);
+            float pathScore = lattice.pathScore(start);
+            if (!offerPieces(lattice, text, length, start, charBytes, pathScore)) {
+                lattice.offer(start + charBytes, (short) -charBytes, unknownScore + pathScore);
             }
             start += charBytes;
         }
-        return paths.best();
+        return lattice.best();
     }
 
     /**
      * Extends the path with every piece that starts at {@code start}. Returns whether one of them is exactly the
      * character there.
      */
-    private boolean offerPieces(Paths paths, byte[] text, int length, int start, int charBytes, float sum) {
+    private boolean offerPieces(Paths lattice, byte[] text, int length, int start, int charBytes, float pathScore) {
         boolean covered = false;
         int node = PieceTrie.ROOT;
         for (int end = start; end < length; ) {
@@ -75,7 +75,7 @@ final class UnigramEncoder implements PieceEncoder {
             }
             int id = trie.id(node);
             if (id != PieceTrie.NONE && kinds[id] != PieceModel.Kind.UNUSED) {
-                paths.offer(end, (short) (end - start), score(id, end - start) + sum);
+                lattice.offer(end, (short) (end - start), score(id, end - start) + pathScore);
                 covered |= end - start == charBytes;
             }
         }
@@ -95,22 +95,22 @@ final class UnigramEncoder implements PieceEncoder {
          */
         private final short[] lastPiece;
         /** A ring buffer of path scores, for the offsets that a piece can still reach. */
-        private final float[] sums;
+        private final float[] pathScores;
 
         Paths(int length, int maxPieceBytes) {
             lastPiece = new short[length + 1];
-            sums = new float[Integer.highestOneBit(maxPieceBytes) * 2];
+            pathScores = new float[Integer.highestOneBit(maxPieceBytes) * 2];
         }
 
-        float sum(int offset) {
-            return offset == 0 ? 0 : sums[offset & sums.length - 1];
+        float pathScore(int offset) {
+            return offset == 0 ? 0 : pathScores[offset & pathScores.length - 1];
         }
 
-        void offer(int end, short piece, float sum) {
-            int slot = end & sums.length - 1;
-            if (lastPiece[end] == 0 || sum > sums[slot]) {
+        void offer(int end, short piece, float pathScore) {
+            int slot = end & pathScores.length - 1;
+            if (lastPiece[end] == 0 || pathScore > pathScores[slot]) {
                 lastPiece[end] = piece;
-                sums[slot] = sum;
+                pathScores[slot] = pathScore;
             }
         }
 

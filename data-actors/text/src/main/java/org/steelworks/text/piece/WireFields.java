@@ -14,8 +14,8 @@ final class WireFields {
 
     private final byte[] bytes;
     private final int end;
-    private int next;
-    private int number;
+    private int position;
+    private int fieldNumber;
     private int wireType;
     private long value;
     private int start;
@@ -26,17 +26,17 @@ final class WireFields {
 
     private WireFields(byte[] bytes, int from, int to) {
         this.bytes = bytes;
-        this.next = from;
+        this.position = from;
         this.end = to;
     }
 
     /** Advances to the next field, which the accessors then refer to. Returns false at the end of the message. */
     boolean advance() {
-        if (next == end) {
+        if (position == end) {
             return false;
         }
         long tag = varint();
-        number = (int) (tag >>> 3);
+        fieldNumber = (int) (tag >>> 3);
         wireType = (int) (tag & 7);
         switch (wireType) {
             case VARINT -> value = varint();
@@ -44,7 +44,7 @@ final class WireFields {
             case FIXED32 -> skip(4);
             case DELIMITED -> {
                 long length = varint();
-                if (length < 0 || length > end - next) {
+                if (length < 0 || length > end - position) {
                     throw invalid("a field of " + length + " bytes reaches beyond its message");
                 }
                 skip((int) length);
@@ -54,8 +54,8 @@ final class WireFields {
         return true;
     }
 
-    int number() {
-        return number;
+    int fieldNumber() {
+        return fieldNumber;
     }
 
     int intValue() {
@@ -63,7 +63,7 @@ final class WireFields {
         return (int) value;
     }
 
-    boolean flag() {
+    boolean boolValue() {
         expect(VARINT);
         return value != 0;
     }
@@ -76,37 +76,37 @@ final class WireFields {
                 | (bytes[start + 3] & 0xFF) << 24);
     }
 
-    byte[] content() {
+    byte[] bytesValue() {
         expect(DELIMITED);
-        return Arrays.copyOfRange(bytes, start, next);
+        return Arrays.copyOfRange(bytes, start, position);
     }
 
     WireFields message() {
         expect(DELIMITED);
-        return new WireFields(bytes, start, next);
+        return new WireFields(bytes, start, position);
     }
 
     private void expect(int type) {
         if (wireType != type) {
-            throw invalid("field " + number + " has wire type " + wireType + ", expected " + type);
+            throw invalid("field " + fieldNumber + " has wire type " + wireType + ", expected " + type);
         }
     }
 
     private void skip(int length) {
-        if (length > end - next) {
-            throw invalid("it ends inside field " + number);
+        if (length > end - position) {
+            throw invalid("it ends inside field " + fieldNumber);
         }
-        start = next;
-        next += length;
+        start = position;
+        position += length;
     }
 
     private long varint() {
         long result = 0;
         for (int shift = 0; shift < 64; shift += 7) {
-            if (next == end) {
+            if (position == end) {
                 throw invalid("it ends inside a number");
             }
-            byte b = bytes[next++];
+            byte b = bytes[position++];
             result |= (long) (b & 0x7F) << shift;
             if (b >= 0) {
                 return result;
@@ -116,6 +116,6 @@ final class WireFields {
     }
 
     private InvalidPieceModel invalid(String reason) {
-        return new InvalidPieceModel("not a SentencePiece model: " + reason + " (byte " + next + ")");
+        return new InvalidPieceModel("not a SentencePiece model: " + reason + " (byte " + position + ")");
     }
 }

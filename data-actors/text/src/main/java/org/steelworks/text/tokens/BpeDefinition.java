@@ -34,12 +34,12 @@ public final class BpeDefinition {
                             + " are known; add the tokenizer.json of this tokenizer");
         }
         boolean prefixSpace = config.path("add_prefix_space").asBoolean(false);
-        ObjectNode definition = frame(qwen, prefixSpace, addedTokens(folder, config));
+        ObjectNode definition = skeleton(qwen, prefixSpace, addedTokens(folder, config));
         return new TokenizerDefinition(definition, DefinitionReader.vocabulary(folder, "vocab.json"), merges(folder));
     }
 
     /** Returns the Qwen2 or GPT-2 definition, without vocabulary and merges. */
-    public static ObjectNode frame(boolean qwen, boolean prefixSpace, ArrayNode addedTokens) {
+    public static ObjectNode skeleton(boolean qwen, boolean prefixSpace, ArrayNode addedTokens) {
         ObjectNode definition = TokenizerFolder.JSON.createObjectNode();
         definition.put("version", "1.0");
         definition.putNull("truncation");
@@ -109,22 +109,22 @@ public final class BpeDefinition {
         Map<Integer, ObjectNode> byId = new TreeMap<>();
         for (Map.Entry<String, JsonNode> entry :
                 config.path("added_tokens_decoder").properties()) {
-            byId.put(Integer.parseInt(entry.getKey()), added(Integer.parseInt(entry.getKey()), entry.getValue()));
+            byId.put(Integer.parseInt(entry.getKey()), addedTokenJson(Integer.parseInt(entry.getKey()), entry.getValue()));
         }
         if (byId.isEmpty() && folder.has("added_tokens.json")) {
             for (Map.Entry<String, JsonNode> entry :
-                    folder.object("added_tokens.json").properties()) {
+                    folder.readObject("added_tokens.json").properties()) {
                 JsonNode token = TokenizerFolder.JSON
                         .createObjectNode()
                         .put("content", entry.getKey())
                         .put("special", true);
-                byId.put(entry.getValue().intValue(), added(entry.getValue().intValue(), token));
+                byId.put(entry.getValue().intValue(), addedTokenJson(entry.getValue().intValue(), token));
             }
         }
         return TokenizerFolder.JSON.createArrayNode().addAll(byId.values());
     }
 
-    public static ObjectNode added(int id, JsonNode token) {
+    public static ObjectNode addedTokenJson(int id, JsonNode token) {
         ObjectNode node = TokenizerFolder.JSON.createObjectNode();
         node.put("id", id);
         node.put("content", token.path("content").asText());

@@ -14,17 +14,17 @@ final class ByteLevelEngine implements TokenEngine {
 
     @Override
     public int[] encode(String text) {
-        return open().encode(text);
+        return requireOpen().encode(text);
     }
 
     @Override
     public int[] encodeLiterally(String text) {
-        return open().encodeLiterally(text);
+        return requireOpen().encodeLiterally(text);
     }
 
     @Override
     public String decode(int[] ids, boolean skipSpecial) {
-        return open().decode(ids, skipSpecial);
+        return requireOpen().decode(ids, skipSpecial);
     }
 
     @Override
@@ -32,11 +32,11 @@ final class ByteLevelEngine implements TokenEngine {
         encoder = null;
     }
 
-    private ByteLevelBpe open() {
-        ByteLevelBpe open = encoder;
-        if (open == null) {
+    private ByteLevelBpe requireOpen() {
+        ByteLevelBpe current = encoder;
+        if (current == null) {
             throw new IllegalStateException("tokenizer " + name + " is closed");
         }
-        return open;
+        return current;
     }
 }

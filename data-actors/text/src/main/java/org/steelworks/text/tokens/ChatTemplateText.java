@@ -45,7 +45,7 @@ public record ChatTemplateText(String where, String text, Map<String, String> to
             return Optional.of(new ChatTemplateText(folder + "/" + FILE, folder.text(FILE), tokens(folder, config)));
         }
         String file = config.hasNonNull(KEY) || !folder.has(JSON_FILE) ? CONFIG : JSON_FILE;
-        JsonNode template = (file.equals(CONFIG) ? config : folder.object(JSON_FILE)).path(KEY);
+        JsonNode template = (file.equals(CONFIG) ? config : folder.readObject(JSON_FILE)).path(KEY);
         for (JsonNode named : template) {
             if (named.path("name").asText().equals("default")) {
                 template = named.path("template");

@@ -47,13 +47,13 @@ final class DefinitionReader {
     }
 
     private TokenizerDefinition definition(JsonParser json) throws IOException {
-        ObjectNode frame = TokenizerFolder.JSON.createObjectNode();
+        ObjectNode skeleton = TokenizerFolder.JSON.createObjectNode();
         while (json.nextToken() == JsonToken.FIELD_NAME) {
             String name = json.currentName();
             JsonToken value = json.nextToken();
-            frame.set(name, name.equals("model") && value == JsonToken.START_OBJECT ? model(json) : tree(json));
+            skeleton.set(name, name.equals("model") && value == JsonToken.START_OBJECT ? model(json) : tree(json));
         }
-        return new TokenizerDefinition(frame, vocabulary, merges);
+        return new TokenizerDefinition(skeleton, vocabulary, merges);
     }
 
     private ObjectNode model(JsonParser json) throws IOException {

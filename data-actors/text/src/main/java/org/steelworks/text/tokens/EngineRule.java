@@ -19,7 +19,7 @@ import org.steelworks.text.bpe.WordSplit;
  * component exactly. All other definitions, including possibly invalid ones, go to Hugging Face tokenizers.
  */
 record EngineRule(JsonNode definition, Vocabulary vocabulary, MergeList merges) {
-    private static final Set<String> HARMLESS_PROCESSORS = Set.of("ByteLevel", "TemplateProcessing");
+    private static final Set<String> SUPPORTED_POST_PROCESSORS = Set.of("ByteLevel", "TemplateProcessing");
     private static final List<String> ADDED_FLAGS = List.of("single_word", "lstrip", "rstrip", "normalized", "special");
 
     /** The selected engine, with a human-readable reason. */
@@ -54,7 +54,7 @@ record EngineRule(JsonNode definition, Vocabulary vocabulary, MergeList merges) 
         checkModel(definition.path("model"));
         checkTokens();
         check(isByteLevel(definition.path("decoder")), "its decoder is not ByteLevel");
-        checkProcessor(definition.path("post_processor"));
+        checkPostProcessor(definition.path("post_processor"));
         boolean usesNfc = usesNfc(definition.path("normalizer"));
         JsonNode split = definition.path("pre_tokenizer");
         boolean sequence = split.path("type").asText().equals("Sequence");
@@ -112,16 +112,16 @@ record EngineRule(JsonNode definition, Vocabulary vocabulary, MergeList merges) 
      * Special tokens are not added, so a post-processor does not change the IDs unless its template omits or repeats
      * the text.
      */
-    private static void checkProcessor(JsonNode processor) {
+    private static void checkPostProcessor(JsonNode processor) {
         if (processor.isMissingNode() || processor.isNull()) {
             return;
         }
         String type = processor.path("type").asText();
         if (type.equals("Sequence")) {
-            processor.path("processors").forEach(EngineRule::checkProcessor);
+            processor.path("processors").forEach(EngineRule::checkPostProcessor);
             return;
         }
-        check(HARMLESS_PROCESSORS.contains(type), "its post_processor is " + type);
+        check(SUPPORTED_POST_PROCESSORS.contains(type), "its post_processor is " + type);
         if (type.equals("TemplateProcessing")) {
             int texts = 0;
             for (JsonNode piece : processor.path("single")) {
@@ -161,7 +161,7 @@ record EngineRule(JsonNode definition, Vocabulary vocabulary, MergeList merges) 
     /** Reads the added tokens, and checks that the library would assign the same IDs as the file declares. */
     private List<AddedToken> added() {
         Map<String, Integer> seen = new HashMap<>();
-        int largest = -1;
+        int maxId = -1;
         List<AddedToken> added = new ArrayList<>();
         for (JsonNode token : definition.path("added_tokens")) {
             String content = token.path("content").asText();
@@ -169,13 +169,13 @@ record EngineRule(JsonNode definition, Vocabulary vocabulary, MergeList merges) 
             check(
                     ADDED_FLAGS.stream().allMatch(flag -> token.path(flag).isBoolean()),
                     "the added token '" + content + "' does not say how it is found");
-            int inModel = vocabulary.id(content);
-            int id = inModel >= 0 ? inModel : Math.max(vocabulary.size(), largest + 1);
+            int vocabularyId = vocabulary.id(content);
+            int id = vocabularyId >= 0 ? vocabularyId : Math.max(vocabulary.size(), maxId + 1);
             check(
                     token.path("id").asInt(-1) == id,
                     "the added token '" + content + "' has another id than the library gives it, " + id);
             check(seen.put(content, id) == null, "the added token '" + content + "' occurs twice");
-            largest = Math.max(largest, id);
+            maxId = Math.max(maxId, id);
             added.add(new AddedToken(
                     id,
                     content,
@@ -185,11 +185,11 @@ record EngineRule(JsonNode definition, Vocabulary vocabulary, MergeList merges) 
                     token.path("normalized").booleanValue(),
                     token.path("special").booleanValue()));
         }
-        return inOrderOfSearch(added);
+        return specialTokensFirst(added);
     }
 
     /** Puts special tokens first, because the library prefers them among tokens with the same normalized form. */
-    private static List<AddedToken> inOrderOfSearch(List<AddedToken> added) {
+    private static List<AddedToken> specialTokensFirst(List<AddedToken> added) {
         List<AddedToken> ordered =
                 new ArrayList<>(added.stream().filter(AddedToken::special).toList());
         added.stream().filter(token -> !token.special()).forEach(ordered::add);

@@ -15,7 +15,7 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
  * owns native memory until it is closed.
  */
 final class LibraryEngine implements TokenEngine {
-    private static final Map<String, String> PLAIN =
+    private static final Map<String, String> ENCODE_OPTIONS =
             Map.of("addSpecialTokens", "false", "truncation", "do_not_truncate", "padding", "do_not_pad");
 
     /** Supplies a complete {@code tokenizer.json}. */
@@ -25,34 +25,34 @@ final class LibraryEngine implements TokenEngine {
 
     private final String name;
     private final HuggingFaceTokenizer library;
-    private final Definition literal;
+    private final Definition literalDefinition;
     private final ReentrantReadWriteLock closeLock = new ReentrantReadWriteLock();
     /** The tokenizer for literal encoding. It is created lazily, because few texts need it. */
     private HuggingFaceTokenizer literalTokenizer;
 
-    private LibraryEngine(String name, HuggingFaceTokenizer library, Definition literal) {
+    private LibraryEngine(String name, HuggingFaceTokenizer library, Definition literalDefinition) {
         this.name = name;
         this.library = library;
-        this.literal = literal;
+        this.literalDefinition = literalDefinition;
     }
 
     /**
      * Loads a tokenizer into the library.
      *
      * @param definition the normal definition
-     * @param literal the definition that treats added tokens as plain text, loaded on first use
+     * @param literalDefinition the definition that treats added tokens as plain text, loaded on first use
      * @param name the tokenizer's name, for messages
      * @throws InvalidTokenizer if the library rejects the definition
      */
-    static LibraryEngine load(Definition definition, Definition literal, String name) throws IOException {
-        return new LibraryEngine(name, open(definition, name), literal);
+    static LibraryEngine load(Definition definition, Definition literalDefinition, String name) throws IOException {
+        return new LibraryEngine(name, open(definition, name), literalDefinition);
     }
 
     private static HuggingFaceTokenizer open(Definition definition, String name) throws IOException {
         stayOffline();
         try (ByteArrayInputStream in =
                 new ByteArrayInputStream(definition.json().getBytes(StandardCharsets.UTF_8))) {
-            return HuggingFaceTokenizer.newInstance(in, PLAIN);
+            return HuggingFaceTokenizer.newInstance(in, ENCODE_OPTIONS);
         } catch (RuntimeException e) {
             throw new InvalidTokenizer(
                     "tokenizer " + name + ": the tokenizer library refuses its definition (" + e.getMessage() + ")", e);
@@ -75,7 +75,7 @@ final class LibraryEngine implements TokenEngine {
             try {
                 // Throws if the engine is closed, so that no new native tokenizer is leaked.
                 library.getHandle();
-                literalTokenizer = open(literal, name);
+                literalTokenizer = open(literalDefinition, name);
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             } finally {

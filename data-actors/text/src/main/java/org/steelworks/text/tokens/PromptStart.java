@@ -28,7 +28,7 @@ final class PromptStart {
                     ? new int[] {bos(folder, config, definition)}
                     : new int[0];
         }
-        return ofProcessor(definition.frame().path("post_processor")).stream()
+        return fromPostProcessor(definition.frame().path("post_processor")).stream()
                 .mapToInt(Integer::intValue)
                 .toArray();
     }
@@ -56,10 +56,10 @@ final class PromptStart {
         return id;
     }
 
-    private static List<Integer> ofProcessor(JsonNode processor) {
+    private static List<Integer> fromPostProcessor(JsonNode processor) {
         List<Integer> ids = new ArrayList<>();
         for (JsonNode inner : processor.path("processors")) {
-            ids.addAll(0, ofProcessor(inner));
+            ids.addAll(0, fromPostProcessor(inner));
         }
         for (JsonNode piece : processor.path("single")) {
             if (!piece.has("SpecialToken")) {

@@ -11,12 +11,12 @@ import java.util.TreeMap;
  * @param pad the padding token for blocks and batches, or empty if none is defined
  * @param eos the token that ends a document or an answer, or empty if none is defined
  * @param byText the ID of each special token by its text. These are matched before any other tokenization
- * @param ordinary the added tokens that are not special, such as {@code <tool_call>}
+ * @param nonSpecialAdded the added tokens that are not special, such as {@code <tool_call>}
  */
-public record SpecialTokens(OptionalInt pad, OptionalInt eos, Map<String, Integer> byText, Set<String> ordinary) {
+public record SpecialTokens(OptionalInt pad, OptionalInt eos, Map<String, Integer> byText, Set<String> nonSpecialAdded) {
 
     public SpecialTokens {
         byText = java.util.Collections.unmodifiableMap(new TreeMap<>(byText));
-        ordinary = Set.copyOf(ordinary);
+        nonSpecialAdded = Set.copyOf(nonSpecialAdded);
     }
 }

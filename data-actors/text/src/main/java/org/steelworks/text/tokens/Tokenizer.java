@@ -30,16 +30,16 @@ public final class Tokenizer implements AutoCloseable {
     private final TokenizerFolder folder;
     private final TokenizerIdentity identity;
     private final TokenEngine engine;
-    private final String reason;
-    private final int[] promptStart;
+    private final String engineReason;
+    private final int[] promptPrefix;
 
     private Tokenizer(
-            TokenizerFolder folder, TokenizerIdentity identity, TokenEngine engine, String reason, int[] promptStart) {
-        this.promptStart = promptStart;
+            TokenizerFolder folder, TokenizerIdentity identity, TokenEngine engine, String engineReason, int[] promptPrefix) {
+        this.promptPrefix = promptPrefix;
         this.folder = folder;
         this.identity = identity;
         this.engine = engine;
-        this.reason = reason;
+        this.engineReason = engineReason;
     }
 
     /**
@@ -54,8 +54,8 @@ public final class Tokenizer implements AutoCloseable {
         TokenizerIdentity identity = TokenizerIdentity.of(folder, definition);
         EngineRule.Decision decision =
                 EngineRule.decide(definition.frame(), definition.vocabulary(), definition.merges());
-        int[] promptStart = PromptStart.of(folder, definition);
-        return new Tokenizer(folder, identity, engine(folder, definition, decision), decision.reason(), promptStart);
+        int[] promptPrefix = PromptStart.of(folder, definition);
+        return new Tokenizer(folder, identity, engine(folder, definition, decision), decision.reason(), promptPrefix);
     }
 
     private static TokenEngine engine(
@@ -98,21 +98,21 @@ public final class Tokenizer implements AutoCloseable {
     }
 
     /**
-     * Encodes a plain prompt with the {@link #promptStart} prefix. A text that already starts with the BOS token gets
+     * Encodes a plain prompt with the {@link #promptPrefix} prefix. A text that already starts with the BOS token gets
      * no second one. Chat templates write their own BOS token and shards have none, so both use {@link #encode}.
      *
      * @throws IllegalArgumentException as in {@link #encode}
      */
     public int[] encodePrompt(String text) {
         int[] ids = encode(text);
-        return promptStartIn(ids) == promptStart.length
+        return promptPrefixLength(ids) == promptPrefix.length
                 ? ids
-                : IntStream.concat(IntStream.of(promptStart), IntStream.of(ids)).toArray();
+                : IntStream.concat(IntStream.of(promptPrefix), IntStream.of(ids)).toArray();
     }
 
     /** The IDs that transformers prepends to a text: the BOS token, if this tokenizer adds one. */
-    public int[] promptStart() {
-        return promptStart.clone();
+    public int[] promptPrefix() {
+        return promptPrefix.clone();
     }
 
     /** The configured {@code bos_token}, whether or not prompts start with it. */
@@ -121,7 +121,7 @@ public final class Tokenizer implements AutoCloseable {
         if (text.isEmpty()) {
             text = TokenizerFolder.tokenText(folder.specialTokensMap().path("bos_token"));
         }
-        Integer id = special().byText().get(text);
+        Integer id = specialTokens().byText().get(text);
         return id == null ? OptionalInt.empty() : OptionalInt.of(id);
     }
 
@@ -130,18 +130,18 @@ public final class Tokenizer implements AutoCloseable {
      * if that is a special token.
      */
     public OptionalInt endOfText() throws IOException {
-        if (special().eos().isPresent() || !folder.has("config.json")) {
-            return special().eos();
+        if (specialTokens().eos().isPresent() || !folder.has("config.json")) {
+            return specialTokens().eos();
         }
-        JsonNode eosIds = folder.object("config.json").path("eos_token_id");
+        JsonNode eosIds = folder.readObject("config.json").path("eos_token_id");
         int id = (eosIds.isArray() ? eosIds.path(0) : eosIds).asInt(-1);
-        return special().byText().containsValue(id) ? OptionalInt.of(id) : OptionalInt.empty();
+        return specialTokens().byText().containsValue(id) ? OptionalInt.of(id) : OptionalInt.empty();
     }
 
-    /** The length of {@link #promptStart} if the IDs start with it, and otherwise 0. */
-    public int promptStartIn(int[] ids) {
-        int length = promptStart.length;
-        return ids.length >= length && Arrays.equals(ids, 0, length, promptStart, 0, length) ? length : 0;
+    /** The length of {@link #promptPrefix} if the IDs start with it, and otherwise 0. */
+    public int promptPrefixLength(int[] ids) {
+        int length = promptPrefix.length;
+        return ids.length >= length && Arrays.equals(ids, 0, length, promptPrefix, 0, length) ? length : 0;
     }
 
     /**
@@ -155,7 +155,7 @@ public final class Tokenizer implements AutoCloseable {
 
     /** Creates a renderer for a chat template, using this tokenizer's special and added tokens. */
     public ChatRenderer renderer(ModelTemplate template) {
-        return new ChatRenderer(template, special().byText().keySet(), special().ordinary());
+        return new ChatRenderer(template, specialTokens().byText().keySet(), specialTokens().nonSpecialAdded());
     }
 
     /** Encodes a rendered conversation. Special-token strings inside messages are encoded as plain text. */
@@ -202,11 +202,11 @@ public final class Tokenizer implements AutoCloseable {
 
     /** A sentence that states which engine is used, and why. */
     public String engine() {
-        return reason;
+        return engineReason;
     }
 
     /** The special and added tokens. */
-    public SpecialTokens special() {
+    public SpecialTokens specialTokens() {
         return identity.special();
     }
 

@@ -22,7 +22,7 @@ import org.steelworks.text.bpe.Vocabulary;
  * @param merges the model's merges, or empty if it has none
  */
 public record TokenizerDefinition(ObjectNode frame, Vocabulary vocabulary, MergeList merges) {
-    private static final ObjectWriter NODES = TokenizerFolder.JSON.writer();
+    private static final ObjectWriter NODE_WRITER = TokenizerFolder.JSON.writer();
 
     /**
      * Reads the definition of a tokenizer's folder.
@@ -37,15 +37,15 @@ public record TokenizerDefinition(ObjectNode frame, Vocabulary vocabulary, Merge
      * Writes the given JSON with the vocabulary and merges filled in. Keys are sorted, and merges are written as
      * strings.
      */
-    public void write(ObjectNode skeleton, OutputStream out) throws IOException {
+    public void write(ObjectNode root, OutputStream out) throws IOException {
         try (JsonGenerator json = TokenizerFolder.JSON.getFactory().createGenerator(out)) {
             json.writeStartObject();
-            for (var field : sorted(skeleton).entrySet()) {
+            for (var field : sorted(root).entrySet()) {
                 json.writeFieldName(field.getKey());
                 if (field.getKey().equals("model") && field.getValue().isObject()) {
                     writeModel(field.getValue(), json);
                 } else {
-                    NODES.writeValue(json, field.getValue());
+                    NODE_WRITER.writeValue(json, field.getValue());
                 }
             }
             json.writeEndObject();
@@ -61,7 +61,7 @@ public record TokenizerDefinition(ObjectNode frame, Vocabulary vocabulary, Merge
             } else if (field.getKey().equals("merges") && field.getValue().isArray()) {
                 writeMerges(json);
             } else {
-                NODES.writeValue(json, field.getValue());
+                NODE_WRITER.writeValue(json, field.getValue());
             }
         }
         json.writeEndObject();

@@ -54,19 +54,19 @@ public final class TokenizerFolder {
 
     /** The content of {@code tokenizer_config.json}, or an empty object if the file is missing. */
     ObjectNode config() throws IOException {
-        return has("tokenizer_config.json") ? object("tokenizer_config.json") : JSON.createObjectNode();
+        return has("tokenizer_config.json") ? readObject("tokenizer_config.json") : JSON.createObjectNode();
     }
 
     /** The content of {@code special_tokens_map.json}, or an empty object if the file is missing. */
     ObjectNode specialTokensMap() throws IOException {
-        return has("special_tokens_map.json") ? object("special_tokens_map.json") : JSON.createObjectNode();
+        return has("special_tokens_map.json") ? readObject("special_tokens_map.json") : JSON.createObjectNode();
     }
 
     boolean has(String name) {
         return Files.isRegularFile(folder.resolve(name));
     }
 
-    ObjectNode object(String name) throws IOException {
+    ObjectNode readObject(String name) throws IOException {
         return parse(name, JSON::readTree);
     }
 

@@ -41,30 +41,30 @@ final class TokenizerIdentity {
     /** Resolves the special tokens that the folder's configuration files name. */
     static TokenizerIdentity of(TokenizerFolder folder, TokenizerDefinition definition) throws IOException {
         Vocabulary vocabulary = definition.vocabulary();
-        Map<String, Integer> added = new HashMap<>();
-        Map<String, Integer> specials = new HashMap<>();
+        Map<String, Integer> addedTokenIds = new HashMap<>();
+        Map<String, Integer> specialTokenIds = new HashMap<>();
         int size = vocabulary.size();
         int largest = vocabulary.largestId();
         for (JsonNode token : definition.frame().path("added_tokens")) {
             String content = token.path("content").asText();
             int id = token.path("id").asInt();
             largest = Math.max(largest, id);
-            if (added.put(content, id) == null && vocabulary.id(content) < 0) {
+            if (addedTokenIds.put(content, id) == null && vocabulary.id(content) < 0) {
                 size++;
             }
             if (token.path("special").asBoolean(false)) {
-                specials.put(content, id);
+                specialTokenIds.put(content, id);
             }
         }
-        OptionalInt pad = configuredToken(folder, "pad_token", vocabulary, added);
-        OptionalInt eos = configuredToken(folder, "eos_token", vocabulary, added);
-        Set<String> ordinary = new HashSet<>(added.keySet());
-        ordinary.removeAll(specials.keySet());
-        return new TokenizerIdentity(definition, new SpecialTokens(pad, eos, specials, ordinary), size, largest);
+        OptionalInt pad = configuredToken(folder, "pad_token", vocabulary, addedTokenIds);
+        OptionalInt eos = configuredToken(folder, "eos_token", vocabulary, addedTokenIds);
+        Set<String> nonSpecialAddedTokens = new HashSet<>(addedTokenIds.keySet());
+        nonSpecialAddedTokens.removeAll(specialTokenIds.keySet());
+        return new TokenizerIdentity(definition, new SpecialTokens(pad, eos, specialTokenIds, nonSpecialAddedTokens), size, largest);
     }
 
     private static OptionalInt configuredToken(
-            TokenizerFolder folder, String key, Vocabulary vocabulary, Map<String, Integer> added) throws IOException {
+            TokenizerFolder folder, String key, Vocabulary vocabulary, Map<String, Integer> addedTokenIds) throws IOException {
         String file = "tokenizer_config.json";
         String text = TokenizerFolder.tokenText(folder.config().path(key));
         if (text.isEmpty()) {
@@ -74,7 +74,7 @@ final class TokenizerIdentity {
         if (text.isEmpty()) {
             return OptionalInt.empty();
         }
-        int id = added.getOrDefault(text, vocabulary.id(text));
+        int id = addedTokenIds.getOrDefault(text, vocabulary.id(text));
         if (id < 0) {
             throw folder.invalid(file, key + " is '" + text + "', which the vocabulary does not hold");
         }

@@ -119,7 +119,7 @@ class CharacterClassesTest {
             for (int codePoint = 0; codePoint <= Character.MAX_CODE_POINT; codePoint++) {
                 if (!isSurrogate(codePoint)) {
                     text.appendCodePoint(codePoint);
-                    if (CharacterClasses.composes(codePoint)) {
+                    if (CharacterClasses.mayChangeUnderNfc(codePoint)) {
                         String c = Character.toString(codePoint);
                         text.append("a")
                                 .append(c)
@@ -142,7 +142,7 @@ class CharacterClassesTest {
         List<Integer> composing = new ArrayList<>();
         List<Integer> newerMarks = new ArrayList<>();
         for (int codePoint = 0; codePoint <= Character.MAX_CODE_POINT; codePoint++) {
-            if (CharacterClasses.composes(codePoint)) {
+            if (CharacterClasses.mayChangeUnderNfc(codePoint)) {
                 composing.add(codePoint);
             } else if (UCharacter.getCombiningClass(codePoint) != 0) {
                 newerMarks.add(codePoint);

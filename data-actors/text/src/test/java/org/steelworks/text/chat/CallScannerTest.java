@@ -83,9 +83,9 @@ class CallScannerTest {
     void shouldReadCallsAfterThePythonTagAndHideIt() {
         String call = "{\"type\": \"function\", \"name\": \"tide\", \"parameters\": {\"at\": 1.50}}";
 
-        assertThat(scan(BARE.afterPythonTag(), 9, "Wait.<|python_tag|>" + call + "; " + call))
+        assertThat(scan(BARE.withPythonTagPrefix(), 9, "Wait.<|python_tag|>" + call + "; " + call))
                 .isEqualTo("Wait." + FOUND + FOUND);
-        assertThat(scan(BARE.afterPythonTag(), 9, "<|python_tag|>print(1)")).isEqualTo("print(1)");
+        assertThat(scan(BARE.withPythonTagPrefix(), 9, "<|python_tag|>print(1)")).isEqualTo("print(1)");
     }
 
     @Test

@@ -31,7 +31,7 @@ class ModelTemplateTest {
                     .forEach(message -> conversation.add(new ChatMessage(
                             message.path("role").asText(),
                             message.path("content").asText())));
-            assertThat(ModelTemplate.of(row.path("template").asText(), TOKENS).write(conversation, true, FIXED_TIME))
+            assertThat(ModelTemplate.of(row.path("template").asText(), TOKENS).render(conversation, true, FIXED_TIME))
                     .as(row.path("name").asText())
                     .hasToString(row.path("text").asText());
         }
@@ -42,16 +42,16 @@ class ModelTemplateTest {
         ModelTemplate template =
                 ModelTemplate.of("{% for m in messages %}<|{{ m.role }}|>{{ m.content }}{% endfor %}", TOKENS);
 
-        MarkedText known = template.write(List.of(USER), true, FIXED_TIME);
-        MarkedText other = template.write(List.of(new ChatMessage("end", "a")), true, FIXED_TIME);
+        MarkedText known = template.render(List.of(USER), true, FIXED_TIME);
+        MarkedText other = template.render(List.of(new ChatMessage("end", "a")), true, FIXED_TIME);
 
-        assertThat(known.hasMessage(0, "<|user|>".length())).isFalse();
-        assertThat(other.hasMessage(0, "<|end|>".length())).isTrue();
+        assertThat(known.containsMessageText(0, "<|user|>".length())).isFalse();
+        assertThat(other.containsMessageText(0, "<|end|>".length())).isTrue();
     }
 
     @Test
     void shouldGiveMessagesWithTheirRoleFirst() {
-        assertThat(ModelTemplate.of("{{ messages[0] | tojson }}", TOKENS).write(List.of(USER), true, FIXED_TIME))
+        assertThat(ModelTemplate.of("{{ messages[0] | tojson }}", TOKENS).render(List.of(USER), true, FIXED_TIME))
                 .hasToString("{\"role\": \"user\", \"content\": \"a\"}");
     }
 
@@ -67,10 +67,10 @@ class ModelTemplateTest {
         ModelTemplate template = ModelTemplate.of(
                 "{% if messages[0].role == 'system' %}{{ raise_exception('No system messages') }}{% endif %}", TOKENS);
 
-        assertThatThrownBy(() -> template.write(List.of(new ChatMessage("system", "a")), true, FIXED_TIME))
+        assertThatThrownBy(() -> template.render(List.of(new ChatMessage("system", "a")), true, FIXED_TIME))
                 .isInstanceOf(RefusedConversation.class)
                 .hasMessage("the model's chat template refuses this conversation: No system messages");
-        assertThatThrownBy(() -> template.write(List.of(), true, FIXED_TIME))
+        assertThatThrownBy(() -> template.render(List.of(), true, FIXED_TIME))
                 .isInstanceOf(RefusedConversation.class)
                 .hasMessageContaining("in line 1 ");
     }
@@ -78,9 +78,9 @@ class ModelTemplateTest {
     @Test
     void shouldFindTheTextAfterAnAnswer() {
         assertThat(ModelTemplate.of("{% for m in messages %}[{{ m.content }}]{{ eos_token }}{% endfor %}!", TOKENS)
-                        .afterAnswer())
+                        .assistantTurnSuffix())
                 .isEqualTo("]</s>!");
-        assertThat(ModelTemplate.of("{{ raise_exception('Never') }}", TOKENS).afterAnswer())
+        assertThat(ModelTemplate.of("{{ raise_exception('Never') }}", TOKENS).assistantTurnSuffix())
                 .isEmpty();
     }
 }

@@ -35,14 +35,14 @@ class SpecialTokenMatcherTest {
 
     @Test
     void shouldFindTheTokenThatATextBeginsWith() {
-        assertThat(tokens.first(" \n<s>>a")).isEqualTo("<s>>");
-        assertThat(tokens.first("a<s>")).isEmpty();
-        assertThat(new SpecialTokenMatcher(Set.of()).first("<s>")).isEmpty();
+        assertThat(tokens.leadingSpecialToken(" \n<s>>a")).isEqualTo("<s>>");
+        assertThat(tokens.leadingSpecialToken("a<s>")).isEmpty();
+        assertThat(new SpecialTokenMatcher(Set.of()).leadingSpecialToken("<s>")).isEmpty();
     }
 
     /** A leading + marks an argument as message text. */
     private List<Piece> split(String... texts) {
-        return tokens.split(MarkedText.joined(List.of(texts).stream()
+        return tokens.split(MarkedText.concat(List.of(texts).stream()
                 .map(text -> text.startsWith("+") ? MarkedText.ofMessage(text.substring(1)) : MarkedText.of(text))
                 .toList()));
     }

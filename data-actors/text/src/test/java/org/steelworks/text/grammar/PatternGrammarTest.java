@@ -39,11 +39,11 @@ class PatternGrammarTest {
         ByteArrayOutputStream text = new ByteArrayOutputStream();
         Automaton.State state = automaton.start();
         while (!state.mustEnd()) {
-            int[] allowed = automaton.tokens(state).stream().toArray();
+            int[] allowed = automaton.tokenMask(state).stream().toArray();
             assertThat(allowed).as("the bytes after %s, seed %d", text, SEED).isNotEmpty();
             byte[] next = {(byte) allowed[random.nextInt(allowed.length)]};
             text.writeBytes(next);
-            state = automaton.after(state, next).orElseThrow();
+            state = automaton.advance(state, next).orElseThrow();
         }
         return JSON.readTree(text.toByteArray()).textValue();
     }

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class WordCountsTest {
     private static Map<String, Long> words(WordCounts counts) {
         Map<String, Long> words = new HashMap<>();
-        for (WordTable table : counts.take()) {
+        for (WordTable table : counts.drain()) {
             for (int i = 0; i < table.size(); i++) {
                 words.put(
                         new String(
@@ -57,7 +57,7 @@ class WordCountsTest {
         WordCounts expected = new WordCounts(100_000);
         batches.forEach(expected::add);
         Map<String, Long> words = words(expected);
-        assertThat(expected.counted()).isBetween(300L, 2000L);
+        assertThat(expected.sampledDocuments()).isBetween(300L, 2000L);
         assertThat(words.keySet().stream().mapToInt(String::length).sum()).isLessThanOrEqualTo(100_000);
 
         for (int seed = 1; seed <= 3; seed++) {
@@ -69,7 +69,7 @@ class WordCountsTest {
             assertThat(threads.awaitTermination(60, TimeUnit.SECONDS)).isTrue();
 
             assertThat(counts.documents()).isEqualTo(4000);
-            assertThat(counts.counted()).isEqualTo(expected.counted());
+            assertThat(counts.sampledDocuments()).isEqualTo(expected.sampledDocuments());
             assertThat(words(counts)).isEqualTo(words);
         }
     }

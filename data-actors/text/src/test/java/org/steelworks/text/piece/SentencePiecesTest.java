@@ -28,7 +28,7 @@ final class SentencePiecesTest {
         assertThat(cases.size()).isGreaterThan(100);
         for (JsonNode testCase : cases) {
             String text = testCase.get(0).asText();
-            assertThat(model.joined(text))
+            assertThat(model.encodeJoined(text))
                     .as("pieces of \"%s\"", text)
                     .isEqualTo(testCase.get(1).asText());
         }
@@ -41,7 +41,7 @@ final class SentencePiecesTest {
 
         IntStream.range(0, 20 * cases.size()).parallel().forEach(i -> {
             JsonNode testCase = cases.get(i % cases.size());
-            assertThat(model.joined(testCase.get(0).asText()))
+            assertThat(model.encodeJoined(testCase.get(0).asText()))
                     .isEqualTo(testCase.get(1).asText());
         });
     }
@@ -52,7 +52,7 @@ final class SentencePiecesTest {
         String text = fragment.repeat(200_000);
         for (String name : new String[] {"unigram", "unigram-bytes", "bpe", "bpe-suffix"}) {
             SentencePieces model = model(name);
-            assertTimeoutPreemptively(Duration.ofSeconds(20), () -> model.joined(text), name);
+            assertTimeoutPreemptively(Duration.ofSeconds(20), () -> model.encodeJoined(text), name);
         }
     }
 
@@ -79,7 +79,7 @@ final class SentencePiecesTest {
                 damaged[random.nextInt(damaged.length)] = (byte) random.nextInt();
             }
             try {
-                SentencePieces.of(damaged).joined("steel ﬁé ① 铁路桥");
+                SentencePieces.of(damaged).encodeJoined("steel ﬁé ① 铁路桥");
             } catch (InvalidPieceModel e) {
                 assertThat(e).hasMessageContaining("SentencePiece model");
             }

@@ -26,8 +26,8 @@ class TokenizerGoldenTest {
                     .as("shards of older packings name this")
                     .isEqualTo("9a576d7ab5466d038e1c164e1da1a790d91266d9c3412f8efaa3e6884f79e215");
             assertThat(tokenizer.vocabularySize()).isEqualTo(151_646);
-            assertThat(tokenizer.special().pad()).hasValue(151_643);
-            assertThat(tokenizer.special().eos()).hasValue(151_645);
+            assertThat(tokenizer.specialTokens().pad()).hasValue(151_643);
+            assertThat(tokenizer.specialTokens().eos()).hasValue(151_645);
         }
     }
 

@@ -40,9 +40,9 @@ class TokenizerTest {
     @Test
     void shouldReportSpecialTokensAndSize() throws IOException {
         try (Tokenizer tokenizer = Tokenizer.open(TinyTokenizer.write(folder))) {
-            assertThat(tokenizer.special().eos()).hasValue(TinyTokenizer.EOS);
-            assertThat(tokenizer.special().pad()).hasValue(TinyTokenizer.PAD);
-            assertThat(tokenizer.special().byText())
+            assertThat(tokenizer.specialTokens().eos()).hasValue(TinyTokenizer.EOS);
+            assertThat(tokenizer.specialTokens().pad()).hasValue(TinyTokenizer.PAD);
+            assertThat(tokenizer.specialTokens().byText())
                     .containsOnlyKeys("<|endoftext|>", "<|im_start|>", "<|im_end|>")
                     .containsEntry("<|im_start|>", TinyTokenizer.START);
             assertThat(tokenizer.vocabularySize()).isEqualTo(TinyTokenizer.SIZE);

@@ -20,7 +20,7 @@ public final class CmmluAnswer {
             .add("X符合题意", "([A-D])(?:选?项)?是?符合题意")
             .add("答案选项：X", "答案选项：? ?([A-D])")
             .add("答案为…X", "答案(?:选项)?为.*?([A-D])");
-    private static final LetterRules IS = new LetterRules().add("是X", "[^不]是：? ?([A-D])");
+    private static final LetterRules COPULA_RULE = new LetterRules().add("是X", "[^不]是：? ?([A-D])");
     private static final Pattern CHOSEN = Pattern.compile("([A-D]).*?当选", Pattern.UNIX_LINES);
     private static final Pattern RIGHT = Pattern.compile("([A-D]).*?正确", Pattern.UNIX_LINES);
     private static final Pattern LETTER = Pattern.compile("[A-D]");
@@ -40,7 +40,7 @@ public final class CmmluAnswer {
                 .find(response)
                 .or(() -> lastBefore(CHOSEN, response, "X…当选"))
                 .or(() -> lastBefore(RIGHT, response, "X…正确"))
-                .or(() -> IS.find(response))
+                .or(() -> COPULA_RULE.find(response))
                 .or(() -> onlyLetter(response))
                 .orElseGet(() -> randomLetter(item));
     }

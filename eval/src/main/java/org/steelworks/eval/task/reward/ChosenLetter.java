@@ -28,22 +28,22 @@ record ChosenLetter(Language language) implements RewardRule {
     }
 
     @Override
-    public Optional<ExtractedAnswer> find(String text, AnswerKey key) {
+    public Optional<ExtractedAnswer> extract(String text, AnswerKey key) {
         // empty option texts never match by similarity, so only explicit letters count
         List<String> options =
                 key.options().isEmpty() ? Collections.nCopies(ChoiceItem.LETTERS.size(), "") : key.options();
         ChoiceItem item = new ChoiceItem("", "", options, ChoiceItem.UNKNOWN);
-        ExtractedAnswer found =
+        ExtractedAnswer extracted =
                 switch (language) {
                     case CHINESE -> CevalAnswer.ofRawText(text, item);
                     case ENGLISH -> MmluAnswer.of(text, item);
                 };
-        return Optional.of(found).filter(ExtractedAnswer::found);
+        return Optional.of(extracted).filter(ExtractedAnswer::found);
     }
 
     @Override
-    public boolean isRight(ExtractedAnswer found, AnswerKey key) {
-        return found.answer().equals(expected(key));
+    public boolean isRight(ExtractedAnswer extracted, AnswerKey key) {
+        return extracted.answer().equals(expected(key));
     }
 
     private static String expected(AnswerKey key) {

@@ -26,7 +26,7 @@ public record ExactMatch() implements ExampleReward {
     }
 
     @Override
-    public String problem(ObjectNode row) {
+    public String validationError(ObjectNode row) {
         JsonNode reference = row.path("answer");
         return reference.isContainerNode()
                         || (!reference.isNull()
@@ -36,7 +36,7 @@ public record ExactMatch() implements ExampleReward {
     }
 
     @Override
-    public double of(ObjectNode row, String answer) {
+    public double score(ObjectNode row, String answer) {
         JsonNode reference = row.path("answer");
         if (!reference.isContainerNode()) {
             return PythonText.strip(FinalAnswer.of(reference.asText())).equals(PythonText.strip(answer)) ? 1 : 0;

@@ -9,10 +9,10 @@ public interface ExampleReward extends AutoCloseable {
     String name();
 
     /** Returns the reason and remedy if answers to the row cannot be scored, or an empty string if they can. */
-    String problem(ObjectNode row);
+    String validationError(ObjectNode row);
 
     /** Returns the reward. An answer counts as correct if its reward is above 0. */
-    double of(ObjectNode row, String answer);
+    double score(ObjectNode row, String answer);
 
     @Override
     default void close() {}

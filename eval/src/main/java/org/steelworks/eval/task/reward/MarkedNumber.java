@@ -43,13 +43,13 @@ final class MarkedNumber implements RewardRule {
     }
 
     @Override
-    public Optional<ExtractedAnswer> find(String text, AnswerKey key) {
+    public Optional<ExtractedAnswer> extract(String text, AnswerKey key) {
         return marked(text).map(number -> new ExtractedAnswer(number, "number behind ####"));
     }
 
     @Override
-    public boolean isRight(ExtractedAnswer found, AnswerKey key) {
-        return found.answer().equals(expected(key));
+    public boolean isRight(ExtractedAnswer extracted, AnswerKey key) {
+        return extracted.answer().equals(expected(key));
     }
 
     private static Optional<String> marked(String text) {

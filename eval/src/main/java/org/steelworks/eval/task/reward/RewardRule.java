@@ -14,10 +14,10 @@ public interface RewardRule {
     }
 
     /** Extracts the answer from a text, or returns empty if there is none. */
-    Optional<ExtractedAnswer> find(String text, AnswerKey key);
+    Optional<ExtractedAnswer> extract(String text, AnswerKey key);
 
     /** Whether the extracted answer matches a valid key. */
-    boolean isRight(ExtractedAnswer found, AnswerKey key);
+    boolean isRight(ExtractedAnswer extracted, AnswerKey key);
 
     /** Returns the rule for a recipe's {@code grpo.reward.name}. */
     static RewardRule named(String name) {

@@ -19,7 +19,7 @@ class RewardRuleTest {
 
     private static String extracted(String rule, String text, List<String> options) {
         return RewardRule.named(rule)
-                .find(text, new AnswerKey("A", options))
+                .extract(text, new AnswerKey("A", options))
                 .map(ExtractedAnswer::answer)
                 .orElse("none");
     }
@@ -27,7 +27,7 @@ class RewardRuleTest {
     private static boolean isCorrect(String rule, String text, String key) {
         RewardRule named = RewardRule.named(rule);
         AnswerKey answer = new AnswerKey(key, List.of());
-        return named.find(text, answer)
+        return named.extract(text, answer)
                 .filter(extracted -> named.isRight(extracted, answer))
                 .isPresent();
     }

@@ -22,7 +22,7 @@ public final class KernelResults {
     public static final KernelResults NONE = new KernelResults(List.of());
 
     private static final String RESOURCE = "/kernel-results.txt";
-    private static final String RESULTS = "results ";
+    private static final String GROUP_PREFIX = "results ";
 
     /**
      * A named group of equivalent kernel sources.
@@ -54,7 +54,7 @@ public final class KernelResults {
         List<Group> groups = new ArrayList<>();
         Set<String> current = new HashSet<>();
         for (String line : table.split("\n", -1)) {
-            if (line.startsWith(RESULTS)) {
+            if (line.startsWith(GROUP_PREFIX)) {
                 current = current.isEmpty() ? current : new HashSet<>();
                 List<String> words = List.of(line.strip().split(" ", -1));
                 groups.add(new Group(words.get(1), words.stream().skip(3).toList(), current));

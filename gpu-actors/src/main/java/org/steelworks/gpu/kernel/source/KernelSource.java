@@ -44,13 +44,13 @@ public final class KernelSource {
     }
 
     private static void check(String name, String text) {
-        int number = 0;
+        int lineNumber = 0;
         for (String line : text.split("\n", -1)) {
-            number++;
+            lineNumber++;
             boolean validStart =
                     line.isEmpty() || line.startsWith("def ") || line.startsWith("#") || line.startsWith("  ");
             if (!validStart || line.indexOf('\t') >= 0 || line.indexOf('\r') >= 0) {
-                throw new IllegalArgumentException("kernel file " + name + ", line " + number
+                throw new IllegalArgumentException("kernel file " + name + ", line " + lineNumber
                         + ": must be empty, a comment, a definition or indented by spaces: " + line);
             }
         }

@@ -114,7 +114,7 @@ class KernelResultsTest {
                 : RecipeReader.objective(kind, List.of()).withSampleLength(8);
         for (String variant : List.of("raw_raw", "softmoe_v3_senet")) {
             ModelSpec base = GoldenFiles.spec(variant);
-            ModelSpec model = base.withLora(LoraSpec.onAll(base, 2, 2));
+            ModelSpec model = base.withLora(LoraSpec.allLinear(base, 2, 2));
             List<String> kernels = TrainingKernels.of(model, objective, Arithmetic.V2.forRun(model, objective));
 
             assertThat(KernelResults.ofResources().name(current, kernels))

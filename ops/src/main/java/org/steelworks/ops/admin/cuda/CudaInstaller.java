@@ -23,13 +23,13 @@ import org.steelworks.ops.remote.hub.PackageIndex;
  * Downloads wheels and unpacks their libraries. A partial installation is never used, and installing again resumes it.
  */
 public final class CudaInstaller {
-    private static final String OTHER_DISK = "or set " + CudaInstallation.VARIABLE + " to a folder on another disk";
+    private static final String OTHER_DISK_HINT = "or set " + CudaInstallation.VARIABLE + " to a folder on another disk";
 
     /** Receives the progress of an installation. */
     public interface Progress extends HubProgress {
-        default void downloaded(long done, long total) {}
+        default void downloaded(long bytesDone, long total) {}
 
-        default void unpacked(long done, long total) {}
+        default void unpacked(long bytesDone, long total) {}
     }
 
     private record Source(PackageIndex index, URI address) {}
@@ -78,7 +78,7 @@ public final class CudaInstaller {
         } catch (IOException e) {
             throw new IOException(
                     "cannot install into " + root + " (" + e.getMessage()
-                            + "); check its free space and permissions and run the command again, " + OTHER_DISK,
+                            + "); check its free space and permissions and run the command again, " + OTHER_DISK_HINT,
                     e);
         }
     }
@@ -89,9 +89,9 @@ public final class CudaInstaller {
         if (free < needed) {
             throw new HubException(
                     HubException.Kind.FAILED,
-                    "the installation needs " + Hub.size(needed) + " in " + installation.root() + ", but only "
-                            + Hub.size(free) + " are free",
-                    "free some space, " + OTHER_DISK);
+                    "the installation needs " + Hub.formatSize(needed) + " in " + installation.root() + ", but only "
+                            + Hub.formatSize(free) + " are free",
+                    "free some space, " + OTHER_DISK_HINT);
         }
     }
 
@@ -105,10 +105,10 @@ public final class CudaInstaller {
                 .map(source -> source.index().name())
                 .distinct()
                 .toList();
-        progress.note("Downloading " + Hub.size(downloadBytes) + " from " + String.join(" and ", hosts));
-        long done = 0;
+        progress.note("Downloading " + Hub.formatSize(downloadBytes) + " from " + String.join(" and ", hosts));
+        long bytesDone = 0;
         for (Wheel wheel : wheels) {
-            long before = done;
+            long bytesBefore = bytesDone;
             Source source = sources.get(wheel);
             source.index()
                     .download(
@@ -117,8 +117,8 @@ public final class CudaInstaller {
                             wheel.bytes(),
                             wheel.sha256(),
                             progress,
-                            at -> progress.downloaded(before + at, downloadBytes));
-            done += wheel.bytes();
+                            wheelBytesDone -> progress.downloaded(bytesBefore + wheelBytesDone, downloadBytes));
+            bytesDone += wheel.bytes();
         }
     }
 
@@ -139,13 +139,13 @@ public final class CudaInstaller {
     }
 
     private void unpack(Progress progress) throws IOException {
-        progress.note("Unpacking " + Hub.size(unpackedBytes) + " into " + installation.root());
+        progress.note("Unpacking " + Hub.formatSize(unpackedBytes) + " into " + installation.root());
         try {
-            long done = 0;
+            long bytesDone = 0;
             for (Wheel wheel : wheels) {
                 wheel.unpack(downloads, staging);
-                done += wheel.unpackedBytes();
-                progress.unpacked(done, unpackedBytes);
+                bytesDone += wheel.unpackedBytes();
+                progress.unpacked(bytesDone, unpackedBytes);
             }
             Path link = runtimeLink(staging);
             Files.createDirectories(link.getParent());

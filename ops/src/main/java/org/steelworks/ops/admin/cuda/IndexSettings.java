@@ -28,7 +28,7 @@ public final class IndexSettings {
     private record Address(String url, String setting) {}
 
     private final HubCache variables;
-    private final Map<String, String> pip = new HashMap<>();
+    private final Map<String, String> pipOptions = new HashMap<>();
     private final List<Address> preferred = new ArrayList<>();
     private final List<Address> main = new ArrayList<>();
     private final List<Address> extra = new ArrayList<>();
@@ -52,7 +52,7 @@ public final class IndexSettings {
         return indexSettings.indexes(settings.firstPause());
     }
 
-    private List<PackageIndex> indexes(Duration firstPause) throws IOException {
+    private List<PackageIndex> indexes(Duration initialBackoff) throws IOException {
         if (pipOption("no-index").orElse("").matches("(?i)1|true|yes|on")) {
             throw new IOException(
                     "pip's setting no-index forbids downloads; set PIP_NO_INDEX=0, or copy the installed folder from another machine");
@@ -68,14 +68,14 @@ public final class IndexSettings {
         addresses.addAll(extra);
         List<PackageIndex> indexes = new ArrayList<>();
         for (Address address : addresses) {
-            indexes.add(new PackageIndex(new HubSettings(environment, firstPause), address.url(), address.setting()));
+            indexes.add(new PackageIndex(new HubSettings(environment, initialBackoff), address.url(), address.setting()));
         }
         return indexes;
     }
 
     private void readVariables(List<Address> into, String... names) {
         for (String name : names) {
-            add(into, variables.first(name).orElse(""), name);
+            add(into, variables.firstEnvValue(name).orElse(""), name);
         }
     }
 
@@ -102,7 +102,7 @@ public final class IndexSettings {
         }
         List<Path> files = new ArrayList<>();
         for (String folder :
-                variables.first("XDG_CONFIG_DIRS").orElse(etc + "/xdg").split(":")) {
+                variables.firstEnvValue("XDG_CONFIG_DIRS").orElse(etc + "/xdg").split(":")) {
             files.add(Path.of(folder, "pip/pip.conf"));
         }
         files.add(etc.resolve("pip.conf"));
@@ -138,7 +138,7 @@ public final class IndexSettings {
                 continue;
             }
             if (key != null && indent > keyIndent) {
-                pip.merge(key, " " + content, String::concat);
+                pipOptions.merge(key, " " + content, String::concat);
             } else if (content.startsWith("[")) {
                 section = content.substring(0, content.indexOf(']') + 1);
                 key = null;
@@ -146,16 +146,16 @@ public final class IndexSettings {
                 String[] parts = content.split("[=:]", 2);
                 key = section + parts[0].strip().toLowerCase(Locale.ROOT).replace('_', '-');
                 keyIndent = indent;
-                pip.put(key, parts.length == 2 ? parts[1] : "");
+                pipOptions.put(key, parts.length == 2 ? parts[1] : "");
             }
         }
     }
 
     private Optional<String> pipOption(String key) {
         return variables
-                .first("PIP_" + key.toUpperCase(Locale.ROOT).replace('-', '_'))
+                .firstEnvValue("PIP_" + key.toUpperCase(Locale.ROOT).replace('-', '_'))
                 .or(() -> Stream.of("[install]", "[global]")
-                        .map(section -> pip.getOrDefault(section + key, "").strip())
+                        .map(section -> pipOptions.getOrDefault(section + key, "").strip())
                         .filter(value -> !value.isEmpty())
                         .findFirst());
     }

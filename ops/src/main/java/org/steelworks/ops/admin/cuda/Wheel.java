@@ -19,7 +19,7 @@ import org.steelworks.core.io.Disk;
  */
 public record Wheel(String name, long bytes, long unpackedBytes, String sha256) {
     /** Matches the libraries and licences to unpack. A matching path cannot escape the target folder. */
-    private static final Pattern KEPT = Pattern.compile(
+    private static final Pattern EXTRACTED_PATHS = Pattern.compile(
             "(?i)(\\w+/)+lib/[\\w-]+\\.so[.0-9]*|\\w[\\w.-]*\\.dist-info/(licenses/)?(license|notice)[\\w.]*");
 
     /** The packages that {@code steel gpu install} installs. */
@@ -41,7 +41,7 @@ public record Wheel(String name, long bytes, long unpackedBytes, String sha256) 
     void unpack(Path downloads, Path into) throws IOException {
         try (ZipFile zip = new ZipFile(downloads.resolve(name).toFile())) {
             for (ZipEntry entry : Collections.list(zip.entries())) {
-                if (KEPT.matcher(entry.getName()).matches()) {
+                if (EXTRACTED_PATHS.matcher(entry.getName()).matches()) {
                     Path file = into.resolve(entry.getName());
                     Files.createDirectories(file.getParent());
                     try (InputStream in = zip.getInputStream(entry)) {

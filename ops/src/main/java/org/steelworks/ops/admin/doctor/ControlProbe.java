@@ -32,7 +32,7 @@ final class ControlProbe {
     /** Matches Java's message for a TLS alert with which the peer rejects a certificate or its authority. */
     private static final String CERTIFICATE_REJECTED = "Received fatal alert: .*(certificate|unknown_ca).*";
 
-    private final SSLContext keys;
+    private final SSLContext sslContext;
     private final Duration timeout;
     private final Duration rejectionTimeout;
 
@@ -41,30 +41,30 @@ final class ControlProbe {
      * @param rejectionTimeout how long to wait for the control node to reject this machine's certificate
      */
     ControlProbe(SSLContext sslContext, Duration timeout, Duration rejectionTimeout) {
-        this.keys = sslContext;
+        this.sslContext = sslContext;
         this.timeout = timeout;
         this.rejectionTimeout = rejectionTimeout;
     }
 
-    ControlProbeResult reach(String host, int port) {
+    ControlProbeResult probe(String host, int port) {
         InetSocketAddress address;
         try {
             address = new InetSocketAddress(InetAddress.getByName(host), port);
         } catch (UnknownHostException e) {
             return new ControlProbeResult("", host, port, Reach.NO_ADDRESS, "");
         }
-        String from = from(address);
+        String localAddress = localAddress(address);
         try (Socket socket = new WriteErrorIgnoringSocket()) {
             socket.connect(address, (int) timeout.toMillis());
-            return handshake(socket, new ControlProbeResult(from, host, port, Reach.LET_IN, ""));
+            return handshake(socket, new ControlProbeResult(localAddress, host, port, Reach.LET_IN, ""));
         } catch (SocketTimeoutException e) {
-            return new ControlProbeResult(from, host, port, Reach.SILENT, "waited " + timeout.toSeconds() + " s");
+            return new ControlProbeResult(localAddress, host, port, Reach.SILENT, "waited " + timeout.toSeconds() + " s");
         } catch (ConnectException e) {
             boolean refused = String.valueOf(e.getMessage()).contains("refused");
             return new ControlProbeResult(
-                    from, host, port, refused ? Reach.NOTHING_LISTENS : Reach.NO_WAY, e.getMessage());
+                    localAddress, host, port, refused ? Reach.NOTHING_LISTENS : Reach.NO_WAY, e.getMessage());
         } catch (IOException e) {
-            return new ControlProbeResult(from, host, port, Reach.NO_WAY, e.getMessage());
+            return new ControlProbeResult(localAddress, host, port, Reach.NO_WAY, e.getMessage());
         }
     }
 
@@ -77,9 +77,9 @@ final class ControlProbe {
         public OutputStream getOutputStream() throws IOException {
             return new FilterOutputStream(super.getOutputStream()) {
                 @Override
-                public void write(byte[] bytes, int from, int length) throws IOException {
+                public void write(byte[] bytes, int offset, int length) throws IOException {
                     try {
-                        out.write(bytes, from, length);
+                        out.write(bytes, offset, length);
                     } catch (SocketException closed) {
                         // The next read returns the peer's TLS alert or the end of the stream.
                     }
@@ -89,7 +89,7 @@ final class ControlProbe {
     }
 
     /** Returns the local address of the route to {@code to}. Sends no packet. */
-    private static String from(InetSocketAddress to) {
+    private static String localAddress(InetSocketAddress to) {
         try (DatagramChannel channel = DatagramChannel.open()) {
             channel.connect(to);
             return ((InetSocketAddress) channel.getLocalAddress()).getAddress().getHostAddress();
@@ -100,7 +100,7 @@ final class ControlProbe {
 
     private ControlProbeResult handshake(Socket socket, ControlProbeResult success) {
         try (SSLSocket tlsSocket =
-                (SSLSocket) keys.getSocketFactory().createSocket(socket, success.host(), success.port(), true)) {
+                (SSLSocket) sslContext.getSocketFactory().createSocket(socket, success.host(), success.port(), true)) {
             SSLParameters parameters = tlsSocket.getSSLParameters();
             parameters.setProtocols(new String[] {PROTOCOL});
             parameters.setEndpointIdentificationAlgorithm("HTTPS");
@@ -109,11 +109,11 @@ final class ControlProbe {
             try {
                 tlsSocket.startHandshake();
             } catch (IOException e) {
-                return withOutcome(success, classifyFailure(e), text(e));
+                return withOutcome(success, classifyFailure(e), errorMessage(e));
             }
             return awaitAcceptance(tlsSocket, success);
         } catch (IOException e) {
-            return withOutcome(success, Reach.NO_TLS, text(e));
+            return withOutcome(success, Reach.NO_TLS, errorMessage(e));
         }
     }
 
@@ -130,33 +130,33 @@ final class ControlProbe {
         } catch (SocketTimeoutException e) {
             return success;
         } catch (IOException e) {
-            return withOutcome(success, Reach.NOT_LET_IN, text(e));
+            return withOutcome(success, Reach.NOT_LET_IN, errorMessage(e));
         }
     }
 
-    private static ControlProbeResult withOutcome(ControlProbeResult result, Reach reach, String detail) {
-        return new ControlProbeResult(result.from(), result.host(), result.port(), reach, detail);
+    private static ControlProbeResult withOutcome(ControlProbeResult result, Reach outcome, String detail) {
+        return new ControlProbeResult(result.localAddress(), result.host(), result.port(), outcome, detail);
     }
 
     private static Reach classifyFailure(IOException failure) {
-        if (text(failure).matches(CERTIFICATE_REJECTED)) {
+        if (errorMessage(failure).matches(CERTIFICATE_REJECTED)) {
             return Reach.NOT_LET_IN;
         }
-        Reach reach = Reach.NO_TLS;
+        Reach outcome = Reach.NO_TLS;
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof CertificateExpiredException || cause instanceof CertificateNotYetValidException) {
                 return Reach.OUT_OF_TIME;
             }
             if (cause instanceof CertPathValidatorException || cause instanceof CertPathBuilderException) {
-                reach = Reach.OTHER_AUTHORITY;
-            } else if (cause instanceof CertificateException && reach == Reach.NO_TLS) {
-                reach = Reach.OTHER_HOST;
+                outcome = Reach.OTHER_AUTHORITY;
+            } else if (cause instanceof CertificateException && outcome == Reach.NO_TLS) {
+                outcome = Reach.OTHER_HOST;
             }
         }
-        return reach;
+        return outcome;
     }
 
-    private static String text(IOException failure) {
+    private static String errorMessage(IOException failure) {
         return failure.getMessage() == null ? failure.toString() : failure.getMessage();
     }
 }

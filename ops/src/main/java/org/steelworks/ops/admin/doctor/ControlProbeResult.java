@@ -3,12 +3,12 @@ package org.steelworks.ops.admin.doctor;
 /**
  * The result of probing a control node.
  *
- * @param from the address of this machine
+ * @param localAddress the address of this machine
  * @param host the control node's host
  * @param port the port of its control link
  * @param detail the network or TLS error message, possibly empty
  */
-record ControlProbeResult(String from, String host, int port, Reach reach, String detail) {
+record ControlProbeResult(String localAddress, String host, int port, Reach outcome, String detail) {
     /** How far the connection attempt got. */
     enum Reach {
         /** Both ends accepted each other's certificate. */
@@ -31,7 +31,7 @@ record ControlProbeResult(String from, String host, int port, Reach reach, Strin
     }
 
     boolean connected() {
-        return switch (reach) {
+        return switch (outcome) {
             case NO_ADDRESS, NO_WAY, SILENT, NOTHING_LISTENS -> false;
             case LET_IN, NO_TLS, OTHER_AUTHORITY, OTHER_HOST, OUT_OF_TIME, NOT_LET_IN -> true;
         };

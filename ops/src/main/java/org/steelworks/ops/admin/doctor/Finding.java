@@ -8,10 +8,10 @@ import java.util.Locale;
  * The result of one check.
  *
  * @param item the name of the checked item
- * @param found a human-readable description of the result
+ * @param description a human-readable description of the result
  * @param advice how to fix the problem, or empty if there is none
  */
-public record Finding(String item, State state, String found, String advice) {
+public record Finding(String item, State state, String description, String advice) {
     /** The severity of a finding. */
     public enum State {
         OK,
@@ -21,16 +21,16 @@ public record Finding(String item, State state, String found, String advice) {
         MISSING
     }
 
-    public static Finding ok(String item, String found) {
-        return new Finding(item, State.OK, found, "");
+    public static Finding ok(String item, String description) {
+        return new Finding(item, State.OK, description, "");
     }
 
-    static Finding warning(String item, String found, String advice) {
-        return new Finding(item, State.WARNING, found, advice);
+    static Finding warning(String item, String description, String advice) {
+        return new Finding(item, State.WARNING, description, advice);
     }
 
-    static Finding missing(String item, String found, String advice) {
-        return new Finding(item, State.MISSING, found, advice);
+    static Finding missing(String item, String description, String advice) {
+        return new Finding(item, State.MISSING, description, advice);
     }
 
     /** Returns the form that {@code --json} prints. */
@@ -39,7 +39,7 @@ public record Finding(String item, State state, String found, String advice) {
                 .objectNode()
                 .put("item", item)
                 .put("state", state.name().toLowerCase(Locale.ROOT))
-                .put("found", found)
+                .put("found", description)
                 .put("advice", advice);
     }
 

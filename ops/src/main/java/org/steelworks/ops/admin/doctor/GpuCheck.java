@@ -37,7 +37,7 @@ public final class GpuCheck {
     private static final int MICRO_BATCH = 8;
 
     private static final int SEQUENCE_LENGTH = 2048;
-    private static final int LOCKED_BYTES = 16 << 20;
+    private static final int PINNED_TEST_BYTES = 16 << 20;
     private static final String SEND_REPORT = "please open an issue with the report";
 
     private final ObjectNode report = JsonNodeFactory.instance.objectNode();
@@ -61,7 +61,7 @@ public final class GpuCheck {
             thread.call("check the GPU", () -> {
                 try (KernelLibrary cpu = KernelLibrary.open();
                         KernelLibrary gpu = KernelLibrary.open(Placement.CUDA)) {
-                    check.all(cpu, gpu);
+                    check.runAllChecks(cpu, gpu);
                     return null;
                 }
             });
@@ -75,27 +75,27 @@ public final class GpuCheck {
         return check.report;
     }
 
-    private void all(KernelLibrary cpu, KernelLibrary gpu) {
+    private void runAllChecks(KernelLibrary cpu, KernelLibrary gpu) {
         ObjectNode device = report.putObject("device");
         DeviceFacts.items(gpu).forEach(device::put);
         device.put("cuda.driver", CudaDriver.driverVersion()).put("memory_bytes", CudaDriver.memoryBytes());
         addFinding(Finding.ok(
                 "gpu",
-                CudaDriver.deviceName() + ", " + ByteSize.text(CudaDriver.memoryBytes()) + ", driver for CUDA "
+                CudaDriver.deviceName() + ", " + ByteSize.format(CudaDriver.memoryBytes()) + ", driver for CUDA "
                         + CudaDriver.driverVersion()));
         addFinding(checkPinning());
         TrainSpec.Precision fastest = TrainSpec.Precision.FP32;
         for (TrainSpec.Precision precision : TrainSpec.Precision.values()) {
-            Optional<String> refusal = CudaSupportRule.refusal(
+            Optional<String> unsupportedReason = CudaSupportRule.unsupportedReason(
                     TrainingRate.STEEL_LLM.attention().headSize(), precision, CudaDriver.capability());
-            if (refusal.isPresent()) {
-                addFinding(Finding.warning(precision.key(), "not supported", refusal.get()));
+            if (unsupportedReason.isPresent()) {
+                addFinding(Finding.warning(precision.key(), "not supported", unsupportedReason.get()));
             } else {
                 SelfTestCase.all(precision).forEach(test -> selfTest(cpu, gpu, test));
                 fastest = precision;
             }
         }
-        speed(gpu, fastest);
+        measureThroughput(gpu, fastest);
     }
 
     /**
@@ -111,7 +111,7 @@ public final class GpuCheck {
                         StandardOpenOption.WRITE,
                         StandardOpenOption.DELETE_ON_CLOSE);
                 PinnedMemory pages = PinnedMemory.of(Placement.CUDA)) {
-            pages.pin(file.map(FileChannel.MapMode.READ_WRITE, 0, LOCKED_BYTES));
+            pages.pin(file.map(FileChannel.MapMode.READ_WRITE, 0, PINNED_TEST_BYTES));
             return pages.allPinned()
                     ? Finding.ok("pinning", "the driver locks memory in /dev/shm")
                     : Finding.warning("pinning", "the driver cannot lock memory in /dev/shm", advice);
@@ -144,28 +144,28 @@ public final class GpuCheck {
     }
 
     /** Measures training throughput with the largest micro-batch that fits, up to Steel-LLM's. */
-    private void speed(KernelLibrary gpu, TrainSpec.Precision precision) {
-        double peak = GemmRate.measure(gpu, precision, System::nanoTime);
-        ObjectNode speed = report.putObject("speed").put("precision", precision.key());
-        speed.put("peak_flops", peak);
+    private void measureThroughput(KernelLibrary gpu, TrainSpec.Precision precision) {
+        double peakFlops = GemmRate.measure(gpu, precision, System::nanoTime);
+        ObjectNode speedReport = report.putObject("speed").put("precision", precision.key());
+        speedReport.put("peak_flops", peakFlops);
         FlatVectors weights = TrainingRate.weights(ParameterTable.of(TrainingRate.STEEL_LLM), precision);
-        for (int rows = MICRO_BATCH; rows >= 1; rows /= 2) {
+        for (int batchSize = MICRO_BATCH; batchSize >= 1; batchSize /= 2) {
             try {
-                double rate = TrainingRate.measure(gpu, weights, precision, rows, SEQUENCE_LENGTH, System::nanoTime);
+                double tokensPerSecond = TrainingRate.measure(gpu, weights, precision, batchSize, SEQUENCE_LENGTH, System::nanoTime);
                 double mfu =
-                        rate / SEQUENCE_LENGTH * FlopCount.ofSequence(TrainingRate.STEEL_LLM, SEQUENCE_LENGTH) / peak;
-                speed.put("micro_batch", rows).put("tokens_per_second", rate).put("mfu", mfu);
+                        tokensPerSecond / SEQUENCE_LENGTH * FlopCount.ofSequence(TrainingRate.STEEL_LLM, SEQUENCE_LENGTH) / peakFlops;
+                speedReport.put("micro_batch", batchSize).put("tokens_per_second", tokensPerSecond).put("mfu", mfu);
                 addFinding(Finding.ok(
                         "speed",
                         String.format(
                                 Locale.ROOT,
                                 "%,.0f tokens/s forward and backward (Steel-LLM 1.12 B, %s, %d x %d), %.0f %% of %.0f TFLOP/s",
-                                rate,
+                                tokensPerSecond,
                                 precision.key(),
-                                rows,
+                                batchSize,
                                 SEQUENCE_LENGTH,
                                 100 * mfu,
-                                peak / 1e12)));
+                                peakFlops / 1e12)));
                 return;
             } catch (RuntimeException e) {
                 if (DeviceFault.of(e).filter(DeviceFault::outOfMemory).isEmpty()) {

@@ -47,16 +47,16 @@ public final class JoinCheck {
         Candidate node = new Candidate(bundle.host(), bundle.port(), bundle.dataPort(), workers, local);
         JoinFacts facts = node.facts(
                 clock.instant(),
-                new Validity(keys.validFrom(), keys.issued(), bundle.expires()),
-                local.bind().isEmpty() ? bundle.loopback() : Optional.empty(),
+                new Validity(keys.validFrom(), keys.issuedAt(), bundle.expires()),
+                local.bind().isEmpty() ? bundle.loopbackProblem() : Optional.empty(),
                 probeControlNodes(bundle, new ControlProbe(keys.context(), CONNECT_TIMEOUT, REJECTION_TIMEOUT)));
         List<Finding> findings = new ArrayList<>(JoinRule.findings(bundle.node(), bundle.host(), facts));
         // The registry can only be queried if a control node of this cluster is running.
         if (!bundle.roles().contains("control")
-                && facts.controls().stream()
-                        .anyMatch(control -> control.reach() == ControlProbeResult.Reach.LET_IN
-                                || control.reach() == ControlProbeResult.Reach.NOT_LET_IN)) {
-            findings.add(registry(bundle));
+                && facts.controlProbes().stream()
+                        .anyMatch(control -> control.outcome() == ControlProbeResult.Reach.LET_IN
+                                || control.outcome() == ControlProbeResult.Reach.NOT_LET_IN)) {
+            findings.add(checkRevocation(bundle));
         }
         return findings;
     }
@@ -99,13 +99,13 @@ public final class JoinCheck {
         }
     }
 
-    private static Finding registry(JoinBundle bundle) {
+    private static Finding checkRevocation(JoinBundle bundle) {
         String item = "registry";
         try {
-            String revoked = RegistryService.revocation(bundle);
-            return revoked.isEmpty()
+            String revocationReason = RegistryService.revocationReason(bundle);
+            return revocationReason.isEmpty()
                     ? Finding.ok(item, bundle.node() + " is not revoked")
-                    : Finding.missing(item, revoked, "");
+                    : Finding.missing(item, revocationReason, "");
         } catch (IOException e) {
             return Finding.warning(
                     item, e.getMessage(), "without that port this node gets no revocations and no new data key");
@@ -143,7 +143,7 @@ public final class JoinCheck {
                             StreamPlan.sharedMemoryBytes(workers + 1, 1, aeron),
                             aeron.socketBufferBytes()),
                     freeBytes(aeron.folder()),
-                    socketBuffer(aeron.socketBufferBytes()));
+                    grantedSocketBufferBytes(aeron.socketBufferBytes()));
         }
     }
 
@@ -187,7 +187,7 @@ public final class JoinCheck {
         for (String control : bundle.control()) {
             if (!control.equals(selfAddress)) {
                 int colon = control.lastIndexOf(':');
-                results.add(probe.reach(control.substring(0, colon), Integer.parseInt(control.substring(colon + 1))));
+                results.add(probe.probe(control.substring(0, colon), Integer.parseInt(control.substring(colon + 1))));
             }
         }
         return results;
@@ -208,7 +208,7 @@ public final class JoinCheck {
         return Files.isDirectory(folder) ? Files.getFileStore(folder).getUsableSpace() : -1;
     }
 
-    private static int socketBuffer(int requestedBytes) throws IOException {
+    private static int grantedSocketBufferBytes(int requestedBytes) throws IOException {
         try (DatagramChannel socket = DatagramChannel.open()) {
             socket.setOption(StandardSocketOptions.SO_RCVBUF, requestedBytes);
             socket.setOption(StandardSocketOptions.SO_SNDBUF, requestedBytes);

@@ -18,11 +18,11 @@ import org.steelworks.ops.admin.join.LoopbackRule;
  * @param bind the local address to listen on, or empty for the join file's host
  * @param loopback the problem, if the host resolves to a loopback address
  * @param ports the ports that the node would listen on
- * @param controls the probe results of the control nodes, excluding this machine
+ * @param controlProbes the probe results of the control nodes, excluding this machine
  * @param mtu the network interface's MTU in bytes, or 0 if unknown
  * @param requirements the requirements of the data plane
- * @param sharedFree the free bytes in {@code requirements.sharedFolder()}, or -1 if the folder does not exist
- * @param socketBuffer the UDP socket buffer size that the kernel grants, in bytes
+ * @param freeSharedMemoryBytes the free bytes in {@code requirements.sharedFolder()}, or -1 if the folder does not exist
+ * @param socketBufferBytes the UDP socket buffer size that the kernel grants, in bytes
  */
 record JoinFacts(
         Instant now,
@@ -33,31 +33,31 @@ record JoinFacts(
         String bind,
         Optional<LoopbackRule.Problem> loopback,
         List<Port> ports,
-        List<ControlProbeResult> controls,
+        List<ControlProbeResult> controlProbes,
         int mtu,
         Requirements requirements,
-        long sharedFree,
-        int socketBuffer) {
+        long freeSharedMemoryBytes,
+        int socketBufferBytes) {
     JoinFacts {
         ports = List.copyOf(ports);
-        controls = List.copyOf(controls);
+        controlProbes = List.copyOf(controlProbes);
     }
 
     /**
      * A port of this machine.
      *
      * @param udp true for UDP, false for TCP
-     * @param failure the bind error, or empty if the port is free
+     * @param bindError the bind error, or empty if the port is free
      */
-    record Port(boolean udp, int number, String failure) {}
+    record Port(boolean udp, int number, String bindError) {}
 
     /**
      * The requirements of the data plane.
      *
-     * @param datagram the maximum datagram size in bytes
+     * @param maxDatagramBytes the maximum datagram size in bytes
      * @param sharedFolder the memory-backed folder for streams
      * @param sharedBytes the shared memory that the node needs to start
-     * @param socketBuffer the socket buffer size to request from the kernel, in bytes
+     * @param socketBufferBytes the socket buffer size to request from the kernel, in bytes
      */
-    record Requirements(int datagram, Path sharedFolder, long sharedBytes, int socketBuffer) {}
+    record Requirements(int maxDatagramBytes, Path sharedFolder, long sharedBytes, int socketBufferBytes) {}
 }

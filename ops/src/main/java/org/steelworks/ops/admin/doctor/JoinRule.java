@@ -19,7 +19,7 @@ final class JoinRule {
     /** How far the local time may precede the join file's creation time without a warning. */
     private static final Duration CLOCK_TOLERANCE = Duration.ofSeconds(5);
 
-    private static final String OTHER_PORTS =
+    private static final String PORT_OPTIONS_HINT =
             "steel cert node, or steel node with an invitation, takes --port and --data-port";
 
     private JoinRule() {}
@@ -36,16 +36,16 @@ final class JoinRule {
         findings.add(certificate(node, host, facts));
         findings.add(clock(facts));
         findings.addAll(ports(facts.ports()));
-        if (facts.controls().isEmpty()) {
+        if (facts.controlProbes().isEmpty()) {
             findings.add(Finding.ok("control node", "this machine is the control node: others join it"));
         }
-        for (ControlProbeResult control : facts.controls()) {
-            findings.add(reach(control));
+        for (ControlProbeResult control : facts.controlProbes()) {
+            findings.add(checkReachability(control));
             if (control.connected()) {
                 findings.add(tls(control, facts.now()));
             }
         }
-        findings.addAll(capacity(facts));
+        findings.addAll(checkDataPlane(facts));
         return findings;
     }
 
@@ -57,11 +57,11 @@ final class JoinRule {
     static List<Finding> findings(String host, Finding invitation, JoinFacts facts) {
         List<Finding> findings = new ArrayList<>(List.of(address(host, facts.bind(), facts.location()), invitation));
         findings.addAll(ports(facts.ports()));
-        findings.addAll(capacity(facts));
+        findings.addAll(checkDataPlane(facts));
         return findings;
     }
 
-    private static List<Finding> capacity(JoinFacts facts) {
+    private static List<Finding> checkDataPlane(JoinFacts facts) {
         List<Finding> findings = new ArrayList<>();
         findings.add(Finding.ok(
                 "protocol",
@@ -146,18 +146,18 @@ final class JoinRule {
             String protocol = udp ? "UDP" : "TCP";
             List<JoinFacts.Port> protocolPorts =
                     ports.stream().filter(port -> port.udp() == udp).toList();
-            List<JoinFacts.Port> taken = protocolPorts.stream()
-                    .filter(port -> !port.failure().isEmpty())
+            List<JoinFacts.Port> unavailablePorts = protocolPorts.stream()
+                    .filter(port -> !port.bindError().isEmpty())
                     .toList();
             findings.add(
-                    taken.isEmpty()
+                    unavailablePorts.isEmpty()
                             ? Finding.ok(protocol + " ports", range(protocolPorts) + " free")
                             : Finding.missing(
                                     protocol + " ports",
-                                    numbers(taken) + " cannot be bound: "
-                                            + taken.get(0).failure(),
+                                    numbers(unavailablePorts) + " cannot be bound: "
+                                            + unavailablePorts.get(0).bindError(),
                                     "is this node already running, or does another program use the port?  ss -lnp  shows which; "
-                                            + OTHER_PORTS + " for other ports"));
+                                            + PORT_OPTIONS_HINT + " for other ports"));
         }
         return findings;
     }
@@ -172,11 +172,11 @@ final class JoinRule {
         return ports.stream().map(port -> Integer.toString(port.number())).collect(Collectors.joining(", "));
     }
 
-    private static Finding reach(ControlProbeResult control) {
+    private static Finding checkReachability(ControlProbeResult control) {
         String item = "control node";
         String to = control.host() + ", TCP port " + control.port();
-        String route = "from " + control.from() + " to " + to;
-        return switch (control.reach()) {
+        String route = "from " + control.localAddress() + " to " + to;
+        return switch (control.outcome()) {
             case NO_ADDRESS ->
                 Finding.missing(
                         item,
@@ -192,20 +192,20 @@ final class JoinRule {
                         item,
                         "no answer " + route + ": " + control.detail(),
                         "check that the machine is running, and allow TCP port " + control.port()
-                                + " through every firewall between " + control.from() + " and " + control.host());
+                                + " through every firewall between " + control.localAddress() + " and " + control.host());
             case NOTHING_LISTENS ->
                 Finding.missing(
                         item,
                         "the connection " + route + ", reaches a closed port",
                         "start  steel node --join  there first; if it is already running, a firewall rejects the port");
-            default -> Finding.ok(item, to + " can be reached from " + control.from());
+            default -> Finding.ok(item, to + " can be reached from " + control.localAddress());
         };
     }
 
     private static Finding tls(ControlProbeResult control, Instant now) {
         String item = "TLS";
         String address = control.host() + ":" + control.port();
-        return switch (control.reach()) {
+        return switch (control.outcome()) {
             case OTHER_AUTHORITY ->
                 Finding.missing(
                         item,
@@ -238,8 +238,8 @@ final class JoinRule {
         };
     }
 
-    private static Finding mtu(int mtu, JoinFacts.Requirements needs) {
-        int packet = needs.datagram() + HEADER_BYTES;
+    private static Finding mtu(int mtu, JoinFacts.Requirements requirements) {
+        int packet = requirements.maxDatagramBytes() + HEADER_BYTES;
         String requirementText = "steel.aeron.udp-mtu makes packets of " + packet;
         if (mtu == 0) {
             return Finding.warning(
@@ -256,30 +256,30 @@ final class JoinRule {
     }
 
     private static Finding sharedMemory(JoinFacts facts) {
-        JoinFacts.Requirements needs = facts.requirements();
-        String requirementText = "the node's streams need " + ByteSize.text(needs.sharedBytes());
-        if (facts.sharedFree() < 0) {
+        JoinFacts.Requirements requirements = facts.requirements();
+        String requirementText = "the node's streams need " + ByteSize.format(requirements.sharedBytes());
+        if (facts.freeSharedMemoryBytes() < 0) {
             return Finding.missing(
                     "stream memory",
-                    needs.sharedFolder() + " does not exist, and " + requirementText,
+                    requirements.sharedFolder() + " does not exist, and " + requirementText,
                     "steel.aeron.folder must name a memory-backed folder");
         }
-        return facts.sharedFree() < needs.sharedBytes()
+        return facts.freeSharedMemoryBytes() < requirements.sharedBytes()
                 ? Finding.missing(
                         "stream memory",
-                        needs.sharedFolder() + " has " + ByteSize.text(facts.sharedFree()) + " free, and "
+                        requirements.sharedFolder() + " has " + ByteSize.format(facts.freeSharedMemoryBytes()) + " free, and "
                                 + requirementText,
-                        "mount it larger, for example  mount -o remount,size=2g " + needs.sharedFolder()
+                        "mount it larger, for example  mount -o remount,size=2g " + requirements.sharedFolder()
                                 + ",  or use fewer --workers")
-                : Finding.ok("stream memory", ByteSize.text(facts.sharedFree()) + " free; " + requirementText);
+                : Finding.ok("stream memory", ByteSize.format(facts.freeSharedMemoryBytes()) + " free; " + requirementText);
     }
 
     private static Finding socketBuffer(JoinFacts facts) {
-        int requestedBytes = facts.requirements().socketBuffer();
-        return facts.socketBuffer() < requestedBytes
+        int requestedBytes = facts.requirements().socketBufferBytes();
+        return facts.socketBufferBytes() < requestedBytes
                 ? Finding.warning(
                         "UDP buffers",
-                        "the kernel grants " + (facts.socketBuffer() >> 10) + " KiB of the " + (requestedBytes >> 10)
+                        "the kernel grants " + (facts.socketBufferBytes() >> 10) + " KiB of the " + (requestedBytes >> 10)
                                 + " KiB that steel.aeron.socket-buffer asks for: transfers between machines will be slower",
                         "sysctl -w net.core.rmem_max=" + requestedBytes + " net.core.wmem_max=" + requestedBytes)
                 : Finding.ok("UDP buffers", (requestedBytes >> 10) + " KiB");

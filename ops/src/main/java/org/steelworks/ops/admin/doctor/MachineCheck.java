@@ -53,13 +53,13 @@ public final class MachineCheck {
         findings.add(java());
         findings.add(new Finding("cores", Finding.State.OK, Integer.toString(machine.cores()), ""));
         findings.add(memory(machine));
-        findings.add(space(
+        findings.add(checkFreeSpace(
                 "/dev/shm",
                 Path.of("/dev/shm"),
                 MIN_SHARED_MEMORY_BYTES,
                 "workers exchange gradients there: mount it larger, for example  mount -o remount,size=2g"
                         + " /dev/shm"));
-        findings.add(space(
+        findings.add(checkFreeSpace(
                 "disk here",
                 Path.of("").toAbsolutePath(),
                 MIN_DISK_BYTES,
@@ -72,44 +72,44 @@ public final class MachineCheck {
 
     private static Finding java() {
         int feature = Runtime.version().feature();
-        String found = Runtime.version() + " at " + System.getProperty("java.home");
+        String description = Runtime.version() + " at " + System.getProperty("java.home");
         return feature <= NEWEST_TESTED_JAVA
-                ? new Finding("java", Finding.State.OK, found, "")
+                ? new Finding("java", Finding.State.OK, description, "")
                 : new Finding(
                         "java",
                         Finding.State.WARNING,
-                        found,
+                        description,
                         "newer than the tested versions, 17 and " + NEWEST_TESTED_JAVA
                                 + ": if it fails, set STEEL_JAVA_HOME to one of them");
     }
 
     private static Finding memory(MachineFacts machine) {
-        String found = ByteSize.text(machine.memoryBytes()) + ", available " + ByteSize.text(machine.availableBytes());
+        String description = ByteSize.format(machine.memoryBytes()) + ", available " + ByteSize.format(machine.availableBytes());
         return machine.availableBytes() >= MIN_MEMORY_BYTES
-                ? new Finding("memory", Finding.State.OK, found, "")
+                ? new Finding("memory", Finding.State.OK, description, "")
                 : new Finding(
-                        "memory", Finding.State.WARNING, found, "steel plan RECIPE shows what a training run needs");
+                        "memory", Finding.State.WARNING, description, "steel plan RECIPE shows what a training run needs");
     }
 
-    private static Finding space(String item, Path path, long minBytes, String advice) throws IOException {
+    private static Finding checkFreeSpace(String item, Path path, long minBytes, String advice) throws IOException {
         if (!Files.isDirectory(path)) {
             return new Finding(item, Finding.State.MISSING, path + " does not exist", advice);
         }
         FileStore store = Files.getFileStore(path);
-        String found = ByteSize.text(store.getUsableSpace()) + " free of " + ByteSize.text(store.getTotalSpace());
+        String description = ByteSize.format(store.getUsableSpace()) + " free of " + ByteSize.format(store.getTotalSpace());
         if (!Files.isWritable(path)) {
             return new Finding(
-                    item, Finding.State.MISSING, found + ", not writable", "make " + path + " writable for this user");
+                    item, Finding.State.MISSING, description + ", not writable", "make " + path + " writable for this user");
         }
         return store.getUsableSpace() >= minBytes
-                ? new Finding(item, Finding.State.OK, found, "")
-                : new Finding(item, Finding.State.WARNING, found, advice);
+                ? new Finding(item, Finding.State.OK, description, "")
+                : new Finding(item, Finding.State.WARNING, description, advice);
     }
 
     /** Checks the space in the user's folder into which native libraries are unpacked on first use. */
     private static Finding nativeCacheSpace() throws IOException {
         String home = System.getenv().getOrDefault("DJL_CACHE_DIR", System.getProperty("user.home"));
-        return space("disk home", Path.of(home), GIB, "libtorch is unpacked there: free 1 GiB, or set DJL_CACHE_DIR");
+        return checkFreeSpace("disk home", Path.of(home), GIB, "libtorch is unpacked there: free 1 GiB, or set DJL_CACHE_DIR");
     }
 
     private static Finding libtorch() {
@@ -143,7 +143,7 @@ public final class MachineCheck {
         if (count == 0) {
             return new Finding("gpu", Finding.State.OK, "no NVIDIA device; train.device must be cpu", "");
         }
-        String found = count + " NVIDIA device" + (count == 1 ? "" : "s");
+        String description = count + " NVIDIA device" + (count == 1 ? "" : "s");
         try (DeviceThread device = DeviceThread.start(Placement.CUDA, DeviceSettings.DEFAULT)) {
             Map<String, String> facts = device.call("facts", () -> {
                 try (KernelLibrary library = KernelLibrary.open(Placement.CUDA)) {
@@ -153,11 +153,11 @@ public final class MachineCheck {
             return new Finding(
                     "gpu",
                     Finding.State.OK,
-                    found + ", CUDA " + facts.get("cuda") + ", compute capability " + facts.get("cuda.capability")
+                    description + ", CUDA " + facts.get("cuda") + ", compute capability " + facts.get("cuda.capability")
                             + "; steel doctor --gpu tests it",
                     "");
         } catch (RuntimeException | LinkageError e) {
-            return new Finding("gpu", Finding.State.WARNING, found + ", not usable: " + rootCause(e), CUDA_ADVICE);
+            return new Finding("gpu", Finding.State.WARNING, description + ", not usable: " + rootCause(e), CUDA_ADVICE);
         }
     }
 
@@ -194,12 +194,12 @@ public final class MachineCheck {
     }
 
     private static Finding chromium() {
-        boolean found = Stream.of("chromium", "chromium-browser", "google-chrome")
+        boolean installed = Stream.of("chromium", "chromium-browser", "google-chrome")
                 .flatMap(name -> Stream.of(
                                 System.getenv().getOrDefault("PATH", "").split(java.io.File.pathSeparator))
                         .map(folder -> Path.of(folder, name)))
                 .anyMatch(Files::isExecutable);
-        return found
+        return installed
                 ? new Finding("chromium", Finding.State.OK, "found", "")
                 : new Finding(
                         "chromium",

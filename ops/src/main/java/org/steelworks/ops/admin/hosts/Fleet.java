@@ -24,7 +24,7 @@ public record Fleet(Inventory inventory) {
     /** A script prefix that merges stderr into stdout, so that the last line of output describes the outcome. */
     private static final String MERGE_STDERR = "exec 2>&1\n";
 
-    private static final String CHECK =
+    private static final String CHECK_SCRIPT =
             """
             cd "$dir/current" 2>/dev/null || { echo "there is no $dir/current: steel hosts upgrade makes it"; exit 1; }
             state=stopped
@@ -38,7 +38,7 @@ public record Fleet(Inventory inventory) {
      * The upgrade script. It keeps the old release, even if the new one is another build with the same name, and
      * restores the old link if the new release does not start.
      */
-    private static final String UPGRADE =
+    private static final String UPGRADE_SCRIPT =
             """
             cd "$dir"
             printf '%s  %s\\n' "$sum" "$archive" | sha256sum -c - >/dev/null || { echo "the archive arrived damaged"; exit 1; }
@@ -107,7 +107,7 @@ public record Fleet(Inventory inventory) {
             List<Future<RemoteShell.Result>> futures = new ArrayList<>();
             hosts.values()
                     .forEach(host -> futures.add(
-                            threads.submit(() -> new RemoteShell(inventory, host).run(CHECK, variables()))));
+                            threads.submit(() -> new RemoteShell(inventory, host).run(CHECK_SCRIPT, variables()))));
             Map<String, RemoteShell.Result> results = new LinkedHashMap<>();
             int i = 0;
             for (String name : hosts.keySet()) {
@@ -168,7 +168,7 @@ public record Fleet(Inventory inventory) {
                 result = shell.copy(archive, remoteArchive);
             }
             if (result.succeeded()) {
-                result = shell.run(MERGE_STDERR + UPGRADE, variables, joinTimeout);
+                result = shell.run(MERGE_STDERR + UPGRADE_SCRIPT, variables, joinTimeout);
             }
             progress.accept(host.getKey() + ": " + result.lastLine());
             if (!result.succeeded()) {

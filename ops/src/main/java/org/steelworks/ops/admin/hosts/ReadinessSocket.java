@@ -59,11 +59,11 @@ public final class ReadinessSocket implements AutoCloseable {
     }
 
     private void serve(Supplier<Readiness> readiness) {
-        String release = release();
+        String releaseLine = releaseLine();
         while (server.isOpen()) {
             try (SocketChannel client = server.accept()) {
                 Readiness current = readiness.get();
-                client.write(StandardCharsets.UTF_8.encode(release + current.state() + " " + current.detail()));
+                client.write(StandardCharsets.UTF_8.encode(releaseLine + current.state() + " " + current.detail()));
             } catch (IOException | IllegalStateException e) {
                 LOG.debug("A readiness request was not answered", e);
             }
@@ -71,7 +71,7 @@ public final class ReadinessSocket implements AutoCloseable {
     }
 
     /** Returns the first line of a reply, which identifies this process's build and installation folder. */
-    private static String release() {
+    private static String releaseLine() {
         return ProductVersion.read().build() + " " + System.getProperty("steel.home", "") + "\n";
     }
 
@@ -79,12 +79,12 @@ public final class ReadinessSocket implements AutoCloseable {
      * Returns the readiness of the local node that runs this release. If there are several, returns the least ready.
      */
     public static Readiness query() throws IOException {
-        String release = release();
+        String releaseLine = releaseLine();
         List<Readiness> nodes = new ArrayList<>();
         for (Path file : sockets()) {
-            String answer = answer(file);
-            if (answer.startsWith(release)) {
-                parse(answer.substring(release.length())).ifPresent(nodes::add);
+            String reply = readReply(file);
+            if (reply.startsWith(releaseLine)) {
+                parse(reply.substring(releaseLine.length())).ifPresent(nodes::add);
             }
         }
         return nodes.stream().min(Comparator.comparing(Readiness::state)).orElse(Readiness.ABSENT);
@@ -98,14 +98,14 @@ public final class ReadinessSocket implements AutoCloseable {
     }
 
     /** Reads a node's reply. Returns an empty string if the node is gone or does not respond. */
-    private static String answer(Path file) {
+    private static String readReply(Path file) {
         try (SocketChannel node = connect(file);
                 Selector selector = Selector.open()) {
             node.register(selector, SelectionKey.OP_READ);
             selector.select(REPLY_TIMEOUT_MS);
-            ByteBuffer answer = ByteBuffer.allocate(MAX_REPLY_BYTES);
-            node.read(answer);
-            return StandardCharsets.UTF_8.decode(answer.flip()).toString();
+            ByteBuffer buffer = ByteBuffer.allocate(MAX_REPLY_BYTES);
+            node.read(buffer);
+            return StandardCharsets.UTF_8.decode(buffer.flip()).toString();
         } catch (IOException e) {
             return "";
         }

@@ -95,7 +95,7 @@ public final class RemoteShell {
         }
         // standard error also has the banners and warnings of ssh, so it is shown only for a failure
         if (code == SSH_FAILED || (code != 0 && text.isBlank())) {
-            String stderrTail = process.tail();
+            String stderrTail = process.stderrTail();
             return new Result(
                     code,
                     "ssh ended with code " + code + ": " + (stderrTail.isEmpty() ? "try it by hand" : stderrTail));

@@ -37,9 +37,9 @@ public record Applicant(String name, String host, Integer port, Integer dataPort
     }
 
     /** The local address from which this machine reaches a control node. Sends nothing. */
-    static String routeTo(List<String> control) throws IOException {
+    static String localAddressFor(List<String> controlAddresses) throws IOException {
         String failure = "";
-        for (String address : control) {
+        for (String address : controlAddresses) {
             String controlHost = RegistryClient.host(address);
             try (DatagramChannel probe = DatagramChannel.open()) {
                 probe.connect(new InetSocketAddress(InetAddress.getByName(controlHost), 1));
@@ -57,10 +57,10 @@ public record Applicant(String name, String host, Integer port, Integer dataPort
     /**
      * Returns why other machines could not reach this one at the address {@code address}, or an empty string if they can.
      */
-    String refusal(String address, List<String> control) throws IOException {
-        String unusable = HostRule.refusal(address);
-        if (!unusable.isEmpty()) {
-            return "--host " + unusable;
+    String addressError(String address, List<String> controlAddresses) throws IOException {
+        String hostError = HostRule.validationError(address);
+        if (!hostError.isEmpty()) {
+            return "--host " + hostError;
         }
         if (!bind.isEmpty()) {
             return "";
@@ -71,7 +71,7 @@ public record Applicant(String name, String host, Integer port, Integer dataPort
         if (!location.local()) {
             return address + (location.resolved() ? " is not this machine" : " cannot be resolved here") + advice;
         }
-        return JoinBundle.loopback(address, control)
+        return JoinBundle.loopbackProblem(address, controlAddresses)
                 .map(problem -> problem.reason() + advice)
                 .orElse("");
     }

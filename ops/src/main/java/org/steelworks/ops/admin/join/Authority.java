@@ -26,9 +26,9 @@ public final class Authority {
     private static final String PASSWORD_FILE = "authority.password";
     private static final String DATA_KEY_FILE = "data.key";
     /** Key store aliases for the authority and for a machine's key. */
-    static final String CA = "authority";
+    static final String CA_ALIAS = "authority";
 
-    static final String NODE = "node";
+    static final String NODE_ALIAS = "node";
 
     private final PrivateKey key;
     private final X509Certificate certificate;
@@ -54,7 +54,7 @@ public final class Authority {
                 throws GeneralSecurityException, IOException {
             String password = Certificates.randomSecret();
             return new Identity(
-                    Certificates.keyStore(NODE, key, password, chain),
+                    Certificates.keyStore(NODE_ALIAS, key, password, chain),
                     Certificates.bytes(Certificates.trustStore(chain[chain.length - 1]), password),
                     password,
                     dataKey,
@@ -83,7 +83,7 @@ public final class Authority {
             String dataKey = Certificates.randomSecret();
             storeDataKey(folder, dataKey);
             // Write the key store last, because its presence marks the authority as complete.
-            Secrets.write(file, Certificates.keyStore(CA, pair.getPrivate(), password, root));
+            Secrets.write(file, Certificates.keyStore(CA_ALIAS, pair.getPrivate(), password, root));
             return new Authority(pair.getPrivate(), root, dataKey);
         } catch (GeneralSecurityException e) {
             throw new IOException("no key can be made: " + e.getMessage(), e);
@@ -101,8 +101,8 @@ public final class Authority {
             String password = Files.readString(folder.resolve(PASSWORD_FILE)).strip();
             KeyStore store = Certificates.load(Files.readAllBytes(file), password);
             return new Authority(
-                    (PrivateKey) store.getKey(CA, password.toCharArray()),
-                    (X509Certificate) store.getCertificate(CA),
+                    (PrivateKey) store.getKey(CA_ALIAS, password.toCharArray()),
+                    (X509Certificate) store.getCertificate(CA_ALIAS),
                     Files.readString(folder.resolve(DATA_KEY_FILE)).strip());
         } catch (GeneralSecurityException e) {
             throw new IOException(file + " cannot be read: " + e.getMessage(), e);
@@ -122,7 +122,7 @@ public final class Authority {
         try {
             X509Certificate renewed = Certificates.root(issuer());
             String password = Files.readString(folder.resolve(PASSWORD_FILE)).strip();
-            Secrets.replace(folder.resolve(KEY_FILE), Certificates.keyStore(CA, key, password, renewed));
+            Secrets.replace(folder.resolve(KEY_FILE), Certificates.keyStore(CA_ALIAS, key, password, renewed));
             return new Authority(key, renewed, dataKey);
         } catch (GeneralSecurityException e) {
             throw new IOException("the authority in " + folder + " cannot be renewed: " + e.getMessage(), e);
@@ -130,8 +130,8 @@ public final class Authority {
     }
 
     /** Whether this authority issued the join file, before or after a renewal. */
-    boolean issued(JoinBundle bundle) throws IOException {
-        return JoinKeys.of(bundle).root().getPublicKey().equals(certificate.getPublicKey());
+    boolean isIssuerOf(JoinBundle bundle) throws IOException {
+        return JoinKeys.of(bundle).caCertificate().getPublicKey().equals(certificate.getPublicKey());
     }
 
     X509Certificate certificate() {
@@ -162,12 +162,12 @@ public final class Authority {
      * Creates a key store with a new intermediate CA. A control node uses it to sign the certificates of invited
      * machines.
      */
-    byte[] enrolmentAuthority(String node, String password) throws IOException {
+    byte[] createEnrolmentCa(String node, String password) throws IOException {
         try {
             KeyPair pair = Certificates.generateKeyPair();
             X509Certificate intermediate = Certificates.intermediate(
                     issuer(), Certificates.name(node, List.of(MachineCertificate.ENROLMENT_UNIT)), pair.getPublic());
-            return Certificates.keyStore(CA, pair.getPrivate(), password, intermediate, certificate);
+            return Certificates.keyStore(CA_ALIAS, pair.getPrivate(), password, intermediate, certificate);
         } catch (GeneralSecurityException e) {
             throw new IOException("no enrolment authority for " + node + " can be made: " + e.getMessage(), e);
         }

@@ -13,14 +13,14 @@ public final class BindAddress {
      * Returns why a node cannot listen on the address, or an empty string if it can. An empty address selects the
      * default and is always valid.
      */
-    public static String refusal(String bind) throws SocketException {
+    public static String validationError(String bind) throws SocketException {
         if (bind.isEmpty() || bind.equals(ALL_INTERFACES)) {
             return "";
         }
         HostLocation location = HostLocation.of(bind);
-        String unusable = HostRule.refusal(bind);
-        if (!unusable.isEmpty() || location.local()) {
-            return unusable;
+        String hostError = HostRule.validationError(bind);
+        if (!hostError.isEmpty() || location.local()) {
+            return hostError;
         }
         return "'" + bind + "' is not an address of this machine, which has " + location.localAddressesText()
                 + ": give one of its addresses, or " + ALL_INTERFACES + " for all";

@@ -41,7 +41,7 @@ import org.steelworks.core.node.MachineCertificate;
 /** Makes keys, signatures, key stores, and certificates with the extensions that RFC 5280 requires and strict clients check. */
 final class Certificates {
     private static final String STORE_TYPE = "PKCS12";
-    private static final String SIGNATURE = "SHA256withECDSA";
+    private static final String SIGNATURE_ALGORITHM = "SHA256withECDSA";
     private static final int SECRET_BYTES = 24;
     private static final int SERIAL_BITS = 120;
     private static final long VALIDITY_DAYS = 3650;
@@ -100,7 +100,7 @@ final class Certificates {
         JcaX509v3CertificateBuilder builder = new JcaX509v3CertificateBuilder(
                 issuer.name(),
                 new BigInteger(SERIAL_BITS, RANDOM),
-                Date.from(issued.minus(MachineCertificate.BACKDATED)),
+                Date.from(issued.minus(MachineCertificate.CLOCK_SKEW_MARGIN)),
                 Date.from(issued.plus(VALIDITY_DAYS, ChronoUnit.DAYS)),
                 subject,
                 key);
@@ -117,7 +117,7 @@ final class Certificates {
             throws GeneralSecurityException {
         try {
             return new JcaX509CertificateConverter()
-                    .getCertificate(builder.build(new JcaContentSignerBuilder(SIGNATURE)
+                    .getCertificate(builder.build(new JcaContentSignerBuilder(SIGNATURE_ALGORITHM)
                             .build(issuer.keys().getPrivate())));
         } catch (OperatorCreationException e) {
             throw new GeneralSecurityException(e.getMessage(), e);
@@ -125,10 +125,10 @@ final class Certificates {
     }
 
     /** Builds a distinguished name from a common name and organizational units. */
-    static X500Name name(String common, List<String> units) {
+    static X500Name name(String commonName, List<String> units) {
         X500NameBuilder name = new X500NameBuilder(BCStyle.INSTANCE);
         units.forEach(unit -> name.addRDN(BCStyle.OU, unit));
-        return name.addRDN(BCStyle.CN, common).build();
+        return name.addRDN(BCStyle.CN, commonName).build();
     }
 
     static X509Certificate parse(byte[] encoded) throws GeneralSecurityException {
@@ -143,14 +143,14 @@ final class Certificates {
     }
 
     static byte[] sign(PrivateKey key, byte[] content) throws GeneralSecurityException {
-        Signature signer = Signature.getInstance(SIGNATURE);
+        Signature signer = Signature.getInstance(SIGNATURE_ALGORITHM);
         signer.initSign(key);
         signer.update(content);
         return signer.sign();
     }
 
     static boolean verify(PublicKey key, byte[] content, byte[] signature) throws GeneralSecurityException {
-        Signature verifier = Signature.getInstance(SIGNATURE);
+        Signature verifier = Signature.getInstance(SIGNATURE_ALGORITHM);
         verifier.initVerify(key);
         verifier.update(content);
         try {
@@ -171,7 +171,7 @@ final class Certificates {
     /** A key store that trusts one authority. */
     static KeyStore trustStore(X509Certificate authority) throws GeneralSecurityException, IOException {
         KeyStore store = emptyStore();
-        store.setCertificateEntry(Authority.CA, authority);
+        store.setCertificateEntry(Authority.CA_ALIAS, authority);
         return store;
     }
 

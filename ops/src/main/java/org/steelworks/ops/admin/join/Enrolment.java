@@ -72,15 +72,15 @@ public final class Enrolment {
         if (applicant.host() != null) {
             this.host = applicant.host();
         } else if (stored != null
-                && applicant.refusal(stored.host(), invitation.control()).isEmpty()) {
+                && applicant.addressError(stored.host(), invitation.control()).isEmpty()) {
             this.host = stored.host();
         } else {
-            this.host = Applicant.routeTo(invitation.control());
+            this.host = Applicant.localAddressFor(invitation.control());
         }
         this.port = Objects.requireNonNullElse(applicant.port(), stored == null ? DEFAULT_PORT : stored.port());
         this.dataPort = Objects.requireNonNullElse(
                 applicant.dataPort(), stored == null ? DEFAULT_DATA_PORT : stored.dataPort());
-        String refusal = applicant.refusal(host, invitation.control());
+        String refusal = applicant.addressError(host, invitation.control());
         if (!refusal.isEmpty()) {
             throw new IOException(refusal);
         }
@@ -91,7 +91,7 @@ public final class Enrolment {
             return null;
         }
         JoinBundle stored = JoinBundle.read(folder.resolve(FILE));
-        if (!JoinKeys.of(stored).root().getPublicKey().equals(root.getPublicKey())) {
+        if (!JoinKeys.of(stored).caCertificate().getPublicKey().equals(root.getPublicKey())) {
             throw new IOException(folder + " holds a node of another cluster: choose another folder with --dir");
         }
         if (applicant.name() != null && !applicant.name().equals(stored.node())) {
@@ -106,7 +106,7 @@ public final class Enrolment {
      */
     private static String revocation(JoinBundle stored) {
         try {
-            return RegistryService.revocation(stored);
+            return RegistryService.revocationReason(stored);
         } catch (IOException e) {
             return "";
         }
@@ -151,14 +151,14 @@ public final class Enrolment {
         if (!refusal.isEmpty()) {
             throw new Refusal(revocationReason.isEmpty() ? refusal : revocationReason + "; " + refusal);
         }
-        return client.ask(new Check(invitation, name, host), Usable.class).usesLeft();
+        return client.send(new Check(invitation, name, host), Usable.class).usesLeft();
     }
 
     /**
      * Returns the machine's join file, enrolling first unless the folder has a valid one. A refused enrolment leaves no
      * new file.
      */
-    public JoinBundle complete() throws IOException {
+    public JoinBundle enrolIfNeeded() throws IOException {
         JoinBundle bundle = existing().orElse(null);
         if (bundle == null) {
             try {
@@ -180,11 +180,11 @@ public final class Enrolment {
         }
         KeyPair pair = previousBundle == null
                 ? pendingKey()
-                : JoinKeys.of(previousBundle).pair();
-        byte[] proof = Certificates.sign(pair.getPrivate(), Enrol.claim(name, host));
-        Enrolled answer;
+                : JoinKeys.of(previousBundle).keyPair();
+        byte[] proof = Certificates.sign(pair.getPrivate(), Enrol.signedPayload(name, host));
+        Enrolled response;
         try {
-            answer = client.ask(
+            response = client.send(
                     new Enrol(invitation, name, host, pair.getPublic().getEncoded(), proof), Enrolled.class);
         } catch (Refusal e) {
             if (firstAttempt) {
@@ -199,11 +199,11 @@ public final class Enrolment {
         }
         Authority.Identity identity = Authority.Identity.of(
                 pair.getPrivate(),
-                answer.dataKey(),
-                Certificates.parse(answer.certificate()),
-                Certificates.parse(answer.issuer()),
+                response.dataKey(),
+                Certificates.parse(response.certificate()),
+                Certificates.parse(response.issuer()),
                 root);
-        return JoinBundle.enrolled(identity, name, host, answer.roles(), invitation.control())
+        return JoinBundle.enrolled(identity, name, host, response.roles(), invitation.control())
                 .withPorts(port, dataPort);
     }
 

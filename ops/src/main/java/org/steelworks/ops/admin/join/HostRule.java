@@ -7,7 +7,7 @@ public final class HostRule {
     private HostRule() {}
 
     /** Returns why the host is invalid, or an empty string if it is valid. */
-    public static String refusal(String host) {
+    public static String validationError(String host) {
         if (host.startsWith("[") || host.indexOf(':') != host.lastIndexOf(':')) {
             return "'" + host
                     + "' is an IPv6 address, and nodes use IPv4 only: give an IPv4 address or a name that has one";

@@ -29,7 +29,7 @@ public record Invitation(int format, List<String> control, byte[] authority, Str
     public static final String EXTENSION = ".invite";
 
     /** The regular expression for invitation ids. */
-    public static final String ID = "[0-9a-f]{12}";
+    public static final String ID_PATTERN = "[0-9a-f]{12}";
 
     private static final int FORMAT = 1;
     private static final long MAX_BYTES = 1 << 20;
@@ -77,7 +77,7 @@ public record Invitation(int format, List<String> control, byte[] authority, Str
                 || !new String(Files.readAllBytes(file), UTF_8).matches("(?s).*\"invitation\"\\s*:.*")) {
             return Optional.empty();
         }
-        String damaged = file + " is a damaged invitation: copy it again, or make a new one with steel cert invite";
+        String corruptFileMessage = file + " is a damaged invitation: copy it again, or make a new one with steel cert invite";
         try {
             Invitation parsed = JSON.readValue(file.toFile(), Invitation.class);
             if (parsed == null
@@ -88,11 +88,11 @@ public record Invitation(int format, List<String> control, byte[] authority, Str
                     || !parsed.control().stream()
                             .allMatch(address -> address != null && address.matches(".+:[0-9]{1,5}"))
                     || !parsed.signedBy(parsed.root())) {
-                throw new IOException(damaged);
+                throw new IOException(corruptFileMessage);
             }
             return Optional.of(parsed);
         } catch (JsonProcessingException | GeneralSecurityException e) {
-            throw new IOException(damaged, e);
+            throw new IOException(corruptFileMessage, e);
         }
     }
 

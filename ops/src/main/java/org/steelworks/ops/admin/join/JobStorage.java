@@ -65,9 +65,9 @@ public record JobStorage(
         String hosts = authority.group("hosts");
         String encodedPassword = authority.group("password");
         return new JobStorage(
-                JDBC + "//" + hosts + uri.getRawPath() + query(uri.getRawQuery(), hosts.contains(",")),
-                decoded(authority.group("user")),
-                encodedPassword == null ? password : decoded(encodedPassword),
+                JDBC + "//" + hosts + uri.getRawPath() + jdbcQuery(uri.getRawQuery(), hosts.contains(",")),
+                percentDecode(authority.group("user")),
+                encodedPassword == null ? password : percentDecode(encodedPassword),
                 folder,
                 copies);
     }
@@ -76,27 +76,27 @@ public record JobStorage(
      * Translates the query parameters for the JDBC driver, which ignores {@code target_session_attrs}. Jobs need a
      * writable server.
      */
-    private static String query(String raw, boolean severalHosts) {
+    private static String jdbcQuery(String raw, boolean severalHosts) {
         List<String> parameters = new ArrayList<>();
-        boolean primary = severalHosts;
+        boolean requirePrimary = severalHosts;
         for (String parameter : raw == null ? List.<String>of() : List.of(raw.split("&"))) {
             if (!parameter.startsWith("target_session_attrs=")) {
                 parameters.add(parameter);
             } else if (parameter.matches(".*=(any|read-write|primary)")) {
-                primary = true;
+                requirePrimary = true;
             } else {
                 throw invalidAddress(
                         "has a target_session_attrs other than read-write, primary or any, and jobs must be written");
             }
         }
-        if (primary && parameters.stream().noneMatch(parameter -> parameter.startsWith("targetServerType="))) {
+        if (requirePrimary && parameters.stream().noneMatch(parameter -> parameter.startsWith("targetServerType="))) {
             parameters.add("targetServerType=primary");
         }
         return parameters.isEmpty() ? "" : "?" + String.join("&", parameters);
     }
 
     /** Decodes percent escapes, and keeps plus signs. */
-    private static String decoded(String raw) {
+    private static String percentDecode(String raw) {
         return URLDecoder.decode(raw.replace("+", "%2B"), StandardCharsets.UTF_8);
     }
 

@@ -99,7 +99,7 @@ public record JoinBundle(
                 identity.password(),
                 identity.dataKey(),
                 jobs,
-                roles.contains("control") ? authority.enrolmentAuthority(node, identity.password()) : null);
+                roles.contains("control") ? authority.createEnrolmentCa(node, identity.password()) : null);
     }
 
     /** Creates the join file of an enrolled machine. Both ports are 0, which selects free ports. */
@@ -179,9 +179,9 @@ public record JoinBundle(
             return "its certificate expired on " + expires + " (the clock here says " + now
                     + "): make a new one with steel cert node " + node + " --host " + host;
         }
-        String unusable = HostRule.refusal(host);
-        if (!unusable.isEmpty()) {
-            return "its host " + unusable + " (steel cert, option --host)";
+        String hostError = HostRule.validationError(host);
+        if (!hostError.isEmpty()) {
+            return "its host " + hostError + " (steel cert, option --host)";
         }
         if (!bind.isEmpty()) {
             // With a bind address, the host need not be local. It only has to route here from other machines.
@@ -196,18 +196,18 @@ public record JoinBundle(
                     + ": make one for it with steel cert node NAME --host ADDRESS, or add --bind 0.0.0.0 if " + host
                     + " is translated to this machine";
         }
-        return loopback()
+        return loopbackProblem()
                 .filter(LoopbackRule.Problem::fatal)
                 .map(LoopbackRule.Problem::text)
                 .orElse("");
     }
 
     /** Returns the problem, if any, caused by the host resolving to a loopback address on this machine. */
-    public Optional<LoopbackRule.Problem> loopback() throws IOException {
-        return loopback(host, control);
+    public Optional<LoopbackRule.Problem> loopbackProblem() throws IOException {
+        return loopbackProblem(host, control);
     }
 
-    static Optional<LoopbackRule.Problem> loopback(String host, List<String> control) throws IOException {
+    static Optional<LoopbackRule.Problem> loopbackProblem(String host, List<String> control) throws IOException {
         HostLocation location = HostLocation.of(host);
         if (!location.loopback()) {
             return Optional.empty();
@@ -264,8 +264,8 @@ public record JoinBundle(
                                 quoted(host),
                                 port,
                                 dataPort,
-                                list(roles),
-                                list(control),
+                                quotedList(roles),
+                                quotedList(control),
                                 control.size(),
                                 quoted(keyStoreFile.toString()),
                                 quoted(trustStoreFile.toString()),
@@ -283,7 +283,7 @@ public record JoinBundle(
         try {
             return Certificates.parse(Files.readAllBytes(authority))
                     .getPublicKey()
-                    .equals(JoinKeys.of(this).root().getPublicKey());
+                    .equals(JoinKeys.of(this).caCertificate().getPublicKey());
         } catch (NoSuchFileException | GeneralSecurityException e) {
             return false;
         }
@@ -301,7 +301,7 @@ public record JoinBundle(
                         quoted(passwordFile.toString()));
     }
 
-    private static String list(List<String> values) {
+    private static String quotedList(List<String> values) {
         return values.stream().map(JoinBundle::quoted).collect(Collectors.joining(", "));
     }
 

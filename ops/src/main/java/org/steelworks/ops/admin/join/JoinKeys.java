@@ -40,10 +40,10 @@ public final class JoinKeys {
             KeyManagerFactory keys = KeyManagerFactory.getInstance(ALGORITHM);
             keys.init(keyStore, password);
             X509Certificate authority = (X509Certificate)
-                    Certificates.load(bundle.trustStore(), bundle.password()).getCertificate(Authority.CA);
+                    Certificates.load(bundle.trustStore(), bundle.password()).getCertificate(Authority.CA_ALIAS);
             return new JoinKeys(
-                    (X509Certificate) keyStore.getCertificate(Authority.NODE),
-                    (PrivateKey) keyStore.getKey(Authority.NODE, password),
+                    (X509Certificate) keyStore.getCertificate(Authority.NODE_ALIAS),
+                    (PrivateKey) keyStore.getKey(Authority.NODE_ALIAS, password),
                     authority,
                     context(keys.getKeyManagers(), authority));
         } catch (GeneralSecurityException e) {
@@ -71,8 +71,8 @@ public final class JoinKeys {
     }
 
     /** Returns the certificate's issue time, according to the certificate authority's clock. */
-    public Instant issued() {
-        return validFrom().plus(MachineCertificate.BACKDATED);
+    public Instant issuedAt() {
+        return validFrom().plus(MachineCertificate.CLOCK_SKEW_MARGIN);
     }
 
     /** Returns the authority's public certificate in PEM format, for HTTPS clients. */
@@ -86,11 +86,11 @@ public final class JoinKeys {
         }
     }
 
-    X509Certificate root() {
+    X509Certificate caCertificate() {
         return authority;
     }
 
-    KeyPair pair() {
+    KeyPair keyPair() {
         return new KeyPair(certificate.getPublicKey(), key);
     }
 

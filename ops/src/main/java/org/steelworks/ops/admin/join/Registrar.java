@@ -48,18 +48,18 @@ final class Registrar {
      * The minimum interval between a node's {@link Fetch} requests. Its workers reread the data keys within half of
      * this interval.
      */
-    static final long PAUSE_MS = 2000;
+    static final long MIN_POLL_INTERVAL_MS = 2000;
 
     private static final Logger LOG = LoggerFactory.getLogger(Registrar.class);
     /** Limits a large cluster to 50 requests a second. */
-    private static final long PAUSE_PER_MEMBER_MS = 20;
+    private static final long POLL_INTERVAL_PER_MEMBER_MS = 20;
     /** The maximum age of a cached shared registry. An older copy may lack a revocation, so it is not served. */
-    private static final long STALE_NS = TimeUnit.SECONDS.toNanos(10);
+    private static final long MAX_CACHE_AGE_NS = TimeUnit.SECONDS.toNanos(10);
     /** The limit for optimistic update attempts. An attempt fails only if another control node's update succeeded. */
     private static final int MAX_ATTEMPTS = 100;
 
     private final JoinBundle bundle;
-    private final X509Certificate root;
+    private final X509Certificate caCertificate;
     private final RegistryDatabase database;
     private final Supplier<Map<String, Boolean>> members;
     private final Map<String, Long> storedVersions = new ConcurrentHashMap<>();
@@ -69,23 +69,23 @@ final class Registrar {
     @FunctionalInterface
     private interface Change {
         /** Returns the next version of the registry, or the argument if nothing changes. */
-        Registry of(Registry registry) throws Refusal;
+        Registry apply(Registry registry) throws Refusal;
     }
 
     /** @param members the names of the cluster's members, and whether each is a control node */
     Registrar(
             JoinBundle bundle,
-            X509Certificate root,
+            X509Certificate caCertificate,
             RegistryDatabase database,
             Supplier<Map<String, Boolean>> members) {
         this.bundle = bundle;
-        this.root = root;
+        this.caCertificate = caCertificate;
         this.database = database;
         this.members = members;
     }
 
     /** Handles this control node's own {@link Fetch}, which also loads the changes of other control nodes. */
-    Current fetchOwn(long version) throws IOException {
+    Current fetchLocal(long version) throws IOException {
         if (registry == null || database.shared()) {
             change(same -> same);
         }
@@ -93,7 +93,7 @@ final class Registrar {
         return current(registry);
     }
 
-    Answer answer(Request request, Optional<MachineCertificate> peer, InetAddress peerAddress) {
+    Answer handle(Request request, Optional<MachineCertificate> peer, InetAddress peerAddress) {
         try {
             if (request instanceof Check check) {
                 return check(check, peerAddress);
@@ -127,13 +127,13 @@ final class Registrar {
             throw new Refusal("the request has no key");
         }
         PublicKey key = KeyFactory.getInstance("EC").generatePublic(new X509EncodedKeySpec(enrol.key()));
-        if (!Certificates.verify(key, Enrol.claim(name, enrol.host()), enrol.proof())) {
+        if (!Certificates.verify(key, Enrol.signedPayload(name, enrol.host()), enrol.proof())) {
             throw new Refusal("the request is not signed with its key");
         }
         String encoded = Base64.getEncoder().encodeToString(key.getEncoded());
         Registry after = change(before -> {
-            Registry.Machine known = before.enrolled().get(name);
-            if (known != null && known.key().equals(encoded)) {
+            Registry.Machine existing = before.enrolled().get(name);
+            if (existing != null && existing.key().equals(encoded)) {
                 // The machine is retrying or has changed its address, so no invitation use is consumed.
                 return before;
             }
@@ -147,9 +147,9 @@ final class Registrar {
         });
         Registry.Machine machine = after.enrolled().get(name);
         KeyStore store = Certificates.load(bundle.enrolmentKey(), bundle.password());
-        X509Certificate issuer = (X509Certificate) store.getCertificate(Authority.CA);
+        X509Certificate issuer = (X509Certificate) store.getCertificate(Authority.CA_ALIAS);
         PrivateKey signingKey =
-                (PrivateKey) store.getKey(Authority.CA, bundle.password().toCharArray());
+                (PrivateKey) store.getKey(Authority.CA_ALIAS, bundle.password().toCharArray());
         X509Certificate certificate = Certificates.machine(
                 Certificates.Issuer.of(issuer, signingKey),
                 Certificates.name(name, machine.roles()),
@@ -161,13 +161,13 @@ final class Registrar {
                 certificate.getEncoded(),
                 issuer.getEncoded(),
                 machine.roles(),
-                keys(after).get(0));
+                dataKeys(after).get(0));
     }
 
     /** Runs the checks that do not need the registry (signature, name and host), and returns the invitation's terms. */
     private Invitation.Terms terms(Invitation invitation, String name, String host, InetAddress peerAddress)
             throws IOException, GeneralSecurityException {
-        if (invitation == null || !invitation.signedBy(root)) {
+        if (invitation == null || !invitation.signedBy(caCertificate)) {
             throw new Refusal("the invitation belongs to another cluster, or was edited");
         }
         if (name == null || !name.matches(EnrolmentRule.NAME)) {
@@ -175,11 +175,11 @@ final class Registrar {
         }
         if (host == null
                 || !host.matches("[A-Za-z0-9._-]{1,253}")
-                || !HostRule.refusal(host).isEmpty()) {
+                || !HostRule.validationError(host).isEmpty()) {
             throw new Refusal("the host must be a host name or an IPv4 address");
         }
         if (bundle.control().stream().map(RegistryClient::host).anyMatch(host::equalsIgnoreCase)
-                && !isAt(host, peerAddress)) {
+                && !peerMatchesHost(host, peerAddress)) {
             throw new Refusal(host + " is the address of a control node, and the request came from "
                     + peerAddress.getHostAddress() + ": give this machine's own address with --host");
         }
@@ -190,24 +190,24 @@ final class Registrar {
         return invitation.terms();
     }
 
-    private static boolean isAt(String host, InetAddress peerAddress) throws UnknownHostException {
+    private static boolean peerMatchesHost(String host, InetAddress peerAddress) throws UnknownHostException {
         return peerAddress.isLoopbackAddress() || InetAddress.getByName(host).equals(peerAddress);
     }
 
     private Current fetch(Fetch fetch, MachineCertificate peer) throws IOException {
         Registry snapshot = registry;
-        if (snapshot == null || (database.shared() && System.nanoTime() - lastReadNs > STALE_NS)) {
+        if (snapshot == null || (database.shared() && System.nanoTime() - lastReadNs > MAX_CACHE_AGE_NS)) {
             throw new IOException("its database does not answer");
         }
         if (!peer.enrolled()
                 && !snapshot.named().contains(peer.name())
-                && snapshot.revoked().refusal(peer).isEmpty()) {
+                && snapshot.revoked().rejectionReason(peer).isEmpty()) {
             snapshot = change(before -> {
-                throwIfRefused(before.revoked().refusal(peer));
+                throwIfRefused(before.revoked().rejectionReason(peer));
                 return before.named().contains(peer.name()) ? before : before.name(peer.name());
             });
         }
-        throwIfRefused(snapshot.revoked().refusal(peer));
+        throwIfRefused(snapshot.revoked().rejectionReason(peer));
         storedVersions.put(peer.name(), fetch.stored());
         return current(snapshot);
     }
@@ -221,14 +221,14 @@ final class Registrar {
         if (request instanceof Revoke revoke) {
             Registry.Machine machine = after.enrolled().get(revoke.name());
             invitation = machine == null ? "" : machine.invitation();
-            after = change(before -> revoked(before, revoke));
+            after = change(before -> applyRevocation(before, revoke));
             LOG.warn("Machine {} is revoked", revoke.name());
         } else if (request instanceof RevokeInvitation revoke) {
             after = change(before -> before.revokeInvitation(revoke.id()));
             LOG.info("Invitation {} is revoked", revoke.id());
         } else if (request instanceof SetKeys set) {
             after = change(before -> {
-                if (!keys(before).equals(set.expected()) && !keys(before).equals(set.keys())) {
+                if (!dataKeys(before).equals(set.expected()) && !dataKeys(before).equals(set.keys())) {
                     throw new Refusal("another steel cert rotate has changed the data key: wait for it to end");
                 }
                 return before.withDataKeys(set.keys());
@@ -239,7 +239,7 @@ final class Registrar {
         return new Progress(current(after), names, Map.copyOf(storedVersions), invitation);
     }
 
-    private Registry revoked(Registry before, Revoke revoke) throws Refusal {
+    private Registry applyRevocation(Registry before, Revoke revoke) throws Refusal {
         String name = revoke.name();
         Map<String, Boolean> currentMembers = members.get();
         if (name.equals(bundle.node()) || currentMembers.getOrDefault(name, false)) {
@@ -260,7 +260,7 @@ final class Registrar {
         for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
             registry = database.read(registry == null ? Registry.EMPTY : registry);
             lastReadNs = System.nanoTime();
-            Registry next = change.of(registry);
+            Registry next = change.apply(registry);
             if (next.version() == registry.version() || database.replace(next)) {
                 registry = next;
                 return next;
@@ -270,11 +270,11 @@ final class Registrar {
     }
 
     private Current current(Registry snapshot) {
-        long pauseMs = Math.max(PAUSE_MS, PAUSE_PER_MEMBER_MS * members.get().size());
-        return new Current(snapshot.version(), snapshot.revoked(), keys(snapshot), pauseMs);
+        long pollIntervalMs = Math.max(MIN_POLL_INTERVAL_MS, POLL_INTERVAL_PER_MEMBER_MS * members.get().size());
+        return new Current(snapshot.version(), snapshot.revoked(), dataKeys(snapshot), pollIntervalMs);
     }
 
-    private List<String> keys(Registry snapshot) {
+    private List<String> dataKeys(Registry snapshot) {
         return snapshot.dataKeys().isEmpty() ? List.of(bundle.dataKey()) : snapshot.dataKeys();
     }
 

@@ -37,9 +37,9 @@ record Registry(
     Registry enrol(String name, Machine machine) {
         Map<String, Machine> machines = new HashMap<>(enrolled);
         machines.put(name, machine);
-        Map<String, Integer> spent = new HashMap<>(uses);
-        spent.merge(machine.invitation(), 1, Integer::sum);
-        return new Registry(version + 1, machines, named, spent, revokedInvitations, revoked, dataKeys);
+        Map<String, Integer> updatedUses = new HashMap<>(uses);
+        updatedUses.merge(machine.invitation(), 1, Integer::sum);
+        return new Registry(version + 1, machines, named, updatedUses, revokedInvitations, revoked, dataKeys);
     }
 
     Registry name(String name) {
@@ -53,7 +53,7 @@ record Registry(
         Instant until = machine != null && machine.issued().isAfter(time) ? machine.issued() : time;
         Set<String> names = new HashSet<>(named);
         names.remove(name);
-        Revocations all = revoked.and(new Revocations(Map.of(name, until)));
+        Revocations all = revoked.merge(new Revocations(Map.of(name, until)));
         return new Registry(version + 1, machines, names, uses, revokedInvitations, all, dataKeys);
     }
 

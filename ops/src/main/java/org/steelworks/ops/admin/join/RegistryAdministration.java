@@ -81,7 +81,7 @@ public final class RegistryAdministration {
             }
         }
         Progress progress =
-                ask(new Revoke(name, Instant.now().truncatedTo(ChronoUnit.SECONDS), force || !files.isEmpty()));
+                send(new Revoke(name, Instant.now().truncatedTo(ChronoUnit.SECONDS), force || !files.isEmpty()));
         for (Path file : files) {
             Files.delete(file);
         }
@@ -90,7 +90,7 @@ public final class RegistryAdministration {
 
     /** Stops further enrolments with an invitation. Machines that have enrolled stay. */
     public void revokeInvitation(String id) throws IOException {
-        ask(new RevokeInvitation(id));
+        send(new RevokeInvitation(id));
     }
 
     /**
@@ -101,23 +101,23 @@ public final class RegistryAdministration {
      * @throws IOException if a member does not confirm. The cluster keeps working, and the rotation can be repeated.
      */
     public void rotate(Consumer<String> console) throws IOException, InterruptedException {
-        List<String> old = ask(new Survey()).current().dataKeys();
+        List<String> oldKeys = send(new Survey()).current().dataKeys();
         String key = Certificates.randomSecret();
         // After an interrupted rotation some members may still encrypt with the second key.
-        List<String> kept = old.subList(0, Math.min(2, old.size()));
-        List<String> accepted = new ArrayList<>(kept);
-        accepted.add(key);
-        setKeysAndWait(old, accepted);
+        List<String> retainedKeys = oldKeys.subList(0, Math.min(2, oldKeys.size()));
+        List<String> keysWithNewLast = new ArrayList<>(retainedKeys);
+        keysWithNewLast.add(key);
+        setKeysAndWait(oldKeys, keysWithNewLast);
         console.accept("All members accept the new data key.");
-        List<String> used = List.of(key, old.get(0));
-        setKeysAndWait(accepted, used);
+        List<String> keysWithNewFirst = List.of(key, oldKeys.get(0));
+        setKeysAndWait(keysWithNewLast, keysWithNewFirst);
         Authority.storeDataKey(folder, key);
         console.accept("All members encrypt with the new data key.");
-        setKeysAndWait(used, List.of(key));
+        setKeysAndWait(keysWithNewFirst, List.of(key));
     }
 
     private void setKeysAndWait(List<String> expected, List<String> keys) throws IOException, InterruptedException {
-        Set<String> unconfirmed = unconfirmed(ask(new SetKeys(expected, keys)));
+        Set<String> unconfirmed = unconfirmed(send(new SetKeys(expected, keys)));
         if (!unconfirmed.isEmpty()) {
             throw new IOException("the rotation is incomplete, and the old data key still works: "
                     + String.join(", ", unconfirmed) + " did not fetch the new one. Open the control nodes' registry"
@@ -125,8 +125,8 @@ public final class RegistryAdministration {
         }
     }
 
-    private Progress ask(Request request) throws IOException {
-        return client.ask(request, Progress.class);
+    private Progress send(Request request) throws IOException {
+        return client.send(request, Progress.class);
     }
 
     /** Waits for the members to store a change, and returns those that have not. */
@@ -135,39 +135,39 @@ public final class RegistryAdministration {
                 + TimeUnit.MILLISECONDS.toNanos(
                         CONFIRM_TIMEOUT_MS + 3 * change.current().pauseMs());
         Set<String> confirmed = new HashSet<>();
-        Set<String> waiting = new TreeSet<>(change.members());
+        Set<String> pendingMembers = new TreeSet<>(change.members());
         do {
             TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MS);
-            List<Progress> surveys = surveys();
-            if (!surveys.isEmpty()) {
-                waiting.clear();
+            List<Progress> progressReports = progressReports();
+            if (!progressReports.isEmpty()) {
+                pendingMembers.clear();
             }
-            for (Progress survey : surveys) {
-                waiting.addAll(survey.members());
-                survey.stored().forEach((name, version) -> {
+            for (Progress report : progressReports) {
+                pendingMembers.addAll(report.members());
+                report.stored().forEach((name, version) -> {
                     if (version >= change.current().version()) {
                         confirmed.add(name);
                     }
                 });
             }
-            waiting.removeAll(confirmed);
-        } while (!waiting.isEmpty() && System.nanoTime() - deadline < 0);
-        return waiting;
+            pendingMembers.removeAll(confirmed);
+        } while (!pendingMembers.isEmpty() && System.nanoTime() - deadline < 0);
+        return pendingMembers;
     }
 
     /**
      * Collects the progress from each reachable control node. Members that report to an unreachable one stay
      * unconfirmed.
      */
-    private List<Progress> surveys() {
-        List<Progress> surveys = new ArrayList<>();
+    private List<Progress> progressReports() {
+        List<Progress> progressReports = new ArrayList<>();
         for (String control : client.control()) {
             try {
-                surveys.add(new RegistryClient(client.context(), List.of(control)).ask(new Survey(), Progress.class));
+                progressReports.add(new RegistryClient(client.context(), List.of(control)).send(new Survey(), Progress.class));
             } catch (IOException e) {
                 LOG.debug("The control node at {} does not report", control, e);
             }
         }
-        return surveys;
+        return progressReports;
     }
 }

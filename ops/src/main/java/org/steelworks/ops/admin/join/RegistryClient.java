@@ -41,7 +41,7 @@ record RegistryClient(SSLContext context, List<String> control) {
     }
 
     /** Tries the control nodes in order, and returns the response of the first available one. */
-    <T extends Answer> T ask(Request request, Class<T> type) throws IOException {
+    <T extends Answer> T send(Request request, Class<T> type) throws IOException {
         List<String> failures = new ArrayList<>();
         for (String address : control) {
             String host = host(address);
@@ -65,11 +65,11 @@ record RegistryClient(SSLContext context, List<String> control) {
     }
 
     private Answer exchange(String host, int port, Request request) throws IOException {
-        try (Socket plain = new Socket()) {
-            plain.connect(new InetSocketAddress(host, port), CONNECT_TIMEOUT_MS);
-            plain.setSoTimeout(READ_TIMEOUT_MS);
-            plain.setTcpNoDelay(true);
-            try (SSLSocket socket = (SSLSocket) context.getSocketFactory().createSocket(plain, host, port, true)) {
+        try (Socket tcpSocket = new Socket()) {
+            tcpSocket.connect(new InetSocketAddress(host, port), CONNECT_TIMEOUT_MS);
+            tcpSocket.setSoTimeout(READ_TIMEOUT_MS);
+            tcpSocket.setTcpNoDelay(true);
+            try (SSLSocket socket = (SSLSocket) context.getSocketFactory().createSocket(tcpSocket, host, port, true)) {
                 SSLParameters parameters = socket.getSSLParameters();
                 parameters.setProtocols(new String[] {RegistryProtocol.TLS});
                 parameters.setEndpointIdentificationAlgorithm("HTTPS");

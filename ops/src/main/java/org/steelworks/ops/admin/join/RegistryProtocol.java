@@ -54,10 +54,10 @@ final class RegistryProtocol {
     /**
      * Asks for a certificate. Answered by {@link Enrolled}.
      *
-     * @param proof the signature of {@link #claim} with the private key of {@code key}
+     * @param proof the signature of {@link #signedPayload} with the private key of {@code key}
      */
     record Enrol(Invitation invitation, String name, String host, byte[] key, byte[] proof) implements Request {
-        static byte[] claim(String name, String host) {
+        static byte[] signedPayload(String name, String host) {
             return ("enrol " + name + " at " + host).getBytes(UTF_8);
         }
     }

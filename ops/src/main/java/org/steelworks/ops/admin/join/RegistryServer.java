@@ -28,7 +28,7 @@ final class RegistryServer implements AutoCloseable {
     private static final int BACKLOG = 1024;
     private static final int MAX_REQUEST_BYTES = 1 << 20;
     /** A peer that stalls holds a thread for at most this long. */
-    private static final long CONNECTION_SECONDS = 30;
+    private static final long CONNECTION_TIMEOUT_SECONDS = 30;
 
     private final ServerSocket listener = new ServerSocket();
     private final SSLContext context;
@@ -59,7 +59,7 @@ final class RegistryServer implements AutoCloseable {
                             socket.close();
                             return null;
                         },
-                        CONNECTION_SECONDS,
+                        CONNECTION_TIMEOUT_SECONDS,
                         TimeUnit.SECONDS);
                 THREADS.newThread(() -> serve(socket, deadline)).start();
             } catch (IOException e) {
@@ -71,10 +71,10 @@ final class RegistryServer implements AutoCloseable {
         deadlines.shutdown();
     }
 
-    private void serve(Socket plain, Future<?> deadline) {
-        try (plain;
-                SSLSocket socket = (SSLSocket) context.getSocketFactory().createSocket(plain, null, true)) {
-            plain.setTcpNoDelay(true);
+    private void serve(Socket tcpSocket, Future<?> deadline) {
+        try (tcpSocket;
+                SSLSocket socket = (SSLSocket) context.getSocketFactory().createSocket(tcpSocket, null, true)) {
+            tcpSocket.setTcpNoDelay(true);
             socket.setEnabledProtocols(new String[] {RegistryProtocol.TLS});
             // an invited machine has no certificate yet
             socket.setWantClientAuth(true);
@@ -82,9 +82,9 @@ final class RegistryServer implements AutoCloseable {
                     RegistryProtocol.read(socket.getInputStream(), RegistryProtocol.Request.class, MAX_REQUEST_BYTES);
             RegistryProtocol.write(
                     socket.getOutputStream(),
-                    registrar.answer(request, MachineCertificate.ofPeer(socket.getSession()), plain.getInetAddress()));
+                    registrar.handle(request, MachineCertificate.ofPeer(socket.getSession()), tcpSocket.getInetAddress()));
         } catch (IOException e) {
-            LOG.debug("A connection from {} to the registry port failed", plain.getInetAddress(), e);
+            LOG.debug("A connection from {} to the registry port failed", tcpSocket.getInetAddress(), e);
         } finally {
             deadline.cancel(false);
             connectionPermits.release();

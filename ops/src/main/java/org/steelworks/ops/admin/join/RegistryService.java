@@ -41,9 +41,9 @@ public final class RegistryService implements AutoCloseable {
     private volatile Supplier<? extends ClassicActorSystemProvider> system;
     private InetSocketAddress address;
     private RegistryServer server;
-    private boolean portTaken;
+    private boolean bindFailureLogged;
     private long storedVersion = -1;
-    private long pauseMs = Registrar.PAUSE_MS;
+    private long pollIntervalMs = Registrar.MIN_POLL_INTERVAL_MS;
     private int failures;
 
     private RegistryService(JoinBundle bundle, Path folder, JobSettings.Database database) throws IOException {
@@ -51,7 +51,7 @@ public final class RegistryService implements AutoCloseable {
         this.keys = JoinKeys.of(bundle);
         this.folder = folder;
         this.registrar = bundle.roles().contains("control")
-                ? new Registrar(bundle, keys.root(), new RegistryDatabase(database), this::members)
+                ? new Registrar(bundle, keys.caCertificate(), new RegistryDatabase(database), this::members)
                 : null;
         executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }
@@ -66,7 +66,7 @@ public final class RegistryService implements AutoCloseable {
     public static RegistryService start(JoinBundle bundle, Path folder, JobSettings.Database database)
             throws IOException {
         RegistryService service = new RegistryService(bundle, folder, database);
-        service.tick();
+        service.poll();
         if (service.revoked.isDone()) {
             service.close();
             throw new IOException(service.revoked.join());
@@ -79,9 +79,9 @@ public final class RegistryService implements AutoCloseable {
      *
      * @throws IOException if no control node responds
      */
-    public static String revocation(JoinBundle bundle) throws IOException {
+    public static String revocationReason(JoinBundle bundle) throws IOException {
         try {
-            new RegistryClient(JoinKeys.of(bundle).context(), bundle.control()).ask(new Fetch(-1), Current.class);
+            new RegistryClient(JoinKeys.of(bundle).context(), bundle.control()).send(new Fetch(-1), Current.class);
             return "";
         } catch (RegistryClient.Refusal e) {
             return e.getMessage();
@@ -116,25 +116,25 @@ public final class RegistryService implements AutoCloseable {
         try {
             server = new RegistryServer(address, keys.context(), registrar);
         } catch (IOException e) {
-            if (!portTaken) {
+            if (!bindFailureLogged) {
                 LOG.warn(
                         "The registry port {} cannot be opened ({}). Enrolment, revocation and key rotation do not work"
                                 + " through this node until it is free",
                         address,
                         e.getMessage());
             }
-            portTaken = true;
+            bindFailureLogged = true;
         }
     }
 
-    private void tick() {
+    private void poll() {
         try {
             listen();
             store(
                     registrar == null
                             ? new RegistryClient(keys.context(), bundle.control())
-                                    .ask(new Fetch(storedVersion), Current.class)
-                            : registrar.fetchOwn(storedVersion));
+                                    .send(new Fetch(storedVersion), Current.class)
+                            : registrar.fetchLocal(storedVersion));
             if (system != null) {
                 PeerCertificates.of(system.get()).downRevoked();
             }
@@ -149,20 +149,20 @@ public final class RegistryService implements AutoCloseable {
         }
         synchronized (this) {
             if (!executor.isShutdown()) {
-                var unused = executor.schedule(this::tick, pauseMs, TimeUnit.MILLISECONDS);
+                var unused = executor.schedule(this::poll, pollIntervalMs, TimeUnit.MILLISECONDS);
             }
         }
     }
 
     private void store(Current current) throws IOException {
         Path revocations = folder.resolve(Revocations.FILE);
-        update(revocations, Revocations.read(revocations).and(current.revoked()).text());
-        update(folder.resolve(JoinBundle.DATA_KEY_FILE), String.join("\n", current.dataKeys()));
+        writeIfChanged(revocations, Revocations.read(revocations).merge(current.revoked()).text());
+        writeIfChanged(folder.resolve(JoinBundle.DATA_KEY_FILE), String.join("\n", current.dataKeys()));
         storedVersion = current.version();
-        pauseMs = current.pauseMs();
+        pollIntervalMs = current.pauseMs();
     }
 
-    private static void update(Path file, String content) throws IOException {
+    private static void writeIfChanged(Path file, String content) throws IOException {
         if (!content.equals(Files.exists(file) ? Files.readString(file) : "")) {
             Secrets.replace(file, content.getBytes(UTF_8));
         }

@@ -21,7 +21,7 @@ public final class Renewal {
         Map<Path, JoinBundle> bundles = new LinkedHashMap<>();
         for (Path file : joinFiles(folder)) {
             JoinBundle bundle = JoinBundle.read(file);
-            if (!authority.issued(bundle)) {
+            if (!authority.isIssuerOf(bundle)) {
                 throw new IOException(
                         file + " belongs to another cluster: move it out of " + folder + "; nothing was changed");
             }

@@ -35,12 +35,12 @@ public final class Secrets {
 
     /** Replaces a file atomically. */
     public static void replace(Path file, byte[] content) throws IOException {
-        Path next = file.resolveSibling(file.getFileName() + ".next");
+        Path tempFile = file.resolveSibling(file.getFileName() + ".next");
         try {
-            write(next, content);
-            Disk.publish(next, file);
+            write(tempFile, content);
+            Disk.publish(tempFile, file);
         } finally {
-            Files.deleteIfExists(next);
+            Files.deleteIfExists(tempFile);
         }
     }
 }

@@ -54,24 +54,24 @@ public final class ApiClient {
 
     /** Conflicts that the user can fix with different arguments, unlike conflicts with a job's state. */
     private static final Set<String> USAGE_CONFLICTS =
-            Set.of(JobAnswer.Cause.KEY_REUSED.number(), JobAnswer.Cause.FOLDER_IN_USE.number());
+            Set.of(JobAnswer.Cause.KEY_REUSED.errorCode(), JobAnswer.Cause.FOLDER_IN_USE.errorCode());
 
     /** The other control nodes, in the order to try when the current one does not respond. */
     private final Deque<URI> addresses;
 
-    private URI cluster;
+    private URI currentNode;
     private final UserToken.ResolvedToken token;
     private final HttpClient http;
 
     /** @param sslContext the TLS context for an HTTPS cluster, or null for Java's default trust store */
-    public ApiClient(URI cluster, UserToken.ResolvedToken token, SSLContext sslContext) {
-        this(List.of(cluster), token, sslContext);
+    public ApiClient(URI currentNode, UserToken.ResolvedToken token, SSLContext sslContext) {
+        this(List.of(currentNode), token, sslContext);
     }
 
     /** Creates a client that fails over between control nodes. Any of them can serve any request. */
     ApiClient(List<URI> addresses, UserToken.ResolvedToken token, SSLContext sslContext) {
         this.addresses = new ArrayDeque<>(addresses);
-        this.cluster = this.addresses.remove();
+        this.currentNode = this.addresses.remove();
         this.token = token;
         HttpClient.Builder client =
                 HttpClient.newBuilder().connectTimeout(CONNECT_TIMEOUT).version(HttpClient.Version.HTTP_1_1);
@@ -100,7 +100,7 @@ public final class ApiClient {
             if (!page.path("next").isTextual()) {
                 return jobs;
             }
-            after = "&after=" + encoded(page.path("next").textValue());
+            after = "&after=" + urlEncode(page.path("next").textValue());
         }
     }
 
@@ -109,7 +109,7 @@ public final class ApiClient {
         HttpRequest.Builder request = request("/api/v1/jobs");
         if (key != null) {
             // header values must be printable ASCII
-            request.header(IDEMPOTENCY_HEADER, key.matches("[ -~]*") ? key : encoded(key));
+            request.header(IDEMPOTENCY_HEADER, key.matches("[ -~]*") ? key : urlEncode(key));
         }
         return json(send(post(request, body)));
     }
@@ -174,8 +174,8 @@ public final class ApiClient {
      * Asks whether this token's jobs can read a path without an upload. The response describes the files at that path
      * on the cluster.
      */
-    JsonNode inPlace(Path path, String identity) {
-        return get(UPLOADS + "/in-place?identity=" + identity + "&path=" + encoded(path.toString()));
+    JsonNode checkRemotePath(Path path, String identity) {
+        return get(UPLOADS + "/in-place?identity=" + identity + "&path=" + urlEncode(path.toString()));
     }
 
     JsonNode removeUpload(String id) {
@@ -211,7 +211,7 @@ public final class ApiClient {
         try {
             // unlike HttpClient, this class has a timeout for reads
             HttpURLConnection connection = (HttpURLConnection)
-                    URI.create(cluster + path(id, "/download?" + query)).toURL().openConnection();
+                    URI.create(currentNode + path(id, "/download?" + query)).toURL().openConnection();
             if (connection instanceof HttpsURLConnection secure) {
                 secure.setSSLSocketFactory(http.sslContext().getSocketFactory());
             }
@@ -227,7 +227,7 @@ public final class ApiClient {
             if (status >= 500) {
                 nextNode();
             }
-            throw refused(status, problem(connection));
+            throw httpFailure(status, problem(connection));
         } catch (IOException e) {
             CommandFailure failure = unreachable(reason(e), e);
             nextNode();
@@ -244,8 +244,8 @@ public final class ApiClient {
     }
 
     private void nextNode() {
-        addresses.add(cluster);
-        cluster = addresses.remove();
+        addresses.add(currentNode);
+        currentNode = addresses.remove();
     }
 
     /** Returns up to about 1 MiB of a job's log, starting at a byte offset. */
@@ -270,12 +270,12 @@ public final class ApiClient {
         return name;
     }
 
-    private static String encoded(String text) {
+    private static String urlEncode(String text) {
         return URLEncoder.encode(text, StandardCharsets.UTF_8);
     }
 
     private HttpRequest.Builder request(String path) {
-        return HttpRequest.newBuilder(URI.create(cluster + path)).header("Authorization", "Bearer " + token.token());
+        return HttpRequest.newBuilder(URI.create(currentNode + path)).header("Authorization", "Bearer " + token.token());
     }
 
     private static HttpRequest.Builder post(HttpRequest.Builder request, ObjectNode body) {
@@ -285,7 +285,7 @@ public final class ApiClient {
 
     private HttpResponse<byte[]> send(HttpRequest.Builder request) {
         boolean isGet = request.build().method().equals("GET");
-        boolean repeatable = isGet
+        boolean idempotent = isGet
                 || request.build().headers().firstValue(IDEMPOTENCY_HEADER).isPresent();
         // a GET tries each node twice: first with a short timeout, then with a long one, in case all are just busy
         int otherNodes = addresses.size();
@@ -300,15 +300,15 @@ public final class ApiClient {
                 // a request that never connected had no effect, so it is safe to retry
                 boolean unsent = cause instanceof ConnectException || cause instanceof HttpConnectTimeoutException;
                 boolean unanswered = cause instanceof IOException || cause instanceof TimeoutException;
-                if (!unsent && !(repeatable && unanswered)) {
+                if (!unsent && !(idempotent && unanswered)) {
                     throw failure;
                 }
                 String path = request.build()
                         .uri()
                         .toString()
-                        .substring(cluster.toString().length());
+                        .substring(currentNode.toString().length());
                 nextNode();
-                request.uri(URI.create(cluster + path));
+                request.uri(URI.create(currentNode + path));
             }
         }
         return sendToCurrentNode(request.timeout(RESPONSE_TIMEOUT), () -> 0);
@@ -338,7 +338,7 @@ public final class ApiClient {
         try {
             HttpResponse<byte[]> response = awaitWithProgress(future, progress);
             if (response.statusCode() / 100 != 2) {
-                throw refused(response);
+                throw httpFailure(response);
             }
             return response;
         } catch (ExecutionException e) {
@@ -372,12 +372,12 @@ public final class ApiClient {
     private CommandFailure unreachable(String reason, Throwable cause) {
         return new CommandFailure(
                 CommandFailure.UNREACHABLE,
-                "no cluster answers at " + cluster + " (" + reason
+                "no cluster answers at " + currentNode + " (" + reason
                         + "): start one with steel up, or name another with --cluster URL",
                 cause);
     }
 
-    private CommandFailure refused(HttpResponse<byte[]> response) {
+    private CommandFailure httpFailure(HttpResponse<byte[]> response) {
         int status = response.statusCode();
         JsonNode problem;
         try {
@@ -385,15 +385,15 @@ public final class ApiClient {
         } catch (CommandFailure invalidBody) {
             problem = JSON.createObjectNode();
         }
-        return refused(status, problem);
+        return httpFailure(status, problem);
     }
 
     /** Converts an HTTP error status and its problem JSON to a command failure. */
-    CommandFailure refused(int status, JsonNode problem) {
+    CommandFailure httpFailure(int status, JsonNode problem) {
         String detail = problem.path("detail").asText("HTTP status " + status);
         String hint = problem.path("hint").asText("");
         if (status == 401) {
-            detail = "the cluster at " + cluster + " does not know the token of " + token.origin();
+            detail = "the cluster at " + currentNode + " does not know the token of " + token.origin();
             hint = "Set STEEL_TOKEN, or give --token-file FILE: steel up prints the file's name";
         }
         String code = problem.path("code").asText("");
@@ -430,7 +430,7 @@ public final class ApiClient {
     private CommandFailure notACluster(Throwable cause) {
         return new CommandFailure(
                 CommandFailure.UNREACHABLE,
-                "the server at " + cluster + " is not a Steelworks cluster: check --cluster",
+                "the server at " + currentNode + " is not a Steelworks cluster: check --cluster",
                 cause);
     }
 }

@@ -24,7 +24,7 @@ import org.steelworks.ops.transfer.download.DownloadProtocol;
  */
 final class ArchiveStream extends InputStream {
     private static final int CHECKSUM_BYTES = 2 * Digest128.BYTES;
-    private static final int MAX_DAMAGED_ATTEMPTS = 3;
+    private static final int MAX_CHECKSUM_FAILURES = 3;
 
     /** The cluster no longer has the version that was being received. */
     static final class VersionChangedException extends IOException {
@@ -130,12 +130,12 @@ final class ArchiveStream extends InputStream {
     /** Refills the buffer if it is empty. Returns false at the end of the archive. */
     private boolean fill() throws VersionChangedException {
         try {
-            for (int damaged = 0; !block.hasRemaining() && received < size; ) {
+            for (int checksumFailures = 0; !block.hasRemaining() && received < size; ) {
                 try {
-                    if (!receive() && ++damaged == MAX_DAMAGED_ATTEMPTS) {
+                    if (!receiveBlock() && ++checksumFailures == MAX_CHECKSUM_FAILURES) {
                         throw new CommandFailure(
                                 CommandFailure.FAILED,
-                                "the block at byte " + received + " arrived damaged " + MAX_DAMAGED_ATTEMPTS
+                                "the block at byte " + received + " arrived damaged " + MAX_CHECKSUM_FAILURES
                                         + " times: check the network and any proxy between here and the cluster");
                     }
                 } catch (VersionChangedException e) {
@@ -161,7 +161,7 @@ final class ArchiveStream extends InputStream {
     }
 
     /** Receives the next block; false if it is damaged. */
-    private boolean receive() throws IOException, InterruptedException {
+    private boolean receiveBlock() throws IOException, InterruptedException {
         if (connection == null) {
             connect();
         }

@@ -11,7 +11,7 @@ import org.steelworks.ops.cli.console.StatusLine;
 /**
  * Changes the data of a cluster job and waits for the result. There is no timeout, because reading shards can be slow.
  */
-public record ChangeFollower(ApiClient client, StatusLine status, PrintWriter notes) {
+public record ChangeFollower(ApiClient client, StatusLine status, PrintWriter err) {
     private static final long POLL_INTERVAL_MS = 500;
     private static final long SECONDS_PER_MINUTE = 60;
 
@@ -27,7 +27,7 @@ public record ChangeFollower(ApiClient client, StatusLine status, PrintWriter no
             return change;
         }
         String statusPath = change.path("place").asText();
-        Outage outage = new Outage(notes, "the cluster continues to apply the change");
+        Outage outage = new Outage(err, "the cluster continues to apply the change");
         while (change.path("state").asText().equals("working")) {
             long seconds = change.path("seconds").asLong();
             status.show(() -> new FittedLine()
@@ -43,7 +43,7 @@ public record ChangeFollower(ApiClient client, StatusLine status, PrintWriter no
         }
         if (change.path("state").asText().equals("refused")) {
             JsonNode problem = change.path("problem");
-            throw client.refused(problem.path("status").asInt(), problem);
+            throw client.httpFailure(problem.path("status").asInt(), problem);
         }
         return change.path("result");
     }

@@ -31,20 +31,20 @@ public final class ClusterOptions {
             paramLabel = "FILE",
             description = "CA certificate of an HTTPS cluster: ca.pem in the control node's folder (default: $STEEL_CA,"
                     + " otherwise Java's trust store).")
-    private Path authority;
+    private Path caFile;
 
     /** Creates a client without connecting. */
     public ApiClient client() throws IOException {
         return new ApiClient(
                 addresses(cluster, System.getenv(CLUSTER_VARIABLE)),
                 UserToken.find(tokenFile),
-                TrustedAuthority.find(authority));
+                TrustedAuthority.find(caFile));
     }
 
     /** Parses the comma-separated control node addresses. */
-    static List<URI> addresses(String option, String variable) {
-        boolean variableSet = variable != null && !variable.isBlank();
-        String value = option != null ? option : variableSet ? variable : DEFAULT_URL;
+    static List<URI> addresses(String option, String envValue) {
+        boolean envIsSet = envValue != null && !envValue.isBlank();
+        String value = option != null ? option : envIsSet ? envValue : DEFAULT_URL;
         return Stream.of(value.split(","))
                 .map(entry -> option != null ? address(entry.strip(), null) : address(null, entry))
                 .toList();
@@ -54,11 +54,11 @@ public final class ClusterOptions {
      * Parses one cluster address.
      *
      * @param option the value of {@code --cluster}, or null
-     * @param variable the value of the environment variable; null or blank if unset
+     * @param envValue the value of the environment variable; null or blank if unset
      */
-    static URI address(String option, String variable) {
-        boolean variableSet = variable != null && !variable.isBlank();
-        String value = option != null ? option : variableSet ? variable.strip() : DEFAULT_URL;
+    static URI address(String option, String envValue) {
+        boolean envIsSet = envValue != null && !envValue.isBlank();
+        String value = option != null ? option : envIsSet ? envValue.strip() : DEFAULT_URL;
         String origin = option != null ? "--cluster" : CLUSTER_VARIABLE;
         try {
             URI uri = URI.create(value.endsWith("/") ? value.substring(0, value.length() - 1) : value);

@@ -55,11 +55,11 @@ final class ClusterTable {
 
     /** Prints the API's token list. */
     static void tokens(Iterable<JsonNode> tokens, PrintWriter out) {
-        fields(tokens, out, "ID", "NAME", "ROLE", "CREATED", "EXPIRES", "MADE BY", "JOBS", "WORKERS");
+        printFields(tokens, out, "ID", "NAME", "ROLE", "CREATED", "EXPIRES", "MADE BY", "JOBS", "WORKERS");
     }
 
     /** Prints one field in each column. A field is named like its column, in lower case with underscores. */
-    private static void fields(Iterable<JsonNode> rows, PrintWriter out, String... titles) {
+    private static void printFields(Iterable<JsonNode> rows, PrintWriter out, String... titles) {
         ClusterTable table = new ClusterTable(titles);
         for (JsonNode row : rows) {
             table.row(Stream.of(titles)
@@ -77,7 +77,7 @@ final class ClusterTable {
         AlertList.print(status, out);
         MemberTable.print(status, out);
         out.println();
-        fields(
+        printFields(
                 status.path("workers"),
                 out,
                 "WORKER",

@@ -87,13 +87,13 @@ public final class DownloadCommand implements Callable<Integer> {
         try (ArchiveStream archive = new ArchiveStream(extraQuery -> client.download(id, query + extraQuery), err());
                 DownloadFolder folder = new DownloadFolder(target, archive.size())) {
             archive.notes().forEach(err()::println);
-            String total = Hub.size(archive.size());
+            String total = Hub.formatSize(archive.size());
             int files;
             try (ProgressLine line = Invocation.of(spec).progress("downloading")) {
                 files = folder.unpack(
                         archive,
                         () -> line.show(
-                                archive.received(), archive.size(), Hub.size(archive.received()) + " of " + total));
+                                archive.received(), archive.size(), Hub.formatSize(archive.received()) + " of " + total));
             }
             err().println("Downloaded and verified " + files + (files == 1 ? " file, " : " files, ") + total + ".");
         }
@@ -102,11 +102,11 @@ public final class DownloadCommand implements Callable<Integer> {
     private JsonNode awaitSuccess(ApiClient client) throws InterruptedException {
         JsonNode job = client.job(id);
         Outage outage = new Outage(err(), "then the wait continues");
-        if (!LogFollower.ended(job)) {
+        if (!LogFollower.hasEnded(job)) {
             err().println("Waiting for job " + id + " to end.");
         }
         try (ProgressLine line = Invocation.of(spec).progress("waiting")) {
-            while (!LogFollower.ended(job)) {
+            while (!LogFollower.hasEnded(job)) {
                 line.show(
                         job.path("step").asLong(), Math.max(1, job.path("steps").asLong()), state(job));
                 TimeUnit.SECONDS.sleep(1);

@@ -77,7 +77,7 @@ final class DownloadFolder implements Closeable {
         if (free < bytes) {
             throw new CommandFailure(
                     CommandFailure.FAILED,
-                    "the download needs " + Hub.size(bytes) + ", but " + existing + " has " + Hub.size(free)
+                    "the download needs " + Hub.formatSize(bytes) + ", but " + existing + " has " + Hub.formatSize(free)
                             + " free: free some space, or choose another --out");
         }
     }

@@ -16,19 +16,19 @@ final class LogFollower {
     private final ApiClient client;
     private final String id;
     private final PrintWriter out;
-    private final PrintWriter notes;
+    private final PrintWriter err;
     private long offset;
 
-    LogFollower(ApiClient client, String id, PrintWriter out, PrintWriter notes) {
+    LogFollower(ApiClient client, String id, PrintWriter out, PrintWriter err) {
         this.client = client;
         this.id = id;
         this.out = out;
-        this.notes = notes;
+        this.err = err;
     }
 
     /** Prints the log as it is now. */
     void printAvailable() {
-        while (print(true)) {
+        while (printChunk(true)) {
             out.flush();
         }
     }
@@ -36,16 +36,16 @@ final class LogFollower {
     /** Prints the log until the job has ended, and returns the job's final status. */
     JsonNode follow() throws InterruptedException {
         JsonNode job = client.job(id);
-        Outage outage = new Outage(notes, "then the log continues where it stopped");
+        Outage outage = new Outage(err, "then the log continues where it stopped");
         while (true) {
             try {
                 // Fetch the state before the log, so that the log of an ended job is complete.
                 job = client.job(id);
-                boolean ended = ended(job);
-                while (print(ended)) {
+                boolean hasEnded = hasEnded(job);
+                while (printChunk(hasEnded)) {
                     out.flush();
                 }
-                if (ended) {
+                if (hasEnded) {
                     return job;
                 }
                 outage.onSuccess();
@@ -56,15 +56,15 @@ final class LogFollower {
         }
     }
 
-    static boolean ended(JsonNode job) {
+    static boolean hasEnded(JsonNode job) {
         return FINAL_STATES.contains(job.path("state").asText().toLowerCase(Locale.ROOT));
     }
 
     /** Prints the next chunk. Returns false if there was nothing to print. */
-    private boolean print(boolean last) {
+    private boolean printChunk(boolean isFinal) {
         byte[] bytes = client.log(id, offset);
         int length = completeUtf8Length(bytes);
-        if (length == 0 && last) {
+        if (length == 0 && isFinal) {
             length = bytes.length;
         }
         out.print(new String(bytes, 0, length, StandardCharsets.UTF_8));

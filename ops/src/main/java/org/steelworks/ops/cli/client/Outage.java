@@ -9,13 +9,13 @@ final class Outage {
     private static final long RETRY_MS = 1000;
     private static final long GIVE_UP_NS = TimeUnit.MINUTES.toNanos(5);
 
-    private final PrintWriter notes;
+    private final PrintWriter err;
     private final String recoveryNote;
-    private long sinceNs;
+    private long outageStartNs;
 
     /** @param recoveryNote the part of the message that says what happens when the cluster is reachable again */
-    Outage(PrintWriter notes, String recoveryNote) {
-        this.notes = notes;
+    Outage(PrintWriter err, String recoveryNote) {
+        this.err = err;
         this.recoveryNote = recoveryNote;
     }
 
@@ -25,21 +25,21 @@ final class Outage {
      */
     void onFailure(CommandFailure failure) throws InterruptedException {
         if (failure.exitCode() != CommandFailure.UNREACHABLE
-                || (sinceNs != 0 && System.nanoTime() - sinceNs > GIVE_UP_NS)) {
+                || (outageStartNs != 0 && System.nanoTime() - outageStartNs > GIVE_UP_NS)) {
             throw failure;
         }
-        if (sinceNs == 0) {
-            notes.println("The cluster does not answer; trying for 5 minutes, " + recoveryNote + ".");
-            sinceNs = System.nanoTime();
+        if (outageStartNs == 0) {
+            err.println("The cluster does not answer; trying for 5 minutes, " + recoveryNote + ".");
+            outageStartNs = System.nanoTime();
         }
         TimeUnit.MILLISECONDS.sleep(RETRY_MS);
     }
 
     /** Records a successful request, which ends any outage. */
     void onSuccess() {
-        if (sinceNs != 0) {
-            notes.println("The cluster answers again.");
-            sinceNs = 0;
+        if (outageStartNs != 0) {
+            err.println("The cluster answers again.");
+            outageStartNs = 0;
         }
     }
 }

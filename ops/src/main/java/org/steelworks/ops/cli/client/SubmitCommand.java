@@ -36,7 +36,7 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true)
 public final class SubmitCommand implements Callable<Integer> {
     private static final Pattern LOCATION_PATTERN = Pattern.compile("(?m)^recipe:([0-9]{1,6})");
-    private static final String ORIGIN = "  # ";
+    private static final String ORIGIN_SEPARATOR = "  # ";
 
     @Spec
     private CommandSpec spec;
@@ -79,8 +79,8 @@ public final class SubmitCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        Recipe resolved = dir == null ? recipe.read() : RecipeOptions.resuming(recipe.read(dir), dir);
-        HubRecipes.warnOfMissing(spec, resolved);
+        Recipe resolved = dir == null ? recipe.read() : RecipeOptions.forResume(recipe.read(dir), dir);
+        HubRecipes.warnIfNotOnHub(spec, resolved);
         ApiClient client = cluster.client();
         Map<String, String> uploaded = uploads.upload(client, RecipeInputs.of(resolved));
         ObjectNode body = JsonNodeFactory.instance.objectNode();
@@ -104,7 +104,7 @@ public final class SubmitCommand implements Callable<Integer> {
         // legacy default mixture weights.
         if (key == null
                 || job.has("examples")
-                || WeightDefault.ofEarlierVersions(resolved).equals(resolved)) {
+                || WeightDefault.withLegacyDefaults(resolved).equals(resolved)) {
             RecipePasses.ofJob(resolved).forEach(spec.commandLine().getErr()::println);
         }
         return follow ? follow(client, id) : 0;
@@ -129,23 +129,23 @@ public final class SubmitCommand implements Callable<Integer> {
      */
     private JsonNode submitWithFallbacks(
             ApiClient client, ObjectNode body, Recipe resolved, Map<String, String> uploaded) {
-        Recipe sent = RecipeInputs.remapPaths(resolved, uploaded);
-        Recipe weighted = WeightDefault.ofEarlierVersions(resolved);
-        List<Recipe> forms = List.of(
-                sent,
+        Recipe remapped = RecipeInputs.remapPaths(resolved, uploaded);
+        Recipe withLegacyWeights = WeightDefault.withLegacyDefaults(resolved);
+        List<Recipe> variants = List.of(
+                remapped,
                 resolved,
-                RecipeInputs.remapPaths(weighted, uploaded),
-                weighted,
-                TemplateDefault.ofEarlierVersions(weighted));
+                RecipeInputs.remapPaths(withLegacyWeights, uploaded),
+                withLegacyWeights,
+                TemplateDefault.applyLegacyDefault(withLegacyWeights));
         CommandFailure firstFailure = null;
-        for (String form : forms.stream().map(Recipe::resolvedYaml).distinct().toList()) {
+        for (String yaml : variants.stream().map(Recipe::resolvedYaml).distinct().toList()) {
             try {
-                return client.submit(body.put("recipe", form), key);
-            } catch (CommandFailure refused) {
-                firstFailure = firstFailure == null ? refused : firstFailure;
-                if (!refused.getMessage().contains("[" + JobAnswer.Cause.KEY_REUSED.number() + "]")) {
+                return client.submit(body.put("recipe", yaml), key);
+            } catch (CommandFailure failure) {
+                firstFailure = firstFailure == null ? failure : firstFailure;
+                if (!failure.getMessage().contains("[" + JobAnswer.Cause.KEY_REUSED.errorCode() + "]")) {
                     throw new CommandFailure(
-                            refused.exitCode(), withSourceLocations(refused.getMessage(), sent), refused);
+                            failure.exitCode(), withSourceLocations(failure.getMessage(), remapped), failure);
                 }
             }
         }
@@ -157,14 +157,14 @@ public final class SubmitCommand implements Callable<Integer> {
      * file.
      */
     static String withSourceLocations(String message, Recipe resolved) {
-        String[] lines = resolved.resolvedWithOrigins().split("\n");
+        String[] lines = resolved.resolvedYamlWithOrigins().split("\n");
         return LOCATION_PATTERN.matcher(message).replaceAll(match -> {
             int line = Integer.parseInt(match.group(1)) - 1;
-            int origin = line < lines.length ? lines[line].lastIndexOf(ORIGIN) : -1;
+            int origin = line < lines.length ? lines[line].lastIndexOf(ORIGIN_SEPARATOR) : -1;
             return Matcher.quoteReplacement(
                     origin < 0
                             ? match.group()
-                            : lines[line].substring(origin + ORIGIN.length()).replaceFirst("^file ", ""));
+                            : lines[line].substring(origin + ORIGIN_SEPARATOR.length()).replaceFirst("^file ", ""));
         });
     }
 

@@ -84,7 +84,7 @@ public final class TokenCommand implements Runnable {
                     String uploadQuota)
             throws IOException {
         ObjectNode body =
-                JsonNodeFactory.instance.objectNode().put("name", name).put("role", role.word());
+                JsonNodeFactory.instance.objectNode().put("name", name).put("role", role.key());
         if (expires != null) {
             body.put("expires_seconds", expires.seconds());
         }
@@ -107,7 +107,7 @@ public final class TokenCommand implements Runnable {
         spec.commandLine().getOut().println(created.path("token").asText());
         spec.commandLine()
                 .getErr()
-                .println("Token " + created.path("id").asText() + " for " + name + " as " + role.word()
+                .println("Token " + created.path("id").asText() + " for " + name + " as " + role.key()
                         + (created.path("expires").isNull()
                                 ? ""
                                 : ", until " + created.path("expires").asText())

@@ -32,7 +32,7 @@ public final class UploadOptions {
             description =
                     "Upload nothing: the job reads every path on the cluster (default: upload the local files that"
                             + " the job cannot read in place).")
-    private boolean never;
+    private boolean noUpload;
 
     /**
      * Uploads the local paths that a job cannot read directly on the cluster.
@@ -42,14 +42,14 @@ public final class UploadOptions {
      */
     public Map<String, String> upload(ApiClient client, Collection<Path> paths)
             throws IOException, InterruptedException {
-        List<LocalFiles> needed = new ArrayList<>();
+        List<LocalFiles> pendingUploads = new ArrayList<>();
         for (Path path : paths.stream().distinct().toList()) {
-            if (never || !Files.exists(path)) {
+            if (noUpload || !Files.exists(path)) {
                 continue;
             }
             JsonNode remoteInfo;
             try {
-                remoteInfo = client.inPlace(path, LocalFiles.identity(path));
+                remoteInfo = client.checkRemotePath(path, LocalFiles.identity(path));
             } catch (CommandFailure failure) {
                 if (Uploader.hasCode(failure, ErrorCode.NO_SUCH_ROUTE)) {
                     // earlier releases do not support uploads
@@ -58,12 +58,12 @@ public final class UploadOptions {
                 throw failure;
             }
             long quota = remoteInfo.path("quota_bytes").asLong();
-            toUpload(path, remoteInfo).ifPresent(local -> needed.add(withinQuota(local, quota)));
+            toUpload(path, remoteInfo).ifPresent(local -> pendingUploads.add(withinQuota(local, quota)));
         }
         try {
-            return new Uploader(command, client).send(needed);
+            return new Uploader(command, client).send(pendingUploads);
         } catch (UploadRefused e) {
-            throw refused(e);
+            throw toFailure(e);
         }
     }
 
@@ -72,8 +72,8 @@ public final class UploadOptions {
         if (local.bytes() > quota) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
-                    "cannot upload: " + local.root() + " has " + ByteSize.text(local.bytes())
-                            + ", more than the token's quota of " + ByteSize.text(quota)
+                    "cannot upload: " + local.root() + " has " + ByteSize.format(local.bytes())
+                            + ", more than the token's quota of " + ByteSize.format(quota)
                             + ". Ask an administrator to raise steel.uploads.quota, or give --no-upload if the cluster has"
                             + " a copy");
         }
@@ -89,17 +89,17 @@ public final class UploadOptions {
             return Optional.empty();
         }
         try {
-            refuseRun(path);
+            rejectRunFolder(path);
             LocalFiles local = LocalFiles.list(path, UploadManifest.MAX_FILES);
             if (local.files().isEmpty()) {
                 throw new UploadRefused(UploadRefused.Reason.INVALID, path + " has no files", "Correct the path");
             }
-            return local.listing().equals(remoteInfo.path("listing").asText()) ? Optional.empty() : Optional.of(local);
+            return local.listingDigest().equals(remoteInfo.path("listing").asText()) ? Optional.empty() : Optional.of(local);
         } catch (UploadRefused e) {
             if (remoteInfo.path("readable").asBoolean()) {
                 return Optional.empty();
             }
-            throw refused(e);
+            throw toFailure(e);
         }
     }
 
@@ -107,7 +107,7 @@ public final class UploadOptions {
      * Rejects runs and checkpoints. A checkpoint needs its run's tokenizer and chat template, and a run refers to other
      * local paths.
      */
-    private static void refuseRun(Path path) throws UploadRefused {
+    private static void rejectRunFolder(Path path) throws UploadRefused {
         Optional<Path> run = Stream.iterate(path, folder -> folder != null, Path::getParent)
                 .limit(3)
                 .filter(folder -> folder.equals(path) || path.startsWith(folder.resolve(CheckpointLocation.FOLDER)))
@@ -122,7 +122,7 @@ public final class UploadOptions {
         }
     }
 
-    private static CommandFailure refused(UploadRefused e) {
+    private static CommandFailure toFailure(UploadRefused e) {
         return new CommandFailure(CommandFailure.USAGE, "cannot upload: " + e.getMessage() + ". " + e.hint(), e);
     }
 }

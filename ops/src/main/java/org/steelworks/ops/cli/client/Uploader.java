@@ -28,7 +28,7 @@ record Uploader(CommandSpec command, ApiClient client) {
      * The maximum number of consecutive retries without progress. The backoff doubles from 1 s and totals about a
      * minute.
      */
-    private static final int RETRIES = 6;
+    private static final int MAX_RETRIES = 6;
 
     private static final Duration BUSY_POLL_INTERVAL = Duration.ofSeconds(1);
 
@@ -45,13 +45,13 @@ record Uploader(CommandSpec command, ApiClient client) {
         try {
             // Register all uploads first, so that an exceeded quota or a full disk is detected before any data is sent.
             for (Upload upload : uploads) {
-                if (announce(upload)) {
+                if (register(upload)) {
                     unfinished.add(upload);
                 }
             }
             for (Upload upload : uploads) {
                 Path root = upload.local().root();
-                remotePaths.put(root.toString(), complete(upload) + "/" + root.getFileName());
+                remotePaths.put(root.toString(), transfer(upload) + "/" + root.getFileName());
                 unfinished.remove(upload);
             }
             return remotePaths;
@@ -65,17 +65,17 @@ record Uploader(CommandSpec command, ApiClient client) {
 
     private UploadManifest buildManifest(LocalFiles local) throws IOException {
         long total = local.bytes();
-        long[] done = {0};
+        long[] completedBytes = {0};
         try (ProgressLine line =
                 Invocation.of(command).progress("reading " + local.root().getFileName())) {
-            return local.manifest(read -> line.show(done[0] += read, total, ByteSize.text(total)));
+            return local.manifest(read -> line.show(completedBytes[0] += read, total, ByteSize.format(total)));
         }
     }
 
     /** Registers an upload. Returns whether the cluster may be missing part of it. */
-    private boolean announce(Upload upload) throws IOException {
+    private boolean register(Upload upload) throws IOException {
         try {
-            return !declare(upload).path("missing").isEmpty();
+            return !postManifest(upload).path("missing").isEmpty();
         } catch (CommandFailure failure) {
             if (failure.exitCode() == CommandFailure.UNREACHABLE) {
                 return true;
@@ -84,7 +84,7 @@ record Uploader(CommandSpec command, ApiClient client) {
         }
     }
 
-    private JsonNode declare(Upload upload) throws IOException {
+    private JsonNode postManifest(Upload upload) throws IOException {
         byte[] json = upload.manifest().json();
         return client.stream(
                 "POST", ApiClient.UPLOADS, new WatchedBody(new ByteArrayInputStream(json), json.length, sent -> {}));
@@ -100,21 +100,21 @@ record Uploader(CommandSpec command, ApiClient client) {
     }
 
     /** Transfers all missing data, with retries, and returns the upload's folder on the cluster. */
-    private String complete(Upload upload) throws IOException, InterruptedException {
+    private String transfer(Upload upload) throws IOException, InterruptedException {
         long total = upload.manifest().bytes();
-        long stored = -1;
+        long storedBytes = -1;
         int failures = 0;
         String name = upload.local().root().getFileName().toString();
         try (ProgressLine line = Invocation.of(command).progress("uploading " + name)) {
             while (true) {
                 try {
-                    JsonNode state = declare(upload);
-                    long done = total - missingBytes(state);
-                    if (stored < 0) {
-                        Invocation.of(command).note(startMessage(upload, state, done));
+                    JsonNode state = postManifest(upload);
+                    long completedBytes = total - missingBytes(state);
+                    if (storedBytes < 0) {
+                        Invocation.of(command).note(startMessage(upload, state, completedBytes));
                     }
-                    if (done > stored) {
-                        stored = done;
+                    if (completedBytes > storedBytes) {
+                        storedBytes = completedBytes;
                         failures = 0;
                     }
                     if (state.path("complete").asBoolean()) {
@@ -122,13 +122,13 @@ record Uploader(CommandSpec command, ApiClient client) {
                     }
                     if (state.path("busy").asBoolean()) {
                         line.show(
-                                done, total, done < total ? "waiting for another transfer" : "copying to other nodes");
+                                completedBytes, total, completedBytes < total ? "waiting for another transfer" : "copying to other nodes");
                         TimeUnit.MILLISECONDS.sleep(BUSY_POLL_INTERVAL.toMillis());
                     } else {
                         sendMissing(upload, state, line);
                     }
                 } catch (CommandFailure failure) {
-                    pauseOrFail(upload, failure, failures++);
+                    backOffOrFail(upload, failure, failures++);
                 }
             }
         }
@@ -142,26 +142,26 @@ record Uploader(CommandSpec command, ApiClient client) {
         return bytes;
     }
 
-    private static String startMessage(Upload upload, JsonNode state, long done) {
+    private static String startMessage(Upload upload, JsonNode state, long completedBytes) {
         int files = upload.manifest().files().size();
         String description = upload.local().root() + " (" + (files == 1 ? "" : files + " files, ")
-                + ByteSize.text(upload.manifest().bytes()) + ")";
+                + ByteSize.format(upload.manifest().bytes()) + ")";
         if (state.path("missing").isEmpty()) {
             return "Already uploaded: " + description;
         }
-        return "Uploading " + description + (done == 0 ? "" : "; the cluster already has " + ByteSize.text(done));
+        return "Uploading " + description + (completedBytes == 0 ? "" : "; the cluster already has " + ByteSize.format(completedBytes));
     }
 
     private void sendMissing(Upload upload, JsonNode state, ProgressLine line) throws IOException {
         long total = upload.manifest().bytes();
-        long done = total - missingBytes(state);
+        long completedBytes = total - missingBytes(state);
         for (JsonNode missing : state.path("missing")) {
             // Send only files listed in the manifest, regardless of the path in the server's response.
             UploadManifest.Entry file = upload.manifest()
                     .entry(missing.path("path").asText())
                     .orElseThrow(() -> new IOException("the cluster asks for a file that is not part of the upload"));
             long offset = missing.path("offset").asLong();
-            long before = done;
+            long before = completedBytes;
             Path path = upload.local().file(file.path());
             try (FileChannel content = FileChannel.open(path)) {
                 if (content.size() != file.bytes()) {
@@ -177,25 +177,25 @@ record Uploader(CommandSpec command, ApiClient client) {
                                 sent -> line.show(
                                         before + sent,
                                         total,
-                                        ByteSize.text(before + sent) + " of " + ByteSize.text(total))));
+                                        ByteSize.format(before + sent) + " of " + ByteSize.format(total))));
             } catch (CommandFailure failure) {
                 // a resumed file may be corrupt after a power cut; the server has now discarded it, so retry
                 if (offset == 0 || !hasCode(failure, ErrorCode.WRONG_CONTENT)) {
                     throw failure;
                 }
             }
-            done += file.bytes() - offset;
+            completedBytes += file.bytes() - offset;
         }
     }
 
-    private void pauseOrFail(Upload upload, CommandFailure failure, int failures) throws InterruptedException {
+    private void backOffOrFail(Upload upload, CommandFailure failure, int failures) throws InterruptedException {
         boolean retryable = failure.exitCode() == CommandFailure.UNREACHABLE
                 || Stream.of(ErrorCode.UPLOAD_CONFLICT, ErrorCode.NO_SUCH_UPLOAD, ErrorCode.TOO_SLOW)
                         .anyMatch(code -> hasCode(failure, code));
         if (!retryable) {
             throw withUploadPath(upload, failure, "");
         }
-        if (failures == RETRIES) {
+        if (failures == MAX_RETRIES) {
             throw new CommandFailure(
                     CommandFailure.UNREACHABLE,
                     withUploadPath(upload, failure, ". Repeat the command to resume the upload")

@@ -47,12 +47,12 @@ public final class UploadsCommand implements Runnable {
             out.printf(
                     ROW,
                     upload.path("id").asText(),
-                    ByteSize.text(upload.path("bytes").asLong()),
+                    ByteSize.format(upload.path("bytes").asLong()),
                     jobs.isEmpty() ? "until " + upload.path("expires").asText() : "for " + String.join(", ", jobs),
                     upload.path("name").asText() + (upload.path("complete").asBoolean() ? "" : " (incomplete)"));
         }
-        out.println(ByteSize.text(response.path("used_bytes").asLong()) + " of "
-                + ByteSize.text(response.path("quota_bytes").asLong()) + " used");
+        out.println(ByteSize.format(response.path("used_bytes").asLong()) + " of "
+                + ByteSize.format(response.path("quota_bytes").asLong()) + " used");
         return 0;
     }
 

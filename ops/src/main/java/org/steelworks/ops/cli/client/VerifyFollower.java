@@ -14,7 +14,7 @@ import org.steelworks.ops.node.wiring.ShutdownSignals;
  * Submits a job that verifies another job's steps, and waits for the result. A termination signal stops the
  * verification job.
  */
-public record VerifyFollower(ApiClient client, String run, PrintWriter out, PrintWriter notes) {
+public record VerifyFollower(ApiClient client, String jobId, PrintWriter out, PrintWriter err) {
     private static final long POLL_INTERVAL_MS = 300;
 
     /**
@@ -36,11 +36,11 @@ public record VerifyFollower(ApiClient client, String run, PrintWriter out, Prin
      * @return the exit code
      */
     public int verify(long from, Long to, ProgressLine progress) throws InterruptedException {
-        JsonNode trainingJob = client.job(run);
+        JsonNode trainingJob = client.job(jobId);
         if (!RunKind.ofJob(trainingJob.path("kind").asText()).trains()) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
-                    "job " + run + " is of kind " + trainingJob.path("kind").asText()
+                    "job " + jobId + " is of kind " + trainingJob.path("kind").asText()
                             + ", which has no ledger: name a job that trains");
         }
         ObjectNode steps = JsonNodeFactory.instance
@@ -51,12 +51,12 @@ public record VerifyFollower(ApiClient client, String run, PrintWriter out, Prin
             steps.put("to", to);
         }
         ObjectNode body = JsonNodeFactory.instance.objectNode();
-        body.put("recipe", "kind: verify\nverify: " + steps + "\n").put("name", "ledger of " + run);
+        body.put("recipe", "kind: verify\nverify: " + steps + "\n").put("name", "ledger of " + jobId);
         try (ShutdownSignals signals = ShutdownSignals.install()) {
             String id = client.submit(body, null).path("id").asText();
-            notes.println("job " + id + " verifies " + run);
+            err.println("job " + id + " verifies " + jobId);
             try {
-                return verdict(id, follow(id, progress, signals));
+                return reportResult(id, follow(id, progress, signals));
             } catch (ShutdownSignals.ShutdownRequested interruption) {
                 stop(id);
                 return interruption.exitCode();
@@ -65,13 +65,13 @@ public record VerifyFollower(ApiClient client, String run, PrintWriter out, Prin
     }
 
     private JsonNode follow(String id, ProgressLine progress, ShutdownSignals signals) throws InterruptedException {
-        Outage outage = new Outage(notes, "the job keeps running");
+        Outage outage = new Outage(err, "the job keeps running");
         while (true) {
-            signals.check();
+            signals.throwIfSignalled();
             try {
                 JsonNode job = client.job(id);
                 outage.onSuccess();
-                if (LogFollower.ended(job)) {
+                if (LogFollower.hasEnded(job)) {
                     return job;
                 }
                 long done = job.path("step").asLong();
@@ -92,15 +92,15 @@ public record VerifyFollower(ApiClient client, String run, PrintWriter out, Prin
         } catch (CommandFailure failure) {
             throw new CommandFailure(failure.exitCode(), "job " + id + " continues: " + failure.getMessage(), failure);
         }
-        notes.println("job " + id + " is stopped; steel resume " + id + " verifies the remaining parts");
+        err.println("job " + id + " is stopped; steel resume " + id + " verifies the remaining parts");
     }
 
-    private int verdict(String id, JsonNode job) {
+    private int reportResult(String id, JsonNode job) {
         for (JsonNode part : job.path("verdicts")) {
-            part.path("notes").forEach(note -> notes.println(note.asText()));
+            part.path("notes").forEach(note -> err.println(note.asText()));
             if (!part.path("difference").isNull()) {
                 throw new CommandFailure(
-                        CommandFailure.FAILED, run + ": " + part.path("verdict").asText());
+                        CommandFailure.FAILED, jobId + ": " + part.path("verdict").asText());
             }
             if (!part.path("base").isNull()) {
                 out.println(part.path("verdict").asText());
@@ -109,7 +109,7 @@ public record VerifyFollower(ApiClient client, String run, PrintWriter out, Prin
         if (!job.path("state").asText().equals("succeeded")) {
             throw new CommandFailure(
                     CommandFailure.FAILED,
-                    "job " + id + " " + job.path("state").asText() + " before all steps of " + run + " were verified: "
+                    "job " + id + " " + job.path("state").asText() + " before all steps of " + jobId + " were verified: "
                             + job.path("reason").asText());
         }
         return 0;

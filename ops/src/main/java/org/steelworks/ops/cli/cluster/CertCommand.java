@@ -167,7 +167,7 @@ public final class CertCommand implements Runnable {
                             paramLabel = "NAME",
                             description = "Name of each control node (default: node-1, node-2 and so on).")
                     List<String> names,
-            @Mixin Shared shared,
+            @Mixin Shared storageOptions,
             @Option(
                             names = "--dir",
                             paramLabel = "D",
@@ -192,7 +192,7 @@ public final class CertCommand implements Runnable {
             throw new CommandFailure(CommandFailure.USAGE, "--name needs a different name for each address of --host");
         }
         nodeNames.forEach(CertCommand::requireName);
-        JobStorage storage = shared.storage(hosts.size());
+        JobStorage storage = storageOptions.storage(hosts.size());
         List<String> controlAddresses =
                 hosts.stream().map(host -> host + ":" + ports.port).toList();
         Authority authority = Authority.create(dir);
@@ -370,7 +370,7 @@ public final class CertCommand implements Runnable {
 
     private static String invitationId(String argument) throws IOException {
         Optional<Invitation> file = Invitation.read(Path.of(argument));
-        if (file.isEmpty() && !argument.matches(Invitation.ID)) {
+        if (file.isEmpty() && !argument.matches(Invitation.ID_PATTERN)) {
             throw new CommandFailure(
                     CommandFailure.USAGE, "--invitation " + argument + " is neither an invitation's file nor its id");
         }
@@ -422,7 +422,7 @@ public final class CertCommand implements Runnable {
     }
 
     static void requireHost(String host) {
-        String refusal = HostRule.refusal(host);
+        String refusal = HostRule.validationError(host);
         if (!refusal.isEmpty()) {
             throw new CommandFailure(CommandFailure.USAGE, "--host " + refusal);
         }

@@ -41,7 +41,7 @@ import picocli.CommandLine.Spec;
                     + " machine's address, clock and ports, and the connection to the control node."
         })
 public final class DoctorCommand implements Callable<Integer> {
-    private static final String REPORT = "steel-gpu-report.json";
+    private static final String DEFAULT_REPORT_FILE = "steel-gpu-report.json";
 
     private final List<Finding> found = new ArrayList<>();
 
@@ -60,14 +60,14 @@ public final class DoctorCommand implements Callable<Integer> {
     @Option(
             names = "--report",
             paramLabel = "FILE",
-            description = "With --gpu: file for the report (default: " + REPORT + ").")
+            description = "With --gpu: file for the report (default: " + DEFAULT_REPORT_FILE + ").")
     private Path report;
 
     @Option(
             names = "--join",
             paramLabel = "BUNDLE",
             description = "Join file or invitation. Also check that this machine can join with it.")
-    private Path bundle;
+    private Path joinFile;
 
     @Option(
             names = "--workers",
@@ -91,35 +91,35 @@ public final class DoctorCommand implements Callable<Integer> {
     private Path dir;
 
     @Mixin
-    private InvitationOptions invited;
+    private InvitationOptions invitationOptions;
 
     @Override
     public Integer call() throws IOException {
-        if (bundle == null && workers != null) {
+        if (joinFile == null && workers != null) {
             throw new CommandFailure(CommandFailure.USAGE, "--workers requires --join BUNDLE");
         }
-        if (bundle == null && configFile != null) {
+        if (joinFile == null && configFile != null) {
             throw new CommandFailure(CommandFailure.USAGE, "--config requires --join BUNDLE");
         }
-        if (bundle == null && bind != null) {
+        if (joinFile == null && bind != null) {
             throw new CommandFailure(CommandFailure.USAGE, "--bind requires --join BUNDLE");
         }
         if (workers != null) {
             CommandFailure.checkRange("--workers", workers, 0, 1022);
         }
-        if (gpu ? bundle != null : report != null) {
+        if (gpu ? joinFile != null : report != null) {
             throw new CommandFailure(
                     CommandFailure.USAGE, gpu ? "give --gpu or --join, not both" : "--report requires --gpu");
         }
-        Optional<Invitation> invitation = bundle == null ? Optional.empty() : Invitation.read(bundle);
+        Optional<Invitation> invitation = joinFile == null ? Optional.empty() : Invitation.read(joinFile);
         if (invitation.isPresent()) {
             checkInvitation(invitation.get()).forEach(this::found);
         } else {
-            invited.requireNone();
+            invitationOptions.requireNone();
             if (gpu) {
                 checkGpu();
             } else {
-                (bundle == null ? MachineCheck.all() : checkJoinFile(JoinBundle.read(bundle))).forEach(this::found);
+                (joinFile == null ? MachineCheck.all() : checkJoinFile(JoinBundle.read(joinFile))).forEach(this::found);
             }
         }
         if (json) {
@@ -136,7 +136,7 @@ public final class DoctorCommand implements Callable<Integer> {
         if (!json) {
             PrintWriter out = spec.commandLine().getOut();
             String state = finding.state().name().toLowerCase(Locale.ROOT);
-            out.println(String.format(Locale.ROOT, "%-8s %-14s %s", state, finding.label(), finding.found()));
+            out.println(String.format(Locale.ROOT, "%-8s %-14s %s", state, finding.label(), finding.description()));
             if (!finding.advice().isEmpty()) {
                 out.println(" ".repeat(24) + finding.advice());
             }
@@ -145,7 +145,7 @@ public final class DoctorCommand implements Callable<Integer> {
     }
 
     private void checkGpu() throws IOException {
-        Path file = report == null ? Path.of(REPORT) : report;
+        Path file = report == null ? Path.of(DEFAULT_REPORT_FILE) : report;
         // open the file first, so that a wrong path is reported before the slow checks
         try (Writer out = Files.newBufferedWriter(file)) {
             out.write(GpuCheck.run(this::found).toPrettyString() + "\n");
@@ -155,19 +155,19 @@ public final class DoctorCommand implements Callable<Integer> {
 
     private List<Finding> checkInvitation(Invitation invitation) throws IOException {
         LocalSettings local = NodeCommand.localSettings(configFile, bind);
-        Applicant applicant = invited.applicant(dir, local.bind());
-        int slots = invitation.terms().roles().contains("gpu") ? NodeCommand.slots(workers) : 0;
+        Applicant applicant = invitationOptions.applicant(dir, local.bind());
+        int workerCount = invitation.terms().roles().contains("gpu") ? NodeCommand.workerCount(workers) : 0;
         List<Finding> findings = new ArrayList<>(MachineCheck.worker());
-        findings.addAll(JoinCheck.of(invitation, applicant, slots, local, Clock.systemUTC()));
+        findings.addAll(JoinCheck.of(invitation, applicant, workerCount, local, Clock.systemUTC()));
         return findings;
     }
 
     private List<Finding> checkJoinFile(JoinBundle file) throws IOException {
         LocalSettings local = NodeCommand.localSettings(configFile, bind);
-        boolean control = file.roles().contains("control");
-        int slots = file.roles().contains("gpu") ? NodeCommand.slots(workers) : 0;
-        List<Finding> findings = new ArrayList<>(control ? MachineCheck.all() : MachineCheck.worker());
-        findings.addAll(JoinCheck.of(file, slots, local, Clock.systemUTC()));
+        boolean isControlNode = file.roles().contains("control");
+        int workerCount = file.roles().contains("gpu") ? NodeCommand.workerCount(workers) : 0;
+        List<Finding> findings = new ArrayList<>(isControlNode ? MachineCheck.all() : MachineCheck.worker());
+        findings.addAll(JoinCheck.of(file, workerCount, local, Clock.systemUTC()));
         return findings;
     }
 }

@@ -50,7 +50,7 @@ public final class GpuCommand implements Runnable {
                             description = "Install even without a usable GPU, such as for a container image.")
                     boolean force)
             throws IOException {
-        CudaInstallation installation = CudaInstallation.ofProcess()
+        CudaInstallation installation = CudaInstallation.fromEnvironment()
                 .filter(candidate -> !candidate.root().toString().matches(".*[:;].*"))
                 .orElseThrow(() -> new CommandFailure(
                         CommandFailure.USAGE,
@@ -80,7 +80,7 @@ public final class GpuCommand implements Runnable {
             throw new CommandFailure(
                     CommandFailure.FAILED, "the CUDA libraries are for x86-64 only; use the CPU on this machine");
         }
-        GpuSetup setupAfterInstall = GpuSetup.with(GpuSetup.Build.INSTALLED);
+        GpuSetup setupAfterInstall = GpuSetup.detectForBuild(GpuSetup.Build.INSTALLED);
         if (!setupAfterInstall.ready()) {
             throw new CommandFailure(
                     CommandFailure.FAILED,
@@ -100,7 +100,7 @@ public final class GpuCommand implements Runnable {
 
         @Override
         public void downloaded(long done, long total) {
-            downloading.show(done, total, Hub.size(done) + " of " + Hub.size(total));
+            downloading.show(done, total, Hub.formatSize(done) + " of " + Hub.formatSize(total));
         }
 
         @Override
@@ -108,7 +108,7 @@ public final class GpuCommand implements Runnable {
             if (unpacking == null) {
                 unpacking = invocation.progress("unpacking");
             }
-            unpacking.show(done, total, Hub.size(done) + " of " + Hub.size(total));
+            unpacking.show(done, total, Hub.formatSize(done) + " of " + Hub.formatSize(total));
         }
 
         @Override

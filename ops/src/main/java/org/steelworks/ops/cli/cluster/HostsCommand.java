@@ -142,7 +142,7 @@ public final class HostsCommand implements Runnable {
             throw new CommandFailure(CommandFailure.NOT_FOUND, "there is no file " + archive);
         }
         Inventory inventory = Inventory.read(file);
-        boolean done = new Fleet(inventory)
+        boolean succeeded = new Fleet(inventory)
                 .upgrade(
                         inventory.select(orEmpty(names)),
                         archive,
@@ -150,7 +150,7 @@ public final class HostsCommand implements Runnable {
                         FileDigest.sha256(archive),
                         Duration.ofSeconds(seconds),
                         this::printLine);
-        return done ? 0 : CommandFailure.FAILED;
+        return succeeded ? 0 : CommandFailure.FAILED;
     }
 
     @Command(
@@ -168,14 +168,14 @@ public final class HostsCommand implements Runnable {
                     boolean started)
             throws IOException, InterruptedException {
         Readiness.State requiredState = started ? Readiness.State.OUTSIDE : Readiness.State.WAITING;
-        long endNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
-        Readiness node = ReadinessSocket.query();
-        while (!node.hasReached(requiredState) && endNs - System.nanoTime() > 0) {
+        long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
+        Readiness readiness = ReadinessSocket.query();
+        while (!readiness.hasReached(requiredState) && deadlineNs - System.nanoTime() > 0) {
             TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MS);
-            node = ReadinessSocket.query();
+            readiness = ReadinessSocket.query();
         }
-        printLine(node.detail());
-        return node.hasReached(requiredState) ? 0 : CommandFailure.FAILED;
+        printLine(readiness.detail());
+        return readiness.hasReached(requiredState) ? 0 : CommandFailure.FAILED;
     }
 
     /** Returns the archive's top-level folder, taken from the name of its first entry. */

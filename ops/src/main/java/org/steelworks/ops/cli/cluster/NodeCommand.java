@@ -108,7 +108,7 @@ public final class NodeCommand implements Callable<Integer> {
     private Path logFile;
 
     @Mixin
-    private InvitationOptions invited;
+    private InvitationOptions invitationOptions;
 
     @Override
     public Integer call() throws IOException, InterruptedException, ExecutionException {
@@ -131,7 +131,7 @@ public final class NodeCommand implements Callable<Integer> {
         if (invitation.isPresent()) {
             bundle = enrol(invitation.get(), local);
         } else {
-            invited.requireNone();
+            invitationOptions.requireNone();
             bundle = joinFile == null ? null : JoinBundle.read(joinFile);
         }
         Path file = bundle == null ? requireFile(configFile) : unpack(bundle, local);
@@ -144,7 +144,7 @@ public final class NodeCommand implements Callable<Integer> {
         if (logFile != null) {
             NodeLog.redirectJsonTo(logFile);
         }
-        CompletableFuture<Integer> shutdown = ShutdownSignals.first();
+        CompletableFuture<Integer> shutdown = ShutdownSignals.firstSignal();
         if (bundle == null) {
             return settings.isControl()
                     ? runControlNode(file, settings, shutdown, node -> {})
@@ -179,10 +179,10 @@ public final class NodeCommand implements Callable<Integer> {
             CommandFailure.checkRange("--workers", workers, 0, 1022);
         }
         try {
-            Enrolment enrolment = new Enrolment(invitation, invited.applicant(dir, local.bind()));
-            boolean first = enrolment.existing().isEmpty();
-            JoinBundle bundle = enrolment.complete();
-            if (first) {
+            Enrolment enrolment = new Enrolment(invitation, invitationOptions.applicant(dir, local.bind()));
+            boolean isFirstEnrolment = enrolment.existing().isEmpty();
+            JoinBundle bundle = enrolment.enrolIfNeeded();
+            if (isFirstEnrolment) {
                 Invocation.of(spec).note("Enrolled as " + bundle.node() + " at " + bundle.host() + ".");
             }
             return bundle;
@@ -211,7 +211,7 @@ public final class NodeCommand implements Callable<Integer> {
         } catch (IllegalArgumentException e) {
             throw new CommandFailure(CommandFailure.USAGE, e.getMessage(), e);
         }
-        String refusal = BindAddress.refusal(local.bind());
+        String refusal = BindAddress.validationError(local.bind());
         if (!refusal.isEmpty()) {
             throw new CommandFailure(CommandFailure.USAGE, (bind == null ? "steel.node.bind: " : "--bind: ") + refusal);
         }
@@ -224,7 +224,7 @@ public final class NodeCommand implements Callable<Integer> {
             throw new CommandFailure(CommandFailure.FAILED, joinFile + ": " + refusal);
         }
         if (local.bind().isEmpty()) {
-            bundle.loopback().ifPresent(problem -> spec.commandLine().getErr().println("Warning: " + problem.text()));
+            bundle.loopbackProblem().ifPresent(problem -> spec.commandLine().getErr().println("Warning: " + problem.text()));
         }
         if (https && !bundle.roles().contains("control")) {
             throw new CommandFailure(
@@ -232,7 +232,7 @@ public final class NodeCommand implements Callable<Integer> {
                     "--https is for a control node, which serves the API and dashboard; " + bundle.node()
                             + " is not a control node");
         }
-        return bundle.unpack(dir == null ? Path.of("steel-" + bundle.node()) : dir, slots(workers), https);
+        return bundle.unpack(dir == null ? Path.of("steel-" + bundle.node()) : dir, workerCount(workers), https);
     }
 
     /**
@@ -240,7 +240,7 @@ public final class NodeCommand implements Callable<Integer> {
      *
      * @param requested the value of {@code --workers}, or null for the default
      */
-    static int slots(Integer requested) {
+    static int workerCount(Integer requested) {
         int devices = CudaDevices.detect().names().size();
         return requested != null ? requested : devices > 0 ? devices : UpCommand.defaultWorkers(1);
     }

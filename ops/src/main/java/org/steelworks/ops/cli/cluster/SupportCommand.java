@@ -70,13 +70,13 @@ public final class SupportCommand implements Callable<Integer> {
             bundle.add("doctor.txt", captureOutput(new DoctorCommand()));
             bundle.add("status.json", status());
             for (Path folder : folders) {
-                int before = bundle.names().size();
+                int previousEntryCount = bundle.names().size();
                 if (Files.exists(folder.resolve("recipe.resolved.yaml"))) {
                     bundle.addRun(folder.getFileName().toString(), folder);
                 } else {
                     bundle.addNode(folder);
                 }
-                if (bundle.names().size() == before) {
+                if (bundle.names().size() == previousEntryCount) {
                     err.println("Warning: nothing was packed from " + folder
                             + ": check that it is the folder of a node or a run");
                 }

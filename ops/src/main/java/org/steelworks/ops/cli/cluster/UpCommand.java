@@ -66,15 +66,15 @@ public final class UpCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException, ExecutionException {
-        int slots = workers != null ? workers : defaultWorkers(threads);
-        CommandFailure.checkRange("--workers", slots, 1, 1022);
+        int workerCount = workers != null ? workers : defaultWorkers(threads);
+        CommandFailure.checkRange("--workers", workerCount, 1, 1022);
         CommandFailure.checkRange("--threads", threads, 1, 1024);
         CommandFailure.checkRange("--port", port, 0, 65_535);
         CommandFailure.checkRange("--join-port", joinPort, 0, 65_535);
-        CompletableFuture<Integer> shutdown = ShutdownSignals.first();
+        CompletableFuture<Integer> shutdown = ShutdownSignals.firstSignal();
         Path folder = dir.toAbsolutePath().normalize().resolve("node");
         try (LocalNode node = LocalNode.start(
-                new LocalNode.Options(folder, slots, threads, port, Map.of("steel.node.port", joinPort)))) {
+                new LocalNode.Options(folder, workerCount, threads, port, Map.of("steel.node.port", joinPort)))) {
             PrintWriter err = spec.commandLine().getErr();
             String notice = noSave ? null : UserToken.save(node.tokenFile());
             if (notice != null) {
@@ -88,7 +88,7 @@ public final class UpCommand implements Callable<Integer> {
             }
             out.flush();
             Invocation.of(spec)
-                    .note(slots + (slots == 1 ? " worker" : " workers") + ". Submit with: steel submit RECIPE"
+                    .note(workerCount + (workerCount == 1 ? " worker" : " workers") + ". Submit with: steel submit RECIPE"
                             + (port == 7600 ? "" : " --cluster " + node.url()) + ". Ctrl-C ends the cluster.");
             int exitCode = shutdown.get();
             err.println("Shutting down; running jobs resume when the cluster is started again.");

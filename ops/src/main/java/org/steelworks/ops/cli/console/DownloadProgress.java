@@ -8,7 +8,7 @@ import picocli.CommandLine.Model.CommandSpec;
 /** Shows the download of one model on standard error. Not thread-safe. */
 public final class DownloadProgress implements HubProgress, AutoCloseable {
     /** Smaller downloads, such as a config file, do not print a "Downloading" message. */
-    private static final long ANNOUNCED_BYTES = 100_000;
+    private static final long MIN_ANNOUNCED_BYTES = 100_000;
 
     private final CommandSpec command;
     private ProgressLine line;
@@ -19,21 +19,21 @@ public final class DownloadProgress implements HubProgress, AutoCloseable {
     }
 
     @Override
-    public void bytes(HubName model, long done, long total) {
+    public void onBytes(HubName model, long done, long total) {
         if (line == null || total != lineTotal) {
-            if (total >= ANNOUNCED_BYTES && !Invocation.of(command).quiet()) {
-                note("Downloading " + Hub.size(total) + " of " + model);
+            if (total >= MIN_ANNOUNCED_BYTES && !Invocation.of(command).quiet()) {
+                note("Downloading " + Hub.formatSize(total) + " of " + model);
             }
             line = Invocation.of(command).progress("downloading");
             lineTotal = total;
         }
-        line.show(done, total, Hub.size(done) + " of " + Hub.size(total));
+        line.show(done, total, Hub.formatSize(done) + " of " + Hub.formatSize(total));
     }
 
     @Override
-    public void note(String sentence) {
+    public void note(String message) {
         close();
-        command.commandLine().getErr().println(sentence);
+        command.commandLine().getErr().println(message);
     }
 
     @Override

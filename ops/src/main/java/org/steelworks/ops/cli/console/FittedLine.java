@@ -24,17 +24,17 @@ public final class FittedLine {
     }
 
     /** Adds a part that may be dropped. Higher ranks are dropped first. */
-    public FittedLine add(String text, int rank) {
+    public FittedLine add(String text, int dropPriority) {
         if (!text.isEmpty()) {
-            parts.add(new Part(text, rank, null));
+            parts.add(new Part(text, dropPriority, null));
         }
         return this;
     }
 
     /** Adds a sparkline. It needs space for {@value #MIN_BARS} bars, and is dropped by rank like other parts. */
-    public FittedLine curve(List<Double> values, int rank) {
+    public FittedLine addSparkline(List<Double> values, int dropPriority) {
         if (!values.isEmpty()) {
-            parts.add(new Part("", rank, values));
+            parts.add(new Part("", dropPriority, values));
         }
         return this;
     }
@@ -58,8 +58,8 @@ public final class FittedLine {
             }
             kept.remove(leastImportant);
         }
-        int spare = (columns - columnsOf(kept, width)) / width.of(Sparkline.BARS.substring(0, 1));
-        return text(kept, Math.min(MAX_BARS, MIN_BARS + spare));
+        int extraBars = (columns - columnsOf(kept, width)) / width.of(Sparkline.BARS.substring(0, 1));
+        return text(kept, Math.min(MAX_BARS, MIN_BARS + extraBars));
     }
 
     private static int columnsOf(List<Part> parts, DisplayWidth width) {

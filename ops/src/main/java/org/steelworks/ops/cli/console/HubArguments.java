@@ -28,15 +28,15 @@ import picocli.CommandLine.ParseResult;
  * receive only local paths.
  */
 public final class HubArguments {
-    public static final String MODEL =
+    public static final String MODEL_HELP =
             "Model folder, checkpoint, run folder, RUN@STEP or Hugging Face Hub name (owner/name[@revision]).";
-    public static final String TOKENIZER = "Tokenizer folder or Hugging Face Hub name.";
+    public static final String TOKENIZER_HELP = "Tokenizer folder or Hugging Face Hub name.";
 
     /**
      * The option that overrides an adapter's base model. If it is given, the adapter's recorded base model is not
      * downloaded.
      */
-    public static final String BASE = "--base";
+    public static final String BASE_OPTION = "--base";
 
     /** Marks an argument that names a whole model. */
     public static final class Model implements ITypeConverter<Path> {
@@ -77,7 +77,7 @@ public final class HubArguments {
         for (ITypeConverter<?> converter : argument.converters()) {
             if (converter instanceof Model || converter instanceof Tokenizer) {
                 Path path = argument.getValue();
-                argument.setValue(local(command, path, converter instanceof Model ? HubPart.MODEL : HubPart.TOKENIZER));
+                argument.setValue(resolveToLocal(command, path, converter instanceof Model ? HubPart.MODEL : HubPart.TOKENIZER));
             }
         }
     }
@@ -86,16 +86,16 @@ public final class HubArguments {
      * Resolves an argument to a local path, and downloads it into the cache if it is a hub name. Also downloads an
      * adapter's base.
      */
-    public static Path local(CommandSpec command, Path path, HubPart part) {
-        Optional<HubName> name = HubName.unlessLocal(path.toString(), Path.of(""));
+    public static Path resolveToLocal(CommandSpec command, Path path, HubPart part) {
+        Optional<HubName> name = HubName.parseUnlessLocal(path.toString(), Path.of(""));
         if (part != HubPart.MODEL) {
             return name.isEmpty() ? StepName.folderOf(path) : fetch(command, name.get(), part);
         }
         Path folder = name.isEmpty()
-                ? StepArguments.local(command, path)
+                ? StepArguments.resolveToLocal(command, path)
                 : fetch(command, name.get(), hub -> hub.fetchModelOrAdapter(name.get()));
-        ArgSpec otherBase = command.findOption(BASE);
-        if (otherBase != null && otherBase.getValue() != null) {
+        ArgSpec baseOption = command.findOption(BASE_OPTION);
+        if (baseOption != null && baseOption.getValue() != null) {
             return folder;
         }
         RecordedModels.missingBase(folder).ifPresent(base -> fetch(command, base, part));
@@ -105,7 +105,7 @@ public final class HubArguments {
             } catch (CommandFailure e) {
                 throw new CommandFailure(
                         e.exitCode(),
-                        AdaptedModel.unusableBase(path.toString(), e.getMessage(), PeftConfig.BASE_OVERRIDE_HINT),
+                        AdaptedModel.unusableBaseMessage(path.toString(), e.getMessage(), PeftConfig.BASE_OVERRIDE_HINT),
                         e);
             } catch (IOException e) {
                 throw new UncheckedIOException(e.getMessage(), e);
@@ -115,8 +115,8 @@ public final class HubArguments {
     }
 
     /** Returns the argument as a hub name, or empty if it is a path, even one that does not exist yet. */
-    public static Optional<HubName> onHub(Path path) {
-        return HubName.unlessLocal(path.toString(), Path.of("")).filter(name -> {
+    public static Optional<HubName> asHubName(Path path) {
+        return HubName.parseUnlessLocal(path.toString(), Path.of("")).filter(name -> {
             try {
                 new Hub(HubSettings.ofProcess(), HubProgress.NONE).pin(new HubUse("--model", name, HubPart.CONFIG));
                 return true;

@@ -11,24 +11,24 @@ import org.slf4j.Marker;
  * Also suppresses Pekko's warning that {@code JoinGate} replaces its own serializer.
  */
 final class JoinAttemptLogFilter extends TurboFilter {
-    private static final String CLUSTER = "org.apache.pekko.cluster.Cluster";
+    private static final String CLUSTER_LOGGER = "org.apache.pekko.cluster.Cluster";
     private static final String JOIN_FAILED_MARKER = "pekkoJoinFailed";
     /** Matched by text, because this message has no marker. */
-    private static final String REFUSED = "Cluster validated this node config";
+    private static final String REFUSED_MESSAGE = "Cluster validated this node config";
 
-    private static final String SERIALIZATION = "org.apache.pekko.serialization.Serialization";
-    private static final String GATE = "Using serializer [org.steelworks.core.node.JoinGate]";
+    private static final String SERIALIZATION_LOGGER = "org.apache.pekko.serialization.Serialization";
+    private static final String JOIN_GATE_MESSAGE = "Using serializer [org.steelworks.core.node.JoinGate]";
 
     @Override
     public FilterReply decide(
             Marker marker, Logger logger, Level level, String format, Object[] parameters, Throwable failure) {
-        if (logger.getName().startsWith(SERIALIZATION) && messageContains(GATE, format, parameters)) {
+        if (logger.getName().startsWith(SERIALIZATION_LOGGER) && messageContains(JOIN_GATE_MESSAGE, format, parameters)) {
             return FilterReply.DENY;
         }
-        if (!logger.getName().equals(CLUSTER)) {
+        if (!logger.getName().equals(CLUSTER_LOGGER)) {
             return FilterReply.NEUTRAL;
         }
-        boolean refused = messageContains(REFUSED, format, parameters);
+        boolean refused = messageContains(REFUSED_MESSAGE, format, parameters);
         return refused || (marker != null && marker.contains(JOIN_FAILED_MARKER))
                 ? FilterReply.DENY
                 : FilterReply.NEUTRAL;

@@ -21,7 +21,7 @@ public final class NodeLog {
     private static final String PATTERN = "%d{yyyy-MM-dd HH:mm:ss.SSS} %-5level %logger{0} - %msg%n%ex";
 
     private static final long MAX_FILE_BYTES = 32L << 20;
-    private static final int OLDER_FILES = 4;
+    private static final int MAX_BACKUPS = 4;
 
     private NodeLog() {}
 
@@ -58,7 +58,7 @@ public final class NodeLog {
         file.setName(NAME);
         file.setFile(path.toString());
         file.setEncoder(encoder);
-        NumberedRollingPolicy rollingPolicy = new NumberedRollingPolicy(path, OLDER_FILES);
+        NumberedRollingPolicy rollingPolicy = new NumberedRollingPolicy(path, MAX_BACKUPS);
         rollingPolicy.setContext(context);
         rollingPolicy.setParent(file);
         rollingPolicy.start();

@@ -39,7 +39,7 @@ public final class ProgressLine implements AutoCloseable {
                 .add("  " + label)
                 .add((total == 0 ? 100 : done * 100 / total) + "%")
                 .add(detail.get(), 1)
-                .add("left " + Eta.text(secondsLeft(done, total, nanoClock.getAsLong()))));
+                .add("left " + Eta.format(secondsLeft(done, total, nanoClock.getAsLong()))));
     }
 
     /** Prints a permanent line. */

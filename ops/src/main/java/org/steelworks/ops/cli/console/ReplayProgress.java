@@ -18,13 +18,13 @@ public final class ReplayProgress implements Replay.Listener, AutoCloseable {
     }
 
     @Override
-    public synchronized void note(String sentence) {
+    public synchronized void note(String message) {
         close();
-        command.commandLine().getErr().println(InputReport.visible(sentence));
+        command.commandLine().getErr().println(InputReport.escapeControlCharacters(message));
     }
 
     @Override
-    public synchronized void computed(long done, long total) {
+    public synchronized void onProgress(long done, long total) {
         line = line == null ? Invocation.of(command).progress(label) : line;
         line.show(done, total, done + "/" + total + " steps");
     }

@@ -21,7 +21,7 @@ import picocli.CommandLine.TypeConversionException;
 public final class S3Arguments {
     private S3Arguments() {}
 
-    /** Converts an option that accepts a path or an S3 URL. {@link S3Url#givenAs} tells them apart. */
+    /** Converts an option that accepts a path or an S3 URL. {@link S3Url#fromPath} tells them apart. */
     public static final class PathOrUrl implements ITypeConverter<Path> {
         @Override
         public Path convert(String text) {
@@ -44,17 +44,17 @@ public final class S3Arguments {
     /** Downloads the inputs that are in S3, and returns local paths for all. */
     public static List<Path> local(CommandSpec command, List<Path> inputs) throws IOException {
         List<Path> local = inputs.stream()
-                .map(path -> S3Url.givenAs(path).map(S3Cache.ofProcess()::path).orElse(path))
+                .map(path -> S3Url.fromPath(path).map(S3Cache.fromEnvironment()::path).orElse(path))
                 .toList();
-        fetch(command, S3Input.among(local.stream().map(Path::toString), S3Input.Part.ALL));
+        fetch(command, S3Input.fromPaths(local.stream().map(Path::toString), S3Input.Part.ALL));
         return local;
     }
 
     /** Downloads the inputs that the run in the given folder still needs. */
     public static void fetchForRun(CommandSpec command, RunSpec.Training run, Path dir) throws IOException {
-        List<S3Input> inputs = new ArrayList<>(S3Input.ofStart(run, TuningRun.isPrepared(dir)));
+        List<S3Input> inputs = new ArrayList<>(S3Input.neededAtStart(run, TuningRun.isPrepared(dir)));
         List<S3Input> shards = S3Input.shards(run, S3Input.Part.ALL);
-        if ((run.fork() == null && !KeptInputs.hasBegun(dir)) || !S3Copies.areComplete(shards)) {
+        if ((run.fork() == null && !KeptInputs.hasStarted(dir)) || !S3Copies.areComplete(shards)) {
             inputs.addAll(shards);
         }
         fetch(command, inputs);
@@ -78,7 +78,7 @@ public final class S3Arguments {
     public static final class Progress implements S3Progress, AutoCloseable {
         private final CommandSpec command;
         private final String verb;
-        private S3Url shown;
+        private S3Url currentUrl;
         private ProgressLine line;
 
         public Progress(CommandSpec command, String verb) {
@@ -87,16 +87,16 @@ public final class S3Arguments {
         }
 
         @Override
-        public void bytes(S3Url url, long done, long total) {
-            if (!url.equals(shown)) {
+        public void onProgress(S3Url url, long done, long total) {
+            if (!url.equals(currentUrl)) {
                 close();
-                shown = url;
+                currentUrl = url;
                 line = Invocation.of(command).progress(verb);
                 if (!Invocation.of(command).quiet()) {
-                    command.commandLine().getErr().println(verb + " " + url + " (" + ByteSize.text(total) + ")");
+                    command.commandLine().getErr().println(verb + " " + url + " (" + ByteSize.format(total) + ")");
                 }
             }
-            line.show(done, total, ByteSize.text(done) + " of " + ByteSize.text(total));
+            line.show(done, total, ByteSize.format(done) + " of " + ByteSize.format(total));
         }
 
         @Override

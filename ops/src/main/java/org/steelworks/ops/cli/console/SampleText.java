@@ -19,18 +19,18 @@ public final class SampleText {
 
     /** Escapes the control characters in multi-line text. The escapes are valid in JSON strings. */
     public static String escaped(String text) {
-        return CONTROL.matcher(text).replaceAll(found -> Matcher.quoteReplacement(InputReport.visible(found.group())));
+        return CONTROL.matcher(text).replaceAll(match -> Matcher.quoteReplacement(InputReport.escapeControlCharacters(match.group())));
     }
 
-    /** @param figures statistics to print after the sample's number; may be empty */
-    public static void print(PrintWriter out, Sample sample, String figures, String text) {
-        out.println("── sample " + sample.number() + figures + (sample.skipped() ? " (skipped)" : ""));
-        out.println(InputReport.visible("   block " + sample.block() + " of " + sample.shard()));
+    /** @param statistics statistics to print after the sample's number; may be empty */
+    public static void print(PrintWriter out, Sample sample, String statistics, String text) {
+        out.println("── sample " + sample.number() + statistics + (sample.skipped() ? " (skipped)" : ""));
+        out.println(InputReport.escapeControlCharacters("   block " + sample.block() + " of " + sample.shard()));
         if (!sample.sources().isEmpty()) {
-            out.println(InputReport.visible("   from " + String.join(", ", sample.files())));
+            out.println(InputReport.escapeControlCharacters("   from " + String.join(", ", sample.files())));
         }
         for (String line : text.split("\n", -1)) {
-            out.println("   │ " + InputReport.visible(line.replace('\t', ' ')));
+            out.println("   │ " + InputReport.escapeControlCharacters(line.replace('\t', ' ')));
         }
     }
 }

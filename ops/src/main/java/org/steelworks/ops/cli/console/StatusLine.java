@@ -20,7 +20,7 @@ public final class StatusLine implements AutoCloseable {
     private final int columns;
     private final DisplayWidth width;
     private final LongSupplier nanoClock;
-    private long shownNs;
+    private long lastUpdateNs;
     private boolean lineVisible;
 
     /** Uses the terminal width that the launcher detected. */
@@ -36,7 +36,7 @@ public final class StatusLine implements AutoCloseable {
         this.columns = columns > 0 ? columns : DEFAULT_COLUMNS;
         this.width = width;
         this.nanoClock = nanoClock;
-        this.shownNs = nanoClock.getAsLong();
+        this.lastUpdateNs = nanoClock.getAsLong();
     }
 
     private static String locale() {
@@ -52,8 +52,8 @@ public final class StatusLine implements AutoCloseable {
     /** Shows progress, unless the last update was too recent. */
     public synchronized void show(Supplier<FittedLine> line) {
         long now = nanoClock.getAsLong();
-        if (!quiet && now - shownNs >= (terminal ? TERMINAL_INTERVAL_NS : LOG_INTERVAL_NS)) {
-            shownNs = now;
+        if (!quiet && now - lastUpdateNs >= (terminal ? TERMINAL_INTERVAL_NS : LOG_INTERVAL_NS)) {
+            lastUpdateNs = now;
             write(line.get());
         }
     }

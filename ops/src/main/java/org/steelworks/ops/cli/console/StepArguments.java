@@ -19,20 +19,20 @@ public final class StepArguments {
      * Resolves {@code RUN@STEP} to a folder with that step's model, and returns other paths unchanged. A replayed model
      * is deleted when the process exits.
      */
-    public static Path local(CommandSpec command, Path argument) {
+    public static Path resolveToLocal(CommandSpec command, Path argument) {
         Optional<StepName> name = StepName.of(argument);
         if (name.isEmpty()) {
             return argument;
         }
         try (ReplayProgress progress = new ReplayProgress(command, "replaying")) {
-            return StepFiles.model(name.get(), false, () -> scratch(argument), progress);
+            return StepFiles.model(name.get(), false, () -> createTempFolder(argument), progress);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
     /** Creates a temporary folder named like the argument, because commands derive the model's name from it. */
-    private static Path scratch(Path argument) throws IOException {
+    private static Path createTempFolder(Path argument) throws IOException {
         Path folder = Files.createTempDirectory("steel-step");
         Runtime.getRuntime().addShutdownHook(new Thread(() -> {
             try {

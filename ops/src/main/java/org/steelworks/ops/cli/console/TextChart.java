@@ -26,29 +26,29 @@ public final class TextChart {
 
     /** Returns the lines of the chart, or an empty list if no value is finite. */
     public static List<String> lines(List<LineChart.Curve> curves) {
-        List<LineChart.Point> all = curves.stream().flatMap(TextChart::finite).toList();
-        if (all.isEmpty()) {
+        List<LineChart.Point> points = curves.stream().flatMap(TextChart::finitePoints).toList();
+        if (points.isEmpty()) {
             return List.of();
         }
         LongSummaryStatistics steps =
-                all.stream().mapToLong(LineChart.Point::step).summaryStatistics();
+                points.stream().mapToLong(LineChart.Point::step).summaryStatistics();
         DoubleSummaryStatistics values =
-                all.stream().mapToDouble(LineChart.Point::value).summaryStatistics();
-        double span = Math.max(values.getMax() - values.getMin(), Double.MIN_NORMAL);
-        long width = Math.max(1, steps.getMax() - steps.getMin());
+                points.stream().mapToDouble(LineChart.Point::value).summaryStatistics();
+        double valueRange = Math.max(values.getMax() - values.getMin(), Double.MIN_NORMAL);
+        long stepRange = Math.max(1, steps.getMax() - steps.getMin());
         char[][] cells = new char[ROWS][COLUMNS];
         Arrays.stream(cells).forEach(row -> Arrays.fill(row, ' '));
         for (int i = 0; i < curves.size(); i++) {
             char letter = letter(i);
-            finite(curves.get(i)).forEach(point -> {
-                char[] row = cells[(int) Math.round((values.getMax() - point.value()) / span * (ROWS - 1))];
-                int column = (int) ((point.step() - steps.getMin()) * (COLUMNS - 1) / width);
+            finitePoints(curves.get(i)).forEach(point -> {
+                char[] row = cells[(int) Math.round((values.getMax() - point.value()) / valueRange * (ROWS - 1))];
+                int column = (int) ((point.step() - steps.getMin()) * (COLUMNS - 1) / stepRange);
                 row[column] = row[column] == ' ' || row[column] == letter ? letter : '·';
             });
         }
         List<String> lines = new ArrayList<>();
         for (int row = 0; row < ROWS; row++) {
-            double value = values.getMax() - span * row / (ROWS - 1);
+            double value = values.getMax() - valueRange * row / (ROWS - 1);
             lines.add(String.format(Locale.ROOT, "%10.4g │%s", value, new String(cells[row]))
                     .stripTrailing());
         }
@@ -57,7 +57,7 @@ public final class TextChart {
         return lines;
     }
 
-    private static Stream<LineChart.Point> finite(LineChart.Curve curve) {
+    private static Stream<LineChart.Point> finitePoints(LineChart.Curve curve) {
         return curve.points().stream().filter(point -> Double.isFinite(point.value()));
     }
 }

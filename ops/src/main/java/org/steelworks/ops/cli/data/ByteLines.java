@@ -11,7 +11,7 @@ final class ByteLines {
     private final byte[] buffer = new byte[1 << 16];
     private int position;
     private int limit;
-    private long number;
+    private long lineNumber;
 
     /** @param maxLineBytes the maximum line length in bytes */
     ByteLines(InputStream in, int maxLineBytes) {
@@ -20,8 +20,8 @@ final class ByteLines {
     }
 
     /** Returns the 1-based number of the line that {@link #next} last returned. */
-    long number() {
-        return number;
+    long lineNumber() {
+        return lineNumber;
     }
 
     /** Returns the next line, or null at the end of the stream. */
@@ -29,7 +29,7 @@ final class ByteLines {
         if (position == limit && !fill()) {
             return null;
         }
-        number++;
+        lineNumber++;
         ByteArrayOutputStream line = new ByteArrayOutputStream(512);
         do {
             int end = position;
@@ -37,7 +37,7 @@ final class ByteLines {
                 end++;
             }
             if (line.size() + (end - position) > maxLineBytes) {
-                throw new IOException("standard input, line " + number + ": is longer than " + maxLineBytes
+                throw new IOException("standard input, line " + lineNumber + ": is longer than " + maxLineBytes
                         + " bytes; is it JSON lines?");
             }
             line.write(buffer, position, end - position);

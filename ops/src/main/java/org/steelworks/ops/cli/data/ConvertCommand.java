@@ -66,7 +66,7 @@ public final class ConvertCommand implements Callable<Integer> {
     private String textField = TextField.TEXT.name();
 
     @Mixin
-    private TextOptions texts;
+    private TextOptions textOptions;
 
     @Option(
             names = "--tokenizer",
@@ -90,15 +90,15 @@ public final class ConvertCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         ReadingRules rules = compat ? ReadingRules.COMPAT : ReadingRules.CORRECTED;
-        Optional<TuningSet> examples = TuningSet.of(format);
-        if (examples.isPresent()) {
-            Encoding requestedEncoding = texts.read().encoding();
+        Optional<TuningSet> tuningDataset = TuningSet.of(format);
+        if (tuningDataset.isPresent()) {
+            Encoding requestedEncoding = textOptions.read().encoding();
             Encoding encoding = requestedEncoding == null ? Encoding.UTF_8 : requestedEncoding;
-            var request = new TuningConversion.Request(examples.get(), in, out, rules, encoding);
+            var request = new TuningConversion.Request(tuningDataset.get(), in, out, rules, encoding);
             TuningOutcome.print(spec, TuningOutcome.run(spec, request, tokenizer), out, json);
             return 0;
         }
-        PrepareSpec prepareSpec = PrepareSpec.of(inputSets(SetNameCandidates.raw(format)), out, threads)
+        PrepareSpec prepareSpec = PrepareSpec.of(inputSets(SetNameCandidates.parseRawFormat(format)), out, threads)
                 .withRules(rules);
         try (LocalPrepare local = Invocation.of(spec).preprocessing()) {
             int exitCode =
@@ -111,7 +111,7 @@ public final class ConvertCommand implements Callable<Integer> {
     /** Returns one input set, except for WanJuan, which gets one per language folder. */
     private List<InputSet> inputSets(RawFormat rawFormat) throws IOException {
         Map<String, List<Path>> paths =
-                rawFormat == RawFormat.WANJUAN ? WanjuanLanguages.of(name(rawFormat), in) : Map.of(name(rawFormat), in);
+                rawFormat == RawFormat.WANJUAN ? WanjuanLanguages.of(outputName(rawFormat), in) : Map.of(outputName(rawFormat), in);
         CleaningRecipe emptyRecipe = CleaningRecipe.none();
         return paths.entrySet().stream()
                 .map(set -> new InputSet(
@@ -119,14 +119,14 @@ public final class ConvertCommand implements Callable<Integer> {
                         set.getValue(),
                         rawFormat,
                         new TextField(textField),
-                        texts.read(),
+                        textOptions.read(),
                         emptyRecipe.operators(),
                         emptyRecipe.digest()))
                 .toList();
     }
 
     /** Returns Steel-LLM's output file name for a format, or "documents" for formats that it does not convert. */
-    private static String name(RawFormat format) {
+    private static String outputName(RawFormat format) {
         return switch (format) {
             case BAIKE -> "processed_baidu_baike";
             case BAIDU_QA -> "processed_baidu_QA";

@@ -115,7 +115,7 @@ public final class DataCommand implements Runnable {
                     recipe.file() + " is of kind " + resolved.spec().kind().key()
                             + ", which has no examples; name a recipe of kind sft, dpo or grpo");
         }
-        HubRecipes.warnOfMissing(spec, resolved);
+        HubRecipes.warnIfNotOnHub(spec, resolved);
         HubRecipes.downloadTokenizer(spec, resolved);
         S3Arguments.fetchForPreview(spec, run);
         RowsRequest request = TuningExamples.request(run);
@@ -126,22 +126,22 @@ public final class DataCommand implements Runnable {
             AtomicInteger remaining = new AtomicInteger(count);
             ExampleCounts counts = view.forEach(tokenizer, example -> {
                 if (json) {
-                    printer.json(example);
+                    printer.printJson(example);
                 } else if (remaining.getAndDecrement() > 0) {
-                    printer.text(example);
+                    printer.printText(example);
                 }
             });
             PrintWriter summaryOut = json ? spec.commandLine().getErr() : out;
             counts.input().lines().forEach(summaryOut::println);
             counts.lines().forEach(summaryOut::println);
-            if (!view.firstBad().isEmpty()) {
-                summaryOut.println("first invalid record: " + InputReport.visible(view.firstBad()));
+            if (!view.firstInvalidRow().isEmpty()) {
+                summaryOut.println("first invalid record: " + InputReport.escapeControlCharacters(view.firstInvalidRow()));
             }
         }
-        if (!view.refusal().isEmpty()) {
+        if (!view.rejectionReason().isEmpty()) {
             throw new CommandFailure(
                     CommandFailure.FAILED,
-                    "training would reject these examples: " + view.refusal()
+                    "training would reject these examples: " + view.rejectionReason()
                             + "; see docs/reference/example-formats.md");
         }
         return 0;
@@ -160,8 +160,8 @@ public final class DataCommand implements Runnable {
         PrintWriter out = spec.commandLine().getOut();
         try (RecordedRun run = RecordedRun.open(dir);
                 StepSamples samples = new StepSamples(run)) {
-            for (long number : samples.numbers(step)) {
-                Sample sample = samples.sample(number);
+            for (long sampleIndex : samples.sampleIndices(step)) {
+                Sample sample = samples.sample(sampleIndex);
                 if (json) {
                     out.println(SampleText.escaped(sample.json().toString()));
                 } else {
@@ -260,7 +260,7 @@ public final class DataCommand implements Runnable {
         if (!task.equals("chat")) {
             throw new CommandFailure(CommandFailure.USAGE, "--task " + task + " is unknown: give orders or chat");
         }
-        Optional<HubName> name = model.equals(Path.of(QUICKSTART_RUN)) ? Optional.empty() : HubArguments.onHub(model);
+        Optional<HubName> name = model.equals(Path.of(QUICKSTART_RUN)) ? Optional.empty() : HubArguments.asHubName(model);
         List<Path> written = name.isPresent() ? ExampleFolder.write(dir, name.get()) : ExampleFolder.write(dir, model);
         written.forEach(spec.commandLine().getOut()::println);
         return 0;
@@ -304,13 +304,13 @@ public final class DataCommand implements Runnable {
     private Map<String, Double> weights(List<String> arguments) {
         Map<String, Double> weights = new LinkedHashMap<>();
         for (String argument : arguments) {
-            int equals = argument.lastIndexOf('=');
-            if (equals < 1) {
+            int equalsIndex = argument.lastIndexOf('=');
+            if (equalsIndex < 1) {
                 throw new ParameterException(
                         spec.commandLine(),
                         "'" + argument + "' is not of the form SET=WEIGHT; write for example 0=2.5");
             }
-            if (weights.put(resolveSet(argument.substring(0, equals)), number(argument, equals + 1)) != null) {
+            if (weights.put(resolveSet(argument.substring(0, equalsIndex)), parseWeight(argument, equalsIndex + 1)) != null) {
                 throw new ParameterException(
                         spec.commandLine(), "'" + argument + "' gives a set a second weight: give it one");
             }
@@ -322,7 +322,7 @@ public final class DataCommand implements Runnable {
         return weights;
     }
 
-    private double number(String argument, int from) {
+    private double parseWeight(String argument, int from) {
         try {
             return Double.parseDouble(argument.substring(from));
         } catch (NumberFormatException e) {
@@ -346,7 +346,7 @@ public final class DataCommand implements Runnable {
         ObjectNode weightsJson = body.putObject("weights");
         weights.forEach(weightsJson::put);
         List<Double> newWeights = new ArrayList<>();
-        change(cluster, id, "mixture", body).path("weights").forEach(weight -> newWeights.add(weight.doubleValue()));
+        submitChange(cluster, id, "mixture", body).path("weights").forEach(weight -> newWeights.add(weight.doubleValue()));
         printWeights("Job " + id, newWeights);
     }
 
@@ -372,12 +372,12 @@ public final class DataCommand implements Runnable {
         ArrayNode list = body.putArray("paths");
         Map<String, String> uploaded = uploads.upload(cluster.client(), paths);
         paths.forEach(path -> list.add(uploaded.getOrDefault(path.toString(), path.toString())));
-        JsonNode added = change(cluster, id, "data", body);
+        JsonNode added = submitChange(cluster, id, "data", body);
         printAdded(
                 "Job " + id, added.path("shards").asInt(), added.path("blocks").asLong());
     }
 
-    private JsonNode change(ClusterOptions cluster, String id, String resource, ObjectNode body)
+    private JsonNode submitChange(ClusterOptions cluster, String id, String resource, ObjectNode body)
             throws IOException, InterruptedException {
         try (StatusLine status = Invocation.of(spec).status()) {
             return new ChangeFollower(

@@ -17,18 +17,18 @@ record ExamplePrinter(Tokenizer tokenizer, PrintWriter out) {
     /** PyTorch's label for a token that is masked from the loss. */
     private static final int IGNORE_INDEX = -100;
 
-    private static final List<String> PAIR = List.of("chosen", "rejected");
+    private static final List<String> PAIR_LABELS = List.of("chosen", "rejected");
 
-    void text(ExampleView.Sample example) {
+    void printText(ExampleView.Sample example) {
         boolean isPair = example.rows().size() > 1;
         for (int i = 0; i < example.rows().size(); i++) {
             int[] row = example.rows().get(i);
             long targetTokens = Arrays.stream(row).filter(MarkedToken::isTarget).count();
-            out.println("── " + InputReport.visible(example.file().toString()) + ", line " + example.line()
-                    + (isPair ? ", " + PAIR.get(i) : "")
+            out.println("── " + InputReport.escapeControlCharacters(example.file().toString()) + ", line " + example.line()
+                    + (isPair ? ", " + PAIR_LABELS.get(i) : "")
                     + (example.isTrain() ? "" : ", held out") + ": " + row.length + " tokens, " + targetTokens
                     + " in the loss");
-            out.println(SampleText.escaped(marked(row)));
+            out.println(SampleText.escaped(decodeWithLossMarkers(row)));
         }
         if (example.fields() != null) {
             out.println("── reward input: " + SampleText.escaped(example.fields()));
@@ -36,8 +36,8 @@ record ExamplePrinter(Tokenizer tokenizer, PrintWriter out) {
     }
 
     /** Decodes each span of target or masked tokens as a whole, because one character may take several tokens. */
-    private String marked(int[] row) {
-        StringBuilder text = new StringBuilder();
+    private String decodeWithLossMarkers(int[] row) {
+        StringBuilder decoded = new StringBuilder();
         for (int from = 0; from < row.length; ) {
             boolean isTarget = MarkedToken.isTarget(row[from]);
             int to = from;
@@ -46,24 +46,24 @@ record ExamplePrinter(Tokenizer tokenizer, PrintWriter out) {
             }
             int[] ids = Arrays.stream(row, from, to).map(MarkedToken::id).toArray();
             String piece = tokenizer.decode(ids, false);
-            text.append(isTarget ? "«" + piece + "»" : piece);
+            decoded.append(isTarget ? "«" + piece + "»" : piece);
             from = to;
         }
-        return text.toString();
+        return decoded.toString();
     }
 
-    void json(ExampleView.Sample example) {
+    void printJson(ExampleView.Sample example) {
         ObjectNode line = JsonNodeFactory.instance.objectNode();
-        add(line, "", example.rows().get(0));
+        addIdsAndLabels(line, "", example.rows().get(0));
         if (example.rows().size() > 1) {
-            add(line, "rejected_", example.rows().get(1));
+            addIdsAndLabels(line, "rejected_", example.rows().get(1));
         }
         line.put("held_out", !example.isTrain());
         line.put("file", example.file().toString()).put("line", example.line());
         out.println(SampleText.escaped(line.toString()));
     }
 
-    private static void add(ObjectNode line, String prefix, int[] row) {
+    private static void addIdsAndLabels(ObjectNode line, String prefix, int[] row) {
         ArrayNode ids = line.putArray(prefix + "ids");
         ArrayNode labels = line.putArray(prefix + "labels");
         for (int token : row) {

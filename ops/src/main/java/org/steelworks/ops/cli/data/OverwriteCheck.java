@@ -35,7 +35,7 @@ final class OverwriteCheck {
         }
         List<String> overwritten = previousReport.path("input").isObject()
                 ? overwrittenPaths(previousReport.path("input"), spec)
-                : names(previousReport.path("sets"), spec);
+                : overwrittenSetNames(previousReport.path("sets"), spec);
         return overwritten.isEmpty()
                 ? null
                 : spec.out() + " holds the documents of " + String.join(", ", overwritten) + ", and those of "
@@ -55,16 +55,16 @@ final class OverwriteCheck {
         Path currentOut = spec.out().toAbsolutePath().normalize();
         List<String> overwritten = new ArrayList<>();
         for (JsonNode path : input.path("paths")) {
-            Path earlier = Path.of(path.asText());
-            Path moved = currentOut.resolve(previousOut.relativize(earlier)).normalize();
-            if (current.stream().noneMatch(root -> earlier.startsWith(root) || moved.startsWith(root))) {
-                overwritten.add(earlier.toString());
+            Path previousInput = Path.of(path.asText());
+            Path relocatedInput = currentOut.resolve(previousOut.relativize(previousInput)).normalize();
+            if (current.stream().noneMatch(root -> previousInput.startsWith(root) || relocatedInput.startsWith(root))) {
+                overwritten.add(previousInput.toString());
             }
         }
         return overwritten;
     }
 
-    private static List<String> names(JsonNode sets, PrepareSpec spec) {
+    private static List<String> overwrittenSetNames(JsonNode sets, PrepareSpec spec) {
         List<String> current = spec.sets().stream().map(InputSet::name).toList();
         List<String> overwritten = new ArrayList<>();
         for (JsonNode set : sets) {

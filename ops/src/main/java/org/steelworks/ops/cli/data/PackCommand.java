@@ -67,7 +67,7 @@ public final class PackCommand implements Callable<Integer> {
             names = "--tokenizer",
             paramLabel = "DIR",
             converter = HubArguments.Tokenizer.class,
-            description = HubArguments.TOKENIZER)
+            description = HubArguments.TOKENIZER_HELP)
     private Path tokenizer;
 
     @Option(
@@ -87,7 +87,7 @@ public final class PackCommand implements Callable<Integer> {
             names = "--blocks-per-shard",
             paramLabel = "K",
             description = "Blocks per shard (default: 16384, or fewer if all text fits into one shard).")
-    private int blocksPerShard = PackSpec.FIT;
+    private int blocksPerShard = PackSpec.AUTO_SIZE;
 
     @Option(names = "--compat", description = "Reproduce Steel-LLM's packing: its order, remainder handling and bugs.")
     private boolean compat;
@@ -125,7 +125,7 @@ public final class PackCommand implements Callable<Integer> {
             throw new NoSuchFileException(
                     tokenizer + ": there is no such folder; give one with tokenizer.json with --tokenizer");
         }
-        Optional<S3Url> url = S3Url.givenAs(out);
+        Optional<S3Url> url = S3Url.fromPath(out);
         if (url.isPresent()) {
             packToS3(url.get());
         } else {
@@ -141,7 +141,7 @@ public final class PackCommand implements Callable<Integer> {
         try (S3Output output = new S3Output(url);
                 S3Arguments.Progress progress = new S3Arguments.Progress(spec, "uploading")) {
             PackSpec packSpec = packSpec(output.path());
-            String command = List.of(
+            String commandKey = List.of(
                             PackRun.inputStamp(packSpec),
                             tokenizer.toAbsolutePath(),
                             block,
@@ -150,21 +150,21 @@ public final class PackCommand implements Callable<Integer> {
                             set,
                             processes)
                     .toString();
-            Path stored = Path.of(output.path() + ".report");
-            if (output.claimFolder(command)) {
+            Path reportFile = Path.of(output.path() + ".report");
+            if (output.claimFolder(commandKey)) {
                 spec.commandLine()
                         .getErr()
                         .println("resuming the upload of the shards that this command packed earlier");
-                report = JSON.readValue(stored.toFile(), PackReport.class);
+                report = JSON.readValue(reportFile.toFile(), PackReport.class);
             } else {
                 if (Files.exists(output.path().resolve(ShardIndex.FILE))) {
                     // a killed process left shards without a record of the command that wrote them
                     output.clear();
                 }
                 report = pack(packSpec);
-                Disk.sync(Files.write(stored, JSON.writeValueAsBytes(report)));
+                Disk.sync(Files.write(reportFile, JSON.writeValueAsBytes(report)));
             }
-            output.publishFolder(command, progress);
+            output.publishFolder(commandKey, progress);
         }
         print(report, url.toString());
     }
@@ -231,13 +231,13 @@ public final class PackCommand implements Callable<Integer> {
     int inspect(
             @Parameters(paramLabel = "F", description = "Shard file (*.bin).") Path file,
             @Option(names = "--block", paramLabel = "N", description = "Tokens per block (default: from the index).")
-                    Integer length,
+                    Integer blockLengthOverride,
             @Option(
                             names = "--tokenizer",
                             paramLabel = "DIR",
                             converter = HubArguments.Tokenizer.class,
                             description = "Tokenizer for decoding (default: the one next to F).")
-                    Path words,
+                    Path tokenizerOverride,
             @Option(names = "--first", defaultValue = "0", paramLabel = "B", description = "First block to show.")
                     long first,
             @Option(names = "--count", defaultValue = "1", paramLabel = "N", description = "Number of blocks to show.")
@@ -247,14 +247,14 @@ public final class PackCommand implements Callable<Integer> {
         if (!Files.isRegularFile(file)) {
             throw new NoSuchFileException(file + ": there is no such file; give a token file (*.bin)");
         }
-        int blockLength = length == null ? ShardInspect.blockLengthBeside(file) : length;
-        Path decoder = words == null ? ShardInspect.tokenizerBeside(file) : words;
-        if (!Files.isDirectory(decoder)) {
+        int blockLength = blockLengthOverride == null ? ShardInspect.blockLengthBeside(file) : blockLengthOverride;
+        Path tokenizerFolder = tokenizerOverride == null ? ShardInspect.tokenizerBeside(file) : tokenizerOverride;
+        if (!Files.isDirectory(tokenizerFolder)) {
             throw new NoSuchFileException(
-                    decoder + ": there is no such folder; give the tokenizer that made the ids with --tokenizer");
+                    tokenizerFolder + ": there is no such folder; give the tokenizer that made the ids with --tokenizer");
         }
-        try (Tokenizer opened = Tokenizer.open(decoder)) {
-            show(ShardInspect.inspect(file, blockLength, opened, first, count), asJson);
+        try (Tokenizer loadedTokenizer = Tokenizer.open(tokenizerFolder)) {
+            show(ShardInspect.inspect(file, blockLength, loadedTokenizer, first, count), asJson);
         }
         return 0;
     }

@@ -66,7 +66,7 @@ public final class PrepareCommand implements Callable<Integer> {
     private String operators;
 
     @Option(
-            names = DroppedText.OPTION,
+            names = DroppedText.SKIP_OPTION,
             split = ",",
             paramLabel = "NAME",
             description = "Leave this operator out of the recipe, for example a filter that drops good text.")
@@ -100,10 +100,10 @@ public final class PrepareCommand implements Callable<Integer> {
     private String textField = TextField.TEXT.name();
 
     @Mixin
-    private TextOptions texts;
+    private TextOptions textOptions;
 
     @Option(names = "--set", paramLabel = "a.b=c", description = "Override a key of RECIPE; may be repeated.")
-    private List<String> sets = new ArrayList<>();
+    private List<String> overrides = new ArrayList<>();
 
     @Option(
             names = "--threads",
@@ -128,7 +128,7 @@ public final class PrepareCommand implements Callable<Integer> {
                 throw new CommandFailure(
                         CommandFailure.USAGE, "give either RECIPE or --in with --recipe: RECIPE names both already");
             }
-            Recipe resolved = RecipeOptions.read(spec, recipe, sets, null);
+            Recipe resolved = RecipeOptions.read(spec, recipe, overrides, null);
             if (resolved.spec().kind() != RunKind.PREPARE) {
                 throw new CommandFailure(
                         CommandFailure.USAGE,
@@ -171,7 +171,7 @@ public final class PrepareCommand implements Callable<Integer> {
                     skipped,
                     folder,
                     tracedDocuments,
-                    texts.withDefaults(recipeTextFiles));
+                    textOptions.withDefaults(recipeTextFiles));
         }
     }
 
@@ -200,7 +200,7 @@ public final class PrepareCommand implements Callable<Integer> {
                                 cleaningRecipe),
                         folder,
                         threads)
-                .withTraceOf(tracedDocuments);
+                .withTraceSample(tracedDocuments);
         PrepareReport report =
                 PrepareOutcome.run(spec, local, prepareSpec.withRules(ReadingRules.CORRECTED), "cleaning");
         return PrepareOutcome.print(spec, report, folder, json);

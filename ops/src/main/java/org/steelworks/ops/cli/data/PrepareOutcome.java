@@ -52,9 +52,9 @@ final class PrepareOutcome {
     }
 
     private static String detail(PrepareProgress update) {
-        return update.finishing().isEmpty()
+        return update.finalizationStatus().isEmpty()
                 ? String.format(Locale.ROOT, "%,d documents, %,d kept", update.documents(), update.kept())
-                : update.finishing().english();
+                : update.finalizationStatus().english();
     }
 
     /**
@@ -65,7 +65,7 @@ final class PrepareOutcome {
     static int print(CommandSpec command, PrepareReport report, Path out, boolean json) {
         show(command, report, out, json);
         Optional<String> emptyResultMessage = NothingKept.explain(report);
-        emptyResultMessage.ifPresent(sentence -> command.commandLine().getErr().println("steel: " + sentence));
+        emptyResultMessage.ifPresent(message -> command.commandLine().getErr().println("steel: " + message));
         return emptyResultMessage.isPresent() ? CommandFailure.FAILED : 0;
     }
 

@@ -21,7 +21,7 @@ final class SetNameCandidates implements Iterable<String> {
      *
      * @throws IllegalArgumentException if the name is unknown; the message lists all known formats
      */
-    static RawFormat raw(String key) {
+    static RawFormat parseRawFormat(String key) {
         try {
             return RawFormat.of(key);
         } catch (IllegalArgumentException e) {

@@ -45,26 +45,26 @@ final class TokenLines implements AutoCloseable {
     void run(InputStream in, PrintWriter out) throws IOException {
         ByteLines input = new ByteLines(in, MAX_LINE_BYTES);
         Deque<Future<String>> pending = new ArrayDeque<>();
-        boolean more = true;
-        while (more) {
+        boolean hasMore = true;
+        while (hasMore) {
             List<Line> batch = new ArrayList<>();
-            for (int bytes = 0; more && bytes < BATCH_BYTES; ) {
+            for (int bytes = 0; hasMore && bytes < BATCH_BYTES; ) {
                 byte[] line = input.next();
-                more = line != null;
-                if (more) {
+                hasMore = line != null;
+                if (hasMore) {
                     bytes += line.length + 1;
-                    batch.add(new Line(input.number(), line));
+                    batch.add(new Line(input.lineNumber(), line));
                 }
             }
             pending.add(workers.submit(() -> processBatch(batch)));
-            while (pending.size() > (more ? 2 * threads : 0)) {
-                out.print(next(pending));
+            while (pending.size() > (hasMore ? 2 * threads : 0)) {
+                out.print(awaitNext(pending));
             }
             out.flush();
         }
     }
 
-    private static String next(Deque<Future<String>> pending) throws IOException {
+    private static String awaitNext(Deque<Future<String>> pending) throws IOException {
         try {
             return pending.remove().get();
         } catch (InterruptedException e) {

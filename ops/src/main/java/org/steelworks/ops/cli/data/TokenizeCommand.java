@@ -34,7 +34,7 @@ public final class TokenizeCommand implements Callable<Integer> {
             required = true,
             paramLabel = "DIR",
             converter = HubArguments.Tokenizer.class,
-            description = HubArguments.TOKENIZER)
+            description = HubArguments.TOKENIZER_HELP)
     private Path tokenizer;
 
     @Option(names = "--decode", description = "Decode token IDs to text. Special tokens are included.")

@@ -58,7 +58,7 @@ public final class TokenizerCommand implements Runnable {
                             required = true,
                             paramLabel = "N",
                             description = "Maximum vocabulary size, including the 3 special tokens.")
-                    int size,
+                    int vocabSize,
             @Option(names = "--out", required = true, paramLabel = "D", description = "Tokenizer folder to create.")
                     Path out,
             @Option(
@@ -67,7 +67,7 @@ public final class TokenizerCommand implements Runnable {
                             paramLabel = "N",
                             description =
                                     "Merge only pairs that occur at least this many times (default: ${DEFAULT-VALUE}).")
-                    long leastCount,
+                    long minFrequency,
             @Option(
                             names = "--threads",
                             paramLabel = "T",
@@ -78,7 +78,7 @@ public final class TokenizerCommand implements Runnable {
         int threadCount = threads == null ? Runtime.getRuntime().availableProcessors() : threads;
         TokenizerTraining.Outcome outcome;
         try {
-            outcome = train(new TokenizerTraining.Spec(in, out, size, leastCount, threadCount));
+            outcome = train(new TokenizerTraining.Spec(in, out, vocabSize, minFrequency, threadCount));
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), e.getMessage(), e);
         }
@@ -94,12 +94,12 @@ public final class TokenizerCommand implements Runnable {
                     outcome.counted(),
                     outcome.documents());
         }
-        if (outcome.tokens() < size) {
+        if (outcome.tokens() < vocabSize) {
             err.printf(
                     Locale.ROOT,
                     "The text has no more pairs to merge: %,d tokens instead of %,d. More text gives more.%n",
                     outcome.tokens(),
-                    size);
+                    vocabSize);
         }
         if (json) {
             ObjectNode node = JsonNodeFactory.instance.objectNode();
@@ -146,14 +146,14 @@ public final class TokenizerCommand implements Runnable {
             @Parameters(
                             paramLabel = "D",
                             converter = HubArguments.Tokenizer.class,
-                            description = HubArguments.TOKENIZER)
+                            description = HubArguments.TOKENIZER_HELP)
                     Path folder,
             @Option(
                             names = "--beside",
                             paramLabel = "D2",
                             converter = HubArguments.Tokenizer.class,
                             description = "Another tokenizer to compare with.")
-                    Path beside,
+                    Path comparisonFolder,
             @Option(
                             names = "--in",
                             arity = "1..*",
@@ -162,37 +162,37 @@ public final class TokenizerCommand implements Runnable {
                     List<Path> in,
             @Option(names = "--json", description = "Print JSON.") boolean json)
             throws IOException {
-        List<Path> folders = beside == null ? List.of(folder) : List.of(folder, beside);
-        List<Tokenizer> opened = new ArrayList<>();
+        List<Path> folders = comparisonFolder == null ? List.of(folder) : List.of(folder, comparisonFolder);
+        List<Tokenizer> loadedTokenizers = new ArrayList<>();
         try (ProgressLine progress = Invocation.of(spec).progress("encoding")) {
             for (Path tokenizerDir : folders) {
-                opened.add(Tokenizer.open(tokenizerDir));
+                loadedTokenizers.add(Tokenizer.open(tokenizerDir));
             }
             List<TokenRates.Rate> rates = in == null
                     ? List.of()
-                    : TokenRates.of(opened, in, (bytes, total) -> progress.show(bytes, total, ""));
+                    : TokenRates.of(loadedTokenizers, in, (bytes, total) -> progress.show(bytes, total, ""));
             progress.close();
             if (json) {
-                spec.commandLine().getOut().println(node(folders, opened, rates).toPrettyString());
+                spec.commandLine().getOut().println(node(folders, loadedTokenizers, rates).toPrettyString());
             } else {
-                print(folders, opened, rates);
+                print(folders, loadedTokenizers, rates);
             }
         } finally {
-            opened.forEach(Tokenizer::close);
+            loadedTokenizers.forEach(Tokenizer::close);
         }
         return 0;
     }
 
-    private static ObjectNode node(List<Path> folders, List<Tokenizer> opened, List<TokenRates.Rate> rates) {
+    private static ObjectNode node(List<Path> folders, List<Tokenizer> loadedTokenizers, List<TokenRates.Rate> rates) {
         ObjectNode node = JsonNodeFactory.instance.objectNode();
         ArrayNode tokenizers = node.putArray("tokenizers");
-        for (int i = 0; i < opened.size(); i++) {
+        for (int i = 0; i < loadedTokenizers.size(); i++) {
             ObjectNode tokenizer = tokenizers.addObject();
             tokenizer.put("folder", folders.get(i).toString());
-            tokenizer.put("tokens", opened.get(i).vocabularySize());
-            tokenizer.put("digest", opened.get(i).digest());
+            tokenizer.put("tokens", loadedTokenizers.get(i).vocabularySize());
+            tokenizer.put("digest", loadedTokenizers.get(i).digest());
             ObjectNode special = tokenizer.putObject("special");
-            opened.get(i).special().byText().forEach(special::put);
+            loadedTokenizers.get(i).specialTokens().byText().forEach(special::put);
         }
         ArrayNode texts = node.putArray("texts");
         for (TokenRates.Rate rate : rates) {
@@ -206,13 +206,13 @@ public final class TokenizerCommand implements Runnable {
         return node;
     }
 
-    private void print(List<Path> folders, List<Tokenizer> opened, List<TokenRates.Rate> rates) {
+    private void print(List<Path> folders, List<Tokenizer> loadedTokenizers, List<TokenRates.Rate> rates) {
         PrintWriter out = spec.commandLine().getOut();
-        for (int i = 0; i < opened.size(); i++) {
-            Tokenizer tokenizer = opened.get(i);
+        for (int i = 0; i < loadedTokenizers.size(); i++) {
+            Tokenizer tokenizer = loadedTokenizers.get(i);
             out.printf(Locale.ROOT, "%s: %,d tokens%n", folders.get(i), tokenizer.vocabularySize());
             out.println("  special: "
-                    + String.join(" ", tokenizer.special().byText().keySet()));
+                    + String.join(" ", tokenizer.specialTokens().byText().keySet()));
             out.println("  " + tokenizer.engine());
         }
         if (rates.isEmpty()) {
@@ -222,7 +222,7 @@ public final class TokenizerCommand implements Runnable {
         out.printf("%-12s %10s %14s %s%n", "text", "documents", "characters", "characters per token");
         for (TokenRates.Rate rate : rates) {
             StringBuilder rateText = new StringBuilder();
-            for (int i = 0; i < opened.size(); i++) {
+            for (int i = 0; i < loadedTokenizers.size(); i++) {
                 rateText.append(String.format(
                         Locale.ROOT,
                         "%s%.2f (%s)",

@@ -27,7 +27,7 @@ final class TuningOutcome {
     /** @param tokenizer the tokenizer folder, or null if none was given */
     static TuningReport run(CommandSpec command, TuningConversion.Request request, Path tokenizer) throws IOException {
         PrepareOutcome.requireInputs(request.in());
-        if (!request.set().countsTokens()) {
+        if (!request.set().filtersByTokenCount()) {
             return run(command, request, text -> 0);
         }
         if (tokenizer == null) {
@@ -40,12 +40,12 @@ final class TuningOutcome {
         }
     }
 
-    private static TuningReport run(CommandSpec command, TuningConversion.Request request, ToIntFunction<String> tokens)
+    private static TuningReport run(CommandSpec command, TuningConversion.Request request, ToIntFunction<String> tokenCounter)
             throws IOException {
         try (ProgressLine progress = Invocation.of(command).progress("converting")) {
             return TuningConversion.run(
                     request,
-                    tokens,
+                    tokenCounter,
                     (done, total, records, examples) -> progress.show(
                             done, total, String.format(Locale.ROOT, "%,d records, %,d examples", records, examples)));
         }
@@ -83,7 +83,7 @@ final class TuningOutcome {
                         Locale.ROOT,
                         "  %,d quarantined: %s; the first in %s, line %d",
                         cause.count(),
-                        InputReport.visible(cause.reason()),
+                        InputReport.escapeControlCharacters(cause.reason()),
                         ShownName.of(cause.source()),
                         cause.line())));
         report.files()

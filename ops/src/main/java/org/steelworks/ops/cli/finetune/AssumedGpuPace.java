@@ -24,7 +24,7 @@ final class AssumedGpuPace {
     private static final double DECODING_LAYER_SECONDS = 1.2e-3;
 
     /** The time to copy and update one trained parameter on the host. */
-    private static final double UPDATE_SECONDS = 1.5e-9;
+    private static final double UPDATE_SECONDS_PER_PARAMETER = 1.5e-9;
 
     private static final double COORDINATION_SECONDS = 0.02;
 
@@ -35,20 +35,20 @@ final class AssumedGpuPace {
         ParameterTable table = ParameterTable.of(model);
         TrainSpec train = run.train();
         ObjectiveSpec objective = run.objective();
-        boolean mixed = train.precision() == TrainSpec.Precision.BF16_MIXED;
-        double rows = workload.computed().layers() * train.microBatch() * (objective == null ? 1 : objective.rows());
-        double pass = Math.max(
+        boolean mixedPrecision = train.precision() == TrainSpec.Precision.BF16_MIXED;
+        double rows = workload.computed().layers() * train.microBatch() * (objective == null ? 1 : objective.sequencesPerSample());
+        double forwardBackwardSeconds = Math.max(
                 model.layers() * TRAINING_LAYER_SECONDS,
-                rows * FlopCount.ofSequence(model, workload.length()) / (mixed ? BF16_FLOPS : FP32_FLOPS));
-        int forwardPasses =
-                (train.recomputeLayers() > 0 ? 1 : 0) + (objective != null && objective.needsStartingWeights() ? 1 : 0);
-        double microBatch = pass * (1 + forwardPasses / 2.0);
+                rows * FlopCount.ofSequence(model, workload.length()) / (mixedPrecision ? BF16_FLOPS : FP32_FLOPS));
+        int extraForwardPasses =
+                (train.recomputeLayers() > 0 ? 1 : 0) + (objective != null && objective.needsReferenceModel() ? 1 : 0);
+        double microBatchSeconds = forwardBackwardSeconds * (1 + extraForwardPasses / 2.0);
         if (objective != null && objective.kind() == RunKind.GRPO) {
-            double weightBytes = (double) table.base().elements() * (mixed ? Short.BYTES : Float.BYTES);
-            microBatch += objective.grpo().newTokens()
+            double weightBytes = (double) table.base().elements() * (mixedPrecision ? Short.BYTES : Float.BYTES);
+            microBatchSeconds += objective.grpo().newTokens()
                     * Math.max(model.layers() * DECODING_LAYER_SECONDS, weightBytes / MEMORY_BYTES_PER_SECOND);
         }
         double microBatches = Math.ceil((double) train.leaves() / workers) * train.accumulate();
-        return microBatches * microBatch + table.elements() * UPDATE_SECONDS + COORDINATION_SECONDS;
+        return microBatches * microBatchSeconds + table.elements() * UPDATE_SECONDS_PER_PARAMETER + COORDINATION_SECONDS;
     }
 }

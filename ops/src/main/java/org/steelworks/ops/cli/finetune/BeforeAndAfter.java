@@ -21,11 +21,11 @@ import org.steelworks.ops.run.curves.StepMetricsJson;
 /**
  * Compares the starting model with the fine-tuned one on the held-out data.
  *
- * @param rewarded whether the scores are mean rewards rather than losses
+ * @param usesReward whether the scores are mean rewards rather than losses
  * @param scoreBefore NaN if the run has no validation
  */
 record BeforeAndAfter(
-        boolean rewarded,
+        boolean usesReward,
         double scoreBefore,
         double scoreAfter,
         List<ExampleSplit.Question> questions,
@@ -36,13 +36,13 @@ record BeforeAndAfter(
     /** Takes the scores from the run's first and last validation. */
     static BeforeAndAfter of(
             Path run,
-            boolean rewarded,
+            boolean usesReward,
             List<ExampleSplit.Question> questions,
             HeldOutAnswers before,
             HeldOutAnswers after)
             throws IOException {
-        String beforeKey = rewarded ? StepMetricsJson.VALIDATION_REWARD_BEFORE : StepMetricsJson.VALIDATION_LOSS_BEFORE;
-        String afterKey = rewarded ? StepMetricsJson.VALIDATION_REWARD : StepMetricsJson.VALIDATION_LOSS;
+        String beforeKey = usesReward ? StepMetricsJson.VALIDATION_REWARD_BEFORE : StepMetricsJson.VALIDATION_LOSS_BEFORE;
+        String afterKey = usesReward ? StepMetricsJson.VALIDATION_REWARD : StepMetricsJson.VALIDATION_LOSS;
         double scoreBefore = Double.NaN;
         double scoreAfter = Double.NaN;
         try (BufferedReader lines = Files.newBufferedReader(run.resolve("metrics.jsonl"))) {
@@ -52,30 +52,30 @@ record BeforeAndAfter(
                 scoreAfter = step.path(afterKey).asDouble(scoreAfter);
             }
         }
-        return new BeforeAndAfter(rewarded, scoreBefore, scoreAfter, questions, before, after);
+        return new BeforeAndAfter(usesReward, scoreBefore, scoreAfter, questions, before, after);
     }
 
     boolean isWorse() {
-        return (rewarded ? scoreAfter < scoreBefore : scoreAfter > scoreBefore)
+        return (usesReward ? scoreAfter < scoreBefore : scoreAfter > scoreBefore)
                 || (before.scored() && after.exactMatches(questions) < before.exactMatches(questions));
     }
 
     List<String> lines() {
         List<String> lines = new ArrayList<>();
-        for (int i = 0; i < Math.min(HeldOutAnswers.SHOWN, before.answers().size()); i++) {
+        for (int i = 0; i < Math.min(HeldOutAnswers.DISPLAY_COUNT, before.answers().size()); i++) {
             ExampleSplit.Question question =
                     questions.get(before.answers().get(i).question());
-            lines.add("Prompt:     " + shown(prompt(question)));
+            lines.add("Prompt:     " + truncateForDisplay(prompt(question)));
             if (!question.answer().isEmpty()) {
-                lines.add("  expected: " + shownAnswer(question.answer()));
+                lines.add("  expected: " + displayAnswer(question.answer()));
             }
-            lines.add("  before:   " + shownAnswer(before.answers().get(i).text()));
-            lines.add("  after:    " + shownAnswer(after.answers().get(i).text()));
+            lines.add("  before:   " + displayAnswer(before.answers().get(i).text()));
+            lines.add("  after:    " + displayAnswer(after.answers().get(i).text()));
             lines.add("");
         }
         lines.add(row("Held-out data", "before", "after"));
         if (!Double.isNaN(scoreBefore)) {
-            lines.add(row(rewarded ? "  reward" : "  loss", decimal(scoreBefore), decimal(scoreAfter)));
+            lines.add(row(usesReward ? "  reward" : "  loss", decimal(scoreBefore), decimal(scoreAfter)));
         }
         if (before.scored()) {
             String totalSuffix = " of " + before.answers().size();
@@ -89,7 +89,7 @@ record BeforeAndAfter(
 
     ObjectNode json() {
         ObjectNode summary = JSON.createObjectNode();
-        String score = rewarded ? "reward" : "loss";
+        String score = usesReward ? "reward" : "loss";
         if (!Double.isNaN(scoreBefore)) {
             summary.put(score + "_before", scoreBefore).put(score + "_after", scoreAfter);
         }
@@ -118,15 +118,15 @@ record BeforeAndAfter(
      * Formats an answer for the console without its reasoning, which would fill the line. The full text is in
      * summary.json.
      */
-    private static String shownAnswer(String text) {
+    private static String displayAnswer(String text) {
         String answer = FinalAnswer.of(text);
-        return answer.isBlank() && !text.isBlank() ? "(only reasoning, no answer)" : shown(answer);
+        return answer.isBlank() && !text.isBlank() ? "(only reasoning, no answer)" : truncateForDisplay(answer);
     }
 
-    private static String shown(String text) {
-        String line = InputReport.visible(text.strip());
-        String cut = DisplayWidth.NARROW.truncate(line, TEXT_COLUMNS);
-        return cut.length() < line.length() ? cut + "…" : line;
+    private static String truncateForDisplay(String text) {
+        String line = InputReport.escapeControlCharacters(text.strip());
+        String truncated = DisplayWidth.NARROW.truncate(line, TEXT_COLUMNS);
+        return truncated.length() < line.length() ? truncated + "…" : line;
     }
 
     private static String decimal(double value) {

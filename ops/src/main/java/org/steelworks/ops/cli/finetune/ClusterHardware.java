@@ -25,16 +25,16 @@ final class ClusterHardware {
 
     /** @param busy whether a job is running on the node */
     private record Node(JsonNode figures, int workers, boolean busy) {
-        JsonNode processors() {
+        JsonNode computeInfo() {
             return figures.path("processors");
         }
 
         int gpus() {
-            return processors().path("gpus").asInt();
+            return computeInfo().path("gpus").asInt();
         }
 
         GpuBudget gpu() {
-            long total = processors().path("gpu_memory_bytes").asLong();
+            long total = computeInfo().path("gpu_memory_bytes").asLong();
             // Ignore memory in use on a busy node, because the running job will free it. The device list may include
             // GPUs that the node does not use.
             long used = busy
@@ -46,29 +46,29 @@ final class ClusterHardware {
                             .limit(Math.min(workers, gpus()))
                             .max()
                             .orElse(0);
-            return new GpuBudget(processors().path("gpu_capability").asInt(), total, total - used)
+            return new GpuBudget(computeInfo().path("gpu_capability").asInt(), total, total - used)
                     .forWorkers((workers + gpus() - 1) / gpus());
         }
     }
 
     /** @throws DeviceMissingException if the user asked for GPUs, and no worker has one */
     static Hardware of(JsonNode status, Optional<TrainSpec.Device> requestedDevice, Consumer<String> log) {
-        boolean forced = requestedDevice.equals(Optional.of(TrainSpec.Device.CUDA));
-        List<Node> all = nodes(status);
-        if (all.isEmpty()) {
+        boolean cudaRequested = requestedDevice.equals(Optional.of(TrainSpec.Device.CUDA));
+        List<Node> workerNodes = nodes(status);
+        if (workerNodes.isEmpty()) {
             log.accept("warning: the cluster has no workers now, so the plan assumes "
-                    + (forced
-                            ? "one GPU with bf16 and " + GpuBudget.size(ASSUMED_GPU.totalBytes())
+                    + (cudaRequested
+                            ? "one GPU with bf16 and " + GpuBudget.formatSize(ASSUMED_GPU.totalBytes())
                             : "one CPU worker"));
             return new Hardware(
-                    false, forced ? List.of(ASSUMED_GPU.forWorkers(1)) : List.of(), 1, 1, Long.MAX_VALUE, false);
+                    false, cudaRequested ? List.of(ASSUMED_GPU.forWorkers(1)) : List.of(), 1, 1, Long.MAX_VALUE, false);
         }
-        List<Node> withGpus = all.stream().filter(node -> node.gpus() > 0).toList();
-        if (withGpus.size() == all.size()) {
-            return weakest(all, forced || requestedDevice.isEmpty());
+        List<Node> withGpus = workerNodes.stream().filter(node -> node.gpus() > 0).toList();
+        if (withGpus.size() == workerNodes.size()) {
+            return weakest(workerNodes, cudaRequested || requestedDevice.isEmpty());
         }
         String missingGpuMessage = "node "
-                + all.stream()
+                + workerNodes.stream()
                         .filter(node -> node.gpus() == 0)
                         .findFirst()
                         .orElseThrow()
@@ -76,18 +76,18 @@ final class ClusterHardware {
                         .path("name")
                         .asText()
                 + " has workers but no GPU that is set up: run steel gpu install there and restart the node";
-        if (forced && withGpus.isEmpty()) {
+        if (cudaRequested && withGpus.isEmpty()) {
             throw new DeviceMissingException(missingGpuMessage + ", or give --device cpu");
         }
-        if (forced) {
+        if (cudaRequested) {
             log.accept("warning: " + missingGpuMessage + ", or drain it");
         } else if (requestedDevice.isEmpty()
-                && all.stream()
+                && workerNodes.stream()
                         .anyMatch(node -> node.gpus() > 0
                                 || !node.figures().path("devices").isEmpty())) {
             log.accept("The job will use CPUs, because " + missingGpuMessage + ", or drain it");
         }
-        return weakest(forced ? withGpus : all, forced);
+        return weakest(cudaRequested ? withGpus : workerNodes, cudaRequested);
     }
 
     private static Hardware weakest(List<Node> nodes, boolean onGpus) {
@@ -113,13 +113,13 @@ final class ClusterHardware {
                         .min()
                         .orElseThrow(),
                 nodes.stream()
-                        .allMatch(node -> node.processors().path("cpu_bf16").asBoolean()));
+                        .allMatch(node -> node.computeInfo().path("cpu_bf16").asBoolean()));
     }
 
     private static GpuBudget weaker(GpuBudget first, GpuBudget second) {
-        GpuBudget fuller = first.freeBytes() <= second.freeBytes() ? first : second;
+        GpuBudget leastFree = first.freeBytes() <= second.freeBytes() ? first : second;
         return new GpuBudget(
-                Math.min(first.capability(), second.capability()), fuller.totalBytes(), fuller.freeBytes());
+                Math.min(first.capability(), second.capability()), leastFree.totalBytes(), leastFree.freeBytes());
     }
 
     private static List<Node> nodes(JsonNode status) {

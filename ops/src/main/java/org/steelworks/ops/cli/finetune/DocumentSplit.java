@@ -28,22 +28,22 @@ import org.steelworks.text.chat.ChatMessage;
 /**
  * Splits plain documents into training and held-out shards for continued pretraining, and removes duplicates.
  *
- * @param leftOut the number of duplicates, plus rows or files without text
+ * @param droppedCount the number of duplicates, plus rows or files without text
  */
-record DocumentSplit(Path folder, long leftOut) {
+record DocumentSplit(Path folder, long droppedCount) {
     static final String TRAIN_SHARDS = "train-shards";
     static final String HELD_OUT_SHARDS = "held-out-shards";
 
-    private static final int SEQUENCE = 256;
-    private static final int SHORT_SEQUENCE = 64;
+    private static final int SEQUENCE_LENGTH = 256;
+    private static final int SHORT_SEQUENCE_LENGTH = 64;
 
     /** A corpus below this size uses short sequences, so that training has enough steps. */
-    private static final long SMALL_BYTES = 50_000;
+    private static final long SMALL_CORPUS_BYTES = 50_000;
 
     /** The minimum corpus size, which is about ten short sequences. */
-    private static final long MIN_BYTES = 2_500;
+    private static final long MIN_CORPUS_BYTES = 2_500;
 
-    private static final int OPENING_CHARACTERS = 80;
+    private static final int MAX_PROMPT_CHARS = 80;
 
     static DocumentSplit write(DataLayout layout, Path folder) throws IOException {
         Path documentsFile = folder.resolve("documents.tmp");
@@ -63,13 +63,13 @@ record DocumentSplit(Path folder, long leftOut) {
                 }
             });
         }
-        if (Files.size(documentsFile) < MIN_BYTES) {
+        if (Files.size(documentsFile) < MIN_CORPUS_BYTES) {
             throw new IllegalArgumentException(String.format(
                     Locale.ROOT,
                     "the data has no examples and only %,d bytes of text, which is too little to train on: give at least"
                             + " %,d bytes of documents, or ten questions with answers",
                     Files.size(documentsFile),
-                    MIN_BYTES));
+                    MIN_CORPUS_BYTES));
         }
         HeldOutText.split(
                 List.of(documentsFile), folder.resolve(ExampleSplit.TRAIN), folder.resolve(ExampleSplit.HELD_OUT));
@@ -78,39 +78,39 @@ record DocumentSplit(Path folder, long leftOut) {
     }
 
     /** Packs both splits, and returns the index of the training shards. */
-    ShardIndex pack(Path tokenizer, int context) throws IOException {
-        boolean small = Files.size(folder.resolve(ExampleSplit.TRAIN)) < SMALL_BYTES;
-        int block = Math.min(context, small ? SHORT_SEQUENCE : SEQUENCE) + 1;
-        pack(ExampleSplit.HELD_OUT, HELD_OUT_SHARDS, tokenizer, block);
-        return pack(ExampleSplit.TRAIN, TRAIN_SHARDS, tokenizer, block);
+    ShardIndex pack(Path tokenizer, int contextLength) throws IOException {
+        boolean small = Files.size(folder.resolve(ExampleSplit.TRAIN)) < SMALL_CORPUS_BYTES;
+        int blockLength = Math.min(contextLength, small ? SHORT_SEQUENCE_LENGTH : SEQUENCE_LENGTH) + 1;
+        pack(ExampleSplit.HELD_OUT, HELD_OUT_SHARDS, tokenizer, blockLength);
+        return pack(ExampleSplit.TRAIN, TRAIN_SHARDS, tokenizer, blockLength);
     }
 
-    private ShardIndex pack(String from, String to, Path tokenizer, int block) throws IOException {
+    private ShardIndex pack(String from, String to, Path tokenizer, int blockLength) throws IOException {
         PackSpec spec = new PackSpec(
                 List.of(folder.resolve(from)),
                 tokenizer,
                 folder.resolve(to),
-                block,
-                PackSpec.FIT,
+                blockLength,
+                PackSpec.AUTO_SIZE,
                 new PackRules.Corrected(FieldRule.TEXT),
                 Runtime.getRuntime().availableProcessors());
         return PackRun.run(spec, progress -> {}).index();
     }
 
     /** Splits each held-out passage into a prompt (its first characters) and a reference continuation. */
-    static List<ExampleSplit.Question> openings(Path folder) throws IOException {
-        List<ExampleSplit.Question> openings = new ArrayList<>();
+    static List<ExampleSplit.Question> completionPrompts(Path folder) throws IOException {
+        List<ExampleSplit.Question> completionPrompts = new ArrayList<>();
         for (String line : Files.readAllLines(folder.resolve(ExampleSplit.HELD_OUT))) {
             String text = JSON.readTree(line).path("text").asText().strip();
-            int cut =
-                    text.offsetByCodePoints(0, Math.min(OPENING_CHARACTERS, text.codePointCount(0, text.length()) / 2));
-            int space = text.lastIndexOf(' ', cut);
-            cut = space > cut / 2 ? space : cut;
-            if (cut > 0) {
-                openings.add(new ExampleSplit.Question(
-                        List.of(new ChatMessage("user", text.substring(0, cut))), text.substring(cut)));
+            int splitIndex =
+                    text.offsetByCodePoints(0, Math.min(MAX_PROMPT_CHARS, text.codePointCount(0, text.length()) / 2));
+            int space = text.lastIndexOf(' ', splitIndex);
+            splitIndex = space > splitIndex / 2 ? space : splitIndex;
+            if (splitIndex > 0) {
+                completionPrompts.add(new ExampleSplit.Question(
+                        List.of(new ChatMessage("user", text.substring(0, splitIndex))), text.substring(splitIndex)));
             }
         }
-        return openings;
+        return completionPrompts;
     }
 }

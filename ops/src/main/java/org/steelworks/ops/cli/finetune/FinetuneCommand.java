@@ -61,13 +61,13 @@ import picocli.CommandLine.Spec;
         },
         mixinStandardHelpOptions = true)
 public final class FinetuneCommand implements Callable<Integer> {
-    static final String THINKING = "data.thinking=";
+    static final String THINKING_OVERRIDE_PREFIX = "data.thinking=";
     private static final List<String> CLUSTER_OPTIONS = List.of("--cluster", "--token-file", "--ca");
 
     @Spec
     private CommandSpec spec;
 
-    @Parameters(index = "0", paramLabel = "MODEL", description = HubArguments.MODEL)
+    @Parameters(index = "0", paramLabel = "MODEL", description = HubArguments.MODEL_HELP)
     private Path model;
 
     @Option(
@@ -116,7 +116,7 @@ public final class FinetuneCommand implements Callable<Integer> {
             names = "--set",
             paramLabel = "a.b=c",
             description = "Replace a choice with a recipe key, such as train.seed=1; may be repeated.")
-    private List<String> sets = new ArrayList<>();
+    private List<String> overrides = new ArrayList<>();
 
     @Option(names = "--resume", description = "Resume an interrupted run of the same command.")
     private boolean resume;
@@ -137,7 +137,7 @@ public final class FinetuneCommand implements Callable<Integer> {
     @Override
     public Integer call() throws Exception {
         boolean local = !spec.commandLine().getParseResult().hasMatchedOption("--cluster");
-        Optional<TrainSpec.Device> requestedDevice = device.requested(sets);
+        Optional<TrainSpec.Device> requestedDevice = device.requested(overrides);
         // a cluster that cannot be reached is reported before any work
         JsonNode status = local ? null : cluster.client().status();
         Request request = request();
@@ -175,15 +175,15 @@ public final class FinetuneCommand implements Callable<Integer> {
         Map<FieldRole, String> columns = new EnumMap<>(FieldRole.class);
         Optional.ofNullable(prompt).ifPresent(column -> columns.put(FieldRole.PROMPT, column));
         Optional.ofNullable(answer).ifPresent(column -> columns.put(FieldRole.ANSWER, column));
-        boolean onHub = HubName.unlessLocal(model.toString(), Path.of("")).isPresent();
+        boolean onHub = HubName.parseUnlessLocal(model.toString(), Path.of("")).isPresent();
         FinetuneRule.Method method = lora ? FinetuneRule.Method.LORA : FinetuneRule.Method.AUTO;
-        List<String> settings = new ArrayList<>(sets);
-        if (thinking.chosen() != Thinking.AUTO) {
-            if (sets.stream().anyMatch(set -> set.startsWith(THINKING))) {
+        List<String> settings = new ArrayList<>(overrides);
+        if (thinking.mode() != Thinking.AUTO) {
+            if (overrides.stream().anyMatch(set -> set.startsWith(THINKING_OVERRIDE_PREFIX))) {
                 throw new IllegalArgumentException(
                         "--thinking and --set data.thinking are the same setting: give one of them");
             }
-            settings.add(THINKING + thinking.chosen().key());
+            settings.add(THINKING_OVERRIDE_PREFIX + thinking.mode().key());
         }
         return new Request(
                 (onHub ? model : absolute(model)).toString(),
@@ -203,22 +203,22 @@ public final class FinetuneCommand implements Callable<Integer> {
         if (reward == null || ObjectiveSpec.Grpo.REWARDS.contains(reward)) {
             return reward == null ? List.of() : List.of(reward);
         }
-        List<String> words = new ArrayList<>();
-        for (String word : Files.isRegularFile(Path.of(reward))
+        List<String> commandArgs = new ArrayList<>();
+        for (String argument : Files.isRegularFile(Path.of(reward))
                 ? new String[] {reward}
                 : reward.strip().split("\\s+", -1)) {
-            words.add(
-                    Files.isRegularFile(Path.of(word)) ? absolute(Path.of(word)).toString() : word);
+            commandArgs.add(
+                    Files.isRegularFile(Path.of(argument)) ? absolute(Path.of(argument)).toString() : argument);
         }
-        if (words.size() == 1 && !Files.isRegularFile(Path.of(words.get(0)))) {
+        if (commandArgs.size() == 1 && !Files.isRegularFile(Path.of(commandArgs.get(0)))) {
             throw new IllegalArgumentException(
                     "--reward " + reward + " is neither a file nor a built-in reward: give one of "
                             + String.join(", ", ObjectiveSpec.Grpo.REWARDS) + ", or the path of a program");
         }
-        if (words.get(0).endsWith(".py")) {
-            words.add(0, "python3");
+        if (commandArgs.get(0).endsWith(".py")) {
+            commandArgs.add(0, "python3");
         }
-        return words;
+        return commandArgs;
     }
 
     private static Path absolute(Path path) {
@@ -230,7 +230,7 @@ public final class FinetuneCommand implements Callable<Integer> {
             throw new IllegalArgumentException(
                     out + " holds an earlier run: add --resume to continue it, or name another folder with --out");
         }
-        if (!folder.isFor(request)) {
+        if (!folder.matchesRequest(request)) {
             throw new IllegalArgumentException(
                     out + " was started with another model, other data or other options: repeat"
                             + " that command with --resume, or name another folder with --out");
@@ -244,7 +244,7 @@ public final class FinetuneCommand implements Callable<Integer> {
                         path + ": there is no such file or folder; check the path given with --data");
             }
         }
-        HubArguments.local(spec, model, HubPart.CONFIG);
+        HubArguments.resolveToLocal(spec, model, HubPart.CONFIG);
         if (Path.of(request.model()).isAbsolute()) {
             ModelFolder.open(StepName.folderOf(model)).close();
         }
@@ -263,11 +263,11 @@ public final class FinetuneCommand implements Callable<Integer> {
     }
 
     private int train(OutputFolder folder, Request request) throws Exception {
-        Recipe recipe = RecipeOptions.resuming(
+        Recipe recipe = RecipeOptions.forResume(
                 RecipeOptions.read(spec, folder.recipe(), training.overrides(), folder.run()), folder.run());
         HubRecipes.download(spec, recipe);
         RunSpec.Training run = recipe.training();
-        HeldOutAnswers before = answersBefore(spec, folder, run, DeviceChoice.forInference(run), request.seconds());
+        HeldOutAnswers before = baselineAnswers(spec, folder, run, DeviceChoice.forInference(run), request.seconds());
         if (!Files.exists(folder.model())) {
             int exitCode = training.run(spec, recipe, folder.recipe().toString(), folder.run());
             if (!training.succeeded()) {
@@ -284,47 +284,47 @@ public final class FinetuneCommand implements Callable<Integer> {
                             "--dtype=" + (new OutputSize(run).exportsBf16() ? "bfloat16" : "float32")));
         }
         List<ExampleSplit.Question> questions = questions(folder, run);
-        HeldOutAnswers after = before.after(folder.model(), run, questions);
+        HeldOutAnswers after = before.generateAfterTraining(folder.model(), run, questions);
         report(folder, BeforeAndAfter.of(folder.run(), run.kind() == RunKind.GRPO, questions, before, after), run);
         return 0;
     }
 
     /** Returns the starting model's answers. They are generated once and cached in the output folder. */
-    static HeldOutAnswers answersBefore(
-            CommandSpec command, OutputFolder folder, RunSpec.Training run, ModelDevice device, double budget)
+    static HeldOutAnswers baselineAnswers(
+            CommandSpec command, OutputFolder folder, RunSpec.Training run, ModelDevice device, double budgetSeconds)
             throws IOException, InterruptedException {
-        if (Files.exists(folder.before())) {
-            return JSON.readValue(folder.before().toFile(), HeldOutAnswers.class);
+        if (Files.exists(folder.initialAnswersFile())) {
+            return JSON.readValue(folder.initialAnswersFile().toFile(), HeldOutAnswers.class);
         }
-        HeldOutAnswers before = HeldOutAnswers.before(
-                StepArguments.local(command, Path.of(run.model().init())),
+        HeldOutAnswers before = HeldOutAnswers.generateBeforeTraining(
+                StepArguments.resolveToLocal(command, Path.of(run.model().init())),
                 run,
                 device,
                 questions(folder, run),
-                FinetuneRule.EVAL_TIME_FRACTION * budget);
-        OutputFolder.publish(folder.before(), JSON.writeValueAsString(before));
+                FinetuneRule.EVAL_TIME_FRACTION * budgetSeconds);
+        OutputFolder.publish(folder.initialAnswersFile(), JSON.writeValueAsString(before));
         return before;
     }
 
     private static List<ExampleSplit.Question> questions(OutputFolder folder, RunSpec.Training run) throws IOException {
         return run.kind() == RunKind.PRETRAIN
-                ? DocumentSplit.openings(folder.split())
+                ? DocumentSplit.completionPrompts(folder.split())
                 : ExampleSplit.questions(run.examples(), run.kind());
     }
 
     private void report(OutputFolder folder, BeforeAndAfter result, RunSpec.Training run) throws IOException {
         OutputFolder.publish(folder.summary(), result.json().toPrettyString() + "\n");
-        PrintWriter text = spec.commandLine().getOut();
-        text.println();
-        result.lines().forEach(text::println);
-        text.println();
-        text.println("The model is in " + out.resolve("model") + ", and all measured answers are in "
+        PrintWriter stdout = spec.commandLine().getOut();
+        stdout.println();
+        result.lines().forEach(stdout::println);
+        stdout.println();
+        stdout.println("The model is in " + out.resolve("model") + ", and all measured answers are in "
                 + out.resolve("summary.json") + ".");
         if (run.train().device() == TrainSpec.Device.CUDA) {
-            text.println("To use it on the GPU, add --device cuda --precision "
+            stdout.println("To use it on the GPU, add --device cuda --precision "
                     + run.train().precision().key() + " to steel chat, generate, serve or eval.");
         }
-        text.flush();
+        stdout.flush();
         if (result.isWorse()) {
             spec.commandLine()
                     .getErr()
@@ -362,10 +362,10 @@ public final class FinetuneCommand implements Callable<Integer> {
     /** Runs another command of {@code steel}, and returns its standard output. */
     private String run(String name, Callable<Integer> command, List<String> arguments) throws Exception {
         StringWriter output = new StringWriter();
-        CommandLine line = new CommandLine(command);
-        spec.addSubcommand(name, line);
-        line.setOut(new PrintWriter(output, true)).setErr(spec.commandLine().getErr());
-        line.parseArgs(arguments.toArray(String[]::new));
+        CommandLine commandLine = new CommandLine(command);
+        spec.addSubcommand(name, commandLine);
+        commandLine.setOut(new PrintWriter(output, true)).setErr(spec.commandLine().getErr());
+        commandLine.parseArgs(arguments.toArray(String[]::new));
         command.call();
         return output.toString().strip();
     }

@@ -25,10 +25,10 @@ record FinetuneRule(Model model, Data data, Method method) {
     static final double EVAL_TIME_FRACTION = 0.03;
 
     /** Models with fewer parameters are too weak to benefit from LoRA, and need higher learning rates. */
-    private static final long TOY_PARAMETERS = 10_000_000;
+    private static final long TINY_MODEL_PARAMETERS = 10_000_000;
 
     /** Above this token count, an adapter's capacity limits learning. */
-    private static final double LORA_TOKENS = 20e6;
+    private static final double MAX_LORA_TOKENS = 20e6;
 
     /**
      * The step count that the batch size is chosen for. In a short run, many small batches train better than a few
@@ -53,13 +53,13 @@ record FinetuneRule(Model model, Data data, Method method) {
     /**
      * Answers up to this mean length, such as class labels, give little signal per example, so SFT runs more epochs.
      */
-    private static final int LABEL_TOKENS = 16;
+    private static final int SHORT_ANSWER_TOKENS = 16;
 
     /** The hidden size to which the base learning rates refer. */
-    private static final double BASE_WIDTH = 576;
+    private static final double BASE_HIDDEN_SIZE = 576;
 
     /** If the greedy completion has at least this probability, most GRPO groups have identical rewards. */
-    private static final double CONFIDENT = 0.9;
+    private static final double HIGH_CONFIDENCE = 0.9;
 
     enum Method {
         AUTO,
@@ -74,8 +74,8 @@ record FinetuneRule(Model model, Data data, Method method) {
      * @param knowsMarkers whether the model was trained on the special tokens of the chat template
      */
     record Model(long parameters, int width, int context, boolean dense, boolean knowsMarkers) {
-        boolean isToy() {
-            return parameters < TOY_PARAMETERS;
+        boolean isTiny() {
+            return parameters < TINY_MODEL_PARAMETERS;
         }
     }
 
@@ -85,8 +85,8 @@ record FinetuneRule(Model model, Data data, Method method) {
      * @param answerTokens the mean answer length
      */
     record Data(RunKind kind, long examples, List<Integer> lengths, double answerTokens) {
-        int lengthQuantile(double share) {
-            return lengths.get((int) Math.ceil(share * lengths.size()) - 1);
+        int lengthQuantile(double quantile) {
+            return lengths.get((int) Math.ceil(quantile * lengths.size()) - 1);
         }
     }
 
@@ -116,41 +116,41 @@ record FinetuneRule(Model model, Data data, Method method) {
     /**
      * Chooses the hyperparameters.
      *
-     * @param budget the time limit of the whole command, in seconds
-     * @param overhead the seconds already spent, plus those reserved for work other than training and validation
+     * @param budgetSeconds the time limit of the whole command, in seconds
+     * @param overheadSeconds the seconds already spent, plus those reserved for work other than training and validation
      * @throws IllegalArgumentException if most examples exceed the context length, the model does not fit in memory, or
      *     one step exceeds the time limit
      */
-    Choice choose(Machine machine, double budget, double overhead) {
+    Choice choose(Machine machine, double budgetSeconds, double overheadSeconds) {
         // training gets at least half of the budget, even if start-up then makes the command exceed it
-        double seconds = Math.max(budget / 2, budget * (1 - 2 * EVAL_TIME_FRACTION) - overhead);
-        int batch = batch(maxEpochs() * (double) data.examples());
+        double seconds = Math.max(budgetSeconds / 2, budgetSeconds * (1 - 2 * EVAL_TIME_FRACTION) - overheadSeconds);
+        int batchSize = batchSize(maxEpochs() * (double) data.examples());
         MethodChoice methodChoice = method(machine);
-        Shape shape = fitShape(machine, methodChoice.lora(), Math.min(batch, batch(MIN_STEPS * 4)));
+        Shape shape = fitShape(machine, methodChoice.lora(), Math.min(batchSize, batchSize(MIN_STEPS * 4)));
         double totalExamples = Math.min(
                 maxEpochs() * (double) data.examples(), seconds / machine.stepSeconds(shape) * examples(shape));
         if (method == Method.AUTO
                 && methodChoice.lora()
-                && totalExamples * meanLength() > LORA_TOKENS
-                && fits(machine, smallest(false))) {
+                && totalExamples * meanLength() > MAX_LORA_TOKENS
+                && fits(machine, minMemoryShape(false))) {
             methodChoice = new MethodChoice(false, "there is more data and time than an adapter can use");
         }
-        shape = fitShape(machine, methodChoice.lora(), batch(totalExamples));
-        double step = machine.stepSeconds(shape);
-        if (step > seconds) {
+        shape = fitShape(machine, methodChoice.lora(), batchSize(totalExamples));
+        double secondsPerStep = machine.stepSeconds(shape);
+        if (secondsPerStep > seconds) {
             throw new IllegalArgumentException(format(
                     "one step takes about %.1f s, which does not fit into the time: give --minutes %d or"
                             + " more, or use a smaller model",
-                    step, (long) Math.ceil((10 * step + overhead) / 60)));
+                    secondsPerStep, (long) Math.ceil((10 * secondsPerStep + overheadSeconds) / 60)));
         }
         long maxSteps = (long) Math.ceil(maxEpochs() * (double) data.examples() / examples(shape));
-        long steps = Math.min(maxSteps, (long) (seconds / step));
-        double rate = rate(shape.lora());
-        double validationShare = data.kind() == RunKind.GRPO ? 0.1 : 0.4;
-        double validation = validationShare * step * shape.microBatch() / shape.rows();
-        int batches = (int) Math.max(2, Math.min(200, EVAL_TIME_FRACTION * budget / validation));
+        long steps = Math.min(maxSteps, (long) (seconds / secondsPerStep));
+        double learningRate = learningRate(shape.lora());
+        double validationCostRatio = data.kind() == RunKind.GRPO ? 0.1 : 0.4;
+        double validationBatchSeconds = validationCostRatio * secondsPerStep * shape.microBatch() / shape.rows();
+        int batches = (int) Math.max(2, Math.min(200, EVAL_TIME_FRACTION * budgetSeconds / validationBatchSeconds));
         return new Choice(
-                shape, steps, rate, steps / 20, batches, reasons(methodChoice, shape, steps, steps == maxSteps, step));
+                shape, steps, learningRate, steps / 20, batches, reasons(methodChoice, shape, steps, steps == maxSteps, secondsPerStep));
     }
 
     /**
@@ -159,7 +159,7 @@ record FinetuneRule(Model model, Data data, Method method) {
      * @param confidence the median probability of the starting model's greedy answers
      */
     static double temperature(double confidence) {
-        return confidence >= CONFIDENT ? 2 : 1;
+        return confidence >= HIGH_CONFIDENCE ? 2 : 1;
     }
 
     private MethodChoice method(Machine machine) {
@@ -169,10 +169,10 @@ record FinetuneRule(Model model, Data data, Method method) {
         if (!model.dense()) {
             return new MethodChoice(false, "LoRA does not support this model's mixture layers");
         }
-        if (model.isToy()) {
+        if (model.isTiny()) {
             return new MethodChoice(false, "the model is too small to gain from LoRA");
         }
-        if (!fits(machine, smallest(false))) {
+        if (!fits(machine, minMemoryShape(false))) {
             return new MethodChoice(true, "full training does not fit into memory");
         }
         if (!model.knowsMarkers() && data.kind() != RunKind.PRETRAIN) {
@@ -213,14 +213,14 @@ record FinetuneRule(Model model, Data data, Method method) {
     /** Limits the epochs, so that the model does not memorize the examples. */
     private int maxEpochs() {
         return switch (data.kind()) {
-            case SFT -> data.answerTokens() <= LABEL_TOKENS ? 5 : 3;
+            case SFT -> data.answerTokens() <= SHORT_ANSWER_TOKENS ? 5 : 3;
             case GRPO -> 10;
             default -> 2;
         };
     }
 
     /** Returns the batch size, a power of two, for a run that trains on {@code totalExamples} examples in total. */
-    private int batch(double totalExamples) {
+    private int batchSize(double totalExamples) {
         int minBatch =
                 switch (data.kind()) {
                     case PRETRAIN -> 1;
@@ -230,12 +230,12 @@ record FinetuneRule(Model model, Data data, Method method) {
         return Math.max(minBatch, Integer.highestOneBit((int) Math.min(MAX_BATCH, totalExamples / TARGET_STEPS)));
     }
 
-    private Shape shape(boolean lora, int batch, int microBatchTokens, boolean recomputes) {
+    private Shape shape(boolean lora, int batchSize, int microBatchTokens, boolean activationCheckpointing) {
         boolean packed = data.kind() == RunKind.SFT && model.dense();
         int length = maxLength();
-        int rows = batch;
+        int rows = batchSize;
         if (packed) {
-            double tokens = (batch + 0.5) * meanLength();
+            double tokens = (batchSize + 0.5) * meanLength();
             int targetLength = Math.max(length, (int) Math.min(PACKED_TOKENS, tokens));
             length = Math.min(model.context(), (targetLength + 7) / 8 * 8);
             rows = Integer.highestOneBit((int) Math.max(1, Math.round(tokens / length)));
@@ -247,22 +247,22 @@ record FinetuneRule(Model model, Data data, Method method) {
                 rows,
                 data.kind() == RunKind.GRPO ? Math.min(2, microBatch) : microBatch,
                 packed,
-                recomputes);
+                activationCheckpointing);
     }
 
-    private Shape smallest(boolean lora) {
+    private Shape minMemoryShape(boolean lora) {
         return shape(lora, 1, 1, true);
     }
 
-    private Shape fitShape(Machine machine, boolean lora, int batch) {
-        Shape singleRow = shape(lora, batch, 1, false);
-        Stream<Shape> fast = machine.gpus() == 0
-                ? Stream.of(shape(lora, batch, MICRO_BATCH_TOKENS, false), singleRow)
+    private Shape fitShape(Machine machine, boolean lora, int batchSize) {
+        Shape singleRow = shape(lora, batchSize, 1, false);
+        Stream<Shape> preferredShapes = machine.gpus() == 0
+                ? Stream.of(shape(lora, batchSize, MICRO_BATCH_TOKENS, false), singleRow)
                 : gpuShapes(singleRow, machine.gpus());
-        return Stream.concat(fast, Stream.of(shape(lora, batch, 1, true), smallest(lora)))
+        return Stream.concat(preferredShapes, Stream.of(shape(lora, batchSize, 1, true), minMemoryShape(lora)))
                 .filter(shape -> fits(machine, shape))
                 .findFirst()
-                .orElseThrow(() -> refusal(machine, lora, false));
+                .orElseThrow(() -> outOfMemoryError(machine, lora, false));
     }
 
     /** Returns candidate shapes, from the largest micro-batch that keeps all GPUs busy down to one row. */
@@ -280,18 +280,18 @@ record FinetuneRule(Model model, Data data, Method method) {
      */
     void requireMemory(Machine machine) {
         boolean lora = method(machine).lora();
-        if (!fits(machine, smallest(lora))) {
-            throw refusal(machine, lora, true);
+        if (!fits(machine, minMemoryShape(lora))) {
+            throw outOfMemoryError(machine, lora, true);
         }
     }
 
-    private IllegalArgumentException refusal(Machine machine, boolean lora, boolean anyLength) {
-        Shortage shortage = machine.shortage(smallest(lora)).orElseThrow();
+    private IllegalArgumentException outOfMemoryError(Machine machine, boolean lora, boolean anyLength) {
+        Shortage shortage = machine.shortage(minMemoryShape(lora)).orElseThrow();
         return new IllegalArgumentException(format(
                 "%s of this model needs %s: use %sa smaller model%s%s",
                 lora ? "LoRA training" : "full training",
                 (anyLength ? "at least " : "") + shortage.sizes(),
-                !lora && model.dense() && fits(machine, smallest(true)) ? "--lora or " : "",
+                !lora && model.dense() && fits(machine, minMemoryShape(true)) ? "--lora or " : "",
                 anyLength ? "" : " or shorter examples",
                 shortage.otherRemedies()));
     }
@@ -309,20 +309,20 @@ record FinetuneRule(Model model, Data data, Method method) {
      * Returns the learning rate: lower for wider models, higher for adapters, and lower for DPO and GRPO than for
      * supervised training.
      */
-    private double rate(boolean lora) {
-        double widthScale = Math.min(2, BASE_WIDTH / model.width());
+    private double learningRate(boolean lora) {
+        double widthScale = Math.min(2, BASE_HIDDEN_SIZE / model.width());
         double supervisedRate = lora ? 6e-4 * Math.sqrt(widthScale) : 1e-4 * widthScale;
-        if (model.isToy()) {
+        if (model.isTiny()) {
             supervisedRate = 2e-3;
         }
         boolean supervised = data.kind() == RunKind.SFT || data.kind() == RunKind.PRETRAIN;
         // In a short GRPO run, few groups have a non-zero advantage, so LoRA needs a higher learning rate than for DPO.
-        double adapterShare = data.kind() == RunKind.GRPO ? 1.0 / 2 : 1.0 / 6;
-        double rate = supervisedRate * (supervised ? 1 : lora ? adapterShare : 1.0 / 10);
-        return new BigDecimal(rate).round(new MathContext(2)).doubleValue();
+        double loraLrFactor = data.kind() == RunKind.GRPO ? 1.0 / 2 : 1.0 / 6;
+        double learningRate = supervisedRate * (supervised ? 1 : lora ? loraLrFactor : 1.0 / 10);
+        return new BigDecimal(learningRate).round(new MathContext(2)).doubleValue();
     }
 
-    private List<String> reasons(MethodChoice methodChoice, Shape shape, long steps, boolean endsEarly, double step) {
+    private List<String> reasons(MethodChoice methodChoice, Shape shape, long steps, boolean endsEarly, double secondsPerStep) {
         double epochs = steps * examples(shape) / data.examples();
         List<String> lines = new ArrayList<>();
         lines.add("Method: " + (methodChoice.lora() ? "LoRA of rank " + RANK : "full training") + ", because "
@@ -332,11 +332,11 @@ record FinetuneRule(Model model, Data data, Method method) {
                 examples(shape),
                 shape.length(),
                 shape.recomputes() ? ", with activation checkpointing to fit into memory" : ""));
-        lines.add(format("Rate:   %.1e, for this method and a model of width %,d", rate(shape.lora()), model.width()));
+        lines.add(format("Rate:   %.1e, for this method and a model of width %,d", learningRate(shape.lora()), model.width()));
         lines.add(format(
                 "Steps:  %,d of about %s s, or %.2f epochs; %s",
                 steps,
-                format(step < 0.1 ? "%.2f" : "%.1f", step),
+                format(secondsPerStep < 0.1 ? "%.2f" : "%.1f", secondsPerStep),
                 epochs,
                 endsEarly
                         ? "the run ends early, because more would memorize the data"

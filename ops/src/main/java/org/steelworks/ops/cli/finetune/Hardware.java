@@ -45,25 +45,25 @@ record Hardware(boolean local, List<GpuBudget> gpus, int workers, int perMachine
                 : new Hardware(false, List.of(), workers, perMachine, memoryBytes, cpuBf16);
     }
 
-    /** Returns the host memory that the busiest machine needs for a run with {@code count} workers. */
-    private long hostBytes(RunSpec.Training run, int count) {
+    /** Returns the host memory that the busiest machine needs for a run with {@code workerCount} workers. */
+    private long hostBytes(RunSpec.Training run, int workerCount) {
         int length = run.data().sequenceLength();
         MemoryPlan plan = WorkerNeeds.of(
-                        run, count, length, hasGpus() ? gpus.get(0).freeBytes() : 0)
+                        run, workerCount, length, hasGpus() ? gpus.get(0).freeBytes() : 0)
                 .host();
         // the workers of a machine share the starting weights
-        return NODE_BYTES + plan.reference() + Math.min(count, perMachine) * (plan.total() - plan.reference());
+        return NODE_BYTES + plan.reference() + Math.min(workerCount, perMachine) * (plan.total() - plan.reference());
     }
 
-    /** Returns the memory shortage of a run with {@code count} workers, or empty if it fits. */
-    Optional<Shortage> shortage(RunSpec.Training run, int count) {
-        for (GpuBudget gpu : gpus.subList(0, Math.min(count, gpus.size()))) {
-            long needed = WorkerNeeds.onGpu(run, run.data().sequenceLength()).plannedBytes();
+    /** Returns the memory shortage of a run with {@code workerCount} workers, or empty if it fits. */
+    Optional<Shortage> shortage(RunSpec.Training run, int workerCount) {
+        for (GpuBudget gpu : gpus.subList(0, Math.min(workerCount, gpus.size()))) {
+            long needed = WorkerNeeds.onGpu(run, run.data().sequenceLength()).bytesWithMargin();
             if (needed > gpu.usableBytes()) {
                 return Optional.of(Shortage.onGpu(needed, gpu));
             }
         }
         return Shortage.onHost(
-                hostBytes(run, count), memoryBytes, local ? "this machine" : "the cluster's smallest machine");
+                hostBytes(run, workerCount), memoryBytes, local ? "this machine" : "the cluster's smallest machine");
     }
 }

@@ -37,11 +37,11 @@ import org.steelworks.text.chat.template.value.RefusedConversation;
  */
 record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
     /** The number of answers to show. They are generated even if the time is up. */
-    static final int SHOWN = 3;
+    static final int DISPLAY_COUNT = 3;
 
-    private static final int BATCH = 8;
-    private static final int SHORT_TOKENS = 64;
-    private static final int REWARDED_TOKENS = 256;
+    private static final int BATCH_SIZE = 8;
+    private static final int SHORT_ANSWER_TOKENS = 64;
+    private static final int GRPO_MAX_TOKENS = 256;
 
     /** The minimum token budget for reasoning, which applies even if the expected answers contain none. */
     private static final int MIN_REASONING_TOKENS = 512;
@@ -57,7 +57,7 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
     record Answer(int question, String text, int tokens, double probability) {}
 
     /** Generates the initial model's answers to as many held-out questions as the time limit allows. */
-    static HeldOutAnswers before(
+    static HeldOutAnswers generateBeforeTraining(
             Path path, RunSpec.Training run, ModelDevice device, List<ExampleSplit.Question> questions, double seconds)
             throws IOException, InterruptedException {
         RunKind kind = run.kind();
@@ -71,24 +71,24 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
             }
             Collections.sort(lengths);
             boolean scored =
-                    kind == RunKind.SFT && !lengths.isEmpty() && lengths.get(lengths.size() / 2) <= SHORT_TOKENS;
-            int unscored = kind == RunKind.GRPO ? REWARDED_TOKENS : SHORT_TOKENS;
+                    kind == RunKind.SFT && !lengths.isEmpty() && lengths.get(lengths.size() / 2) <= SHORT_ANSWER_TOKENS;
+            int defaultMaxTokens = kind == RunKind.GRPO ? GRPO_MAX_TOKENS : SHORT_ANSWER_TOKENS;
             int maxTokens =
-                    scored ? Math.min(4 * SHORT_TOKENS, lengths.get(lengths.size() - 1)) + SPARE_TOKENS : unscored;
+                    scored ? Math.min(4 * SHORT_ANSWER_TOKENS, lengths.get(lengths.size() - 1)) + SPARE_TOKENS : defaultMaxTokens;
             List<Integer> usable = new ArrayList<>();
             for (int i = 0; i < questions.size(); i++) {
-                if (fits(model, kind, questions.get(i))) {
+                if (fitsContext(model, kind, questions.get(i))) {
                     usable.add(i);
                 }
             }
-            int count = Math.min(usable.size(), scored ? Integer.MAX_VALUE : kind == RunKind.GRPO ? BATCH : SHOWN);
+            int count = Math.min(usable.size(), scored ? Integer.MAX_VALUE : kind == RunKind.GRPO ? BATCH_SIZE : DISPLAY_COUNT);
             return new HeldOutAnswers(
                     scored, maxTokens, generate(model, kind, questions, usable.subList(0, count), maxTokens, seconds));
         }
     }
 
     /** Generates the fine-tuned model's answers to the same questions. */
-    HeldOutAnswers after(Path path, RunSpec.Training run, List<ExampleSplit.Question> questions)
+    HeldOutAnswers generateAfterTraining(Path path, RunSpec.Training run, List<ExampleSplit.Question> questions)
             throws IOException, InterruptedException {
         try (LanguageModel model = load(path, run, DeviceChoice.forInference(run))) {
             List<Integer> questionIndexes =
@@ -128,7 +128,7 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
         return LanguageModel.load(new ModelChoice(path, null, null, thinking), device);
     }
 
-    private static boolean fits(LanguageModel model, RunKind kind, ExampleSplit.Question question) throws IOException {
+    private static boolean fitsContext(LanguageModel model, RunKind kind, ExampleSplit.Question question) throws IOException {
         try {
             // Leave a margin, because the chat template used for training may add a few tokens.
             return prompt(model, kind, question).length + SPARE_TOKENS
@@ -153,19 +153,19 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
             double seconds)
             throws IOException, InterruptedException {
         TextGenerator textGenerator = new TextGenerator(model);
-        Set<Integer> stops = kind == RunKind.PRETRAIN ? textGenerator.defaultStops() : textGenerator.chatStops();
-        IntSummaryStatistics expected = reasoningLengths(model, questions);
+        Set<Integer> stopTokenIds = kind == RunKind.PRETRAIN ? textGenerator.defaultStopIds() : textGenerator.chatStopIds();
+        IntSummaryStatistics reasoningStats = reasoningLengths(model, questions);
         int reasoningTokens = (int)
-                Math.min(AnswerBudget.MAX_REASONING_TOKENS, Math.max(MIN_REASONING_TOKENS, 2L * expected.getMax()));
-        Generator.Request request = new Generator.Request(reasoningTokens + maxTokens, Sampling.GREEDY, stops, 0, -1);
+                Math.min(AnswerBudget.MAX_REASONING_TOKENS, Math.max(MIN_REASONING_TOKENS, 2L * reasoningStats.getMax()));
+        Generator.Request request = new Generator.Request(reasoningTokens + maxTokens, Sampling.GREEDY, stopTokenIds, 0, -1);
         List<Answer> answers = new ArrayList<>();
         long startNs = 0;
         try (SharedGenerator generator =
-                model.share(new SharedGenerator.Limits(BATCH, BATCH, model.cacheBudget(BATCH), 0))) {
+                model.newSharedGenerator(new SharedGenerator.Limits(BATCH_SIZE, BATCH_SIZE, model.cacheBudget(BATCH_SIZE), 0))) {
             while (answers.size() < questionIndexes.size()
                     && (answers.isEmpty()
-                            || (System.nanoTime() - startNs) / 1e9 * growth(answers, expected) < seconds)) {
-                int end = Math.min(questionIndexes.size(), answers.size() + (answers.isEmpty() ? SHOWN : BATCH));
+                            || (System.nanoTime() - startNs) / 1e9 * expectedSlowdown(answers, reasoningStats) < seconds)) {
+                int end = Math.min(questionIndexes.size(), answers.size() + (answers.isEmpty() ? DISPLAY_COUNT : BATCH_SIZE));
                 List<TokenCollector> batch = new ArrayList<>();
                 for (int question : questionIndexes.subList(answers.size(), end)) {
                     boolean startsInReasoning = kind != RunKind.PRETRAIN
@@ -182,11 +182,11 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
                     int[] ids = collector.await();
                     answers.add(new Answer(
                             questionIndexes.get(answers.size()),
-                            FinalAnswer.withOpeningTag(textGenerator.text(ids), collector.startsInside),
+                            FinalAnswer.withOpeningTag(textGenerator.text(ids), collector.startsInReasoning),
                             ids.length,
                             Math.exp(collector.logProb)));
                 }
-                if (end <= SHOWN) {
+                if (end <= DISPLAY_COUNT) {
                     // The first batch includes JIT warm-up, so start the timer after it.
                     startNs = System.nanoTime();
                 }
@@ -212,7 +212,7 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
      * Estimates the factor by which generation will slow down once the model produces reasoning as long as the
      * dataset's.
      */
-    private static double growth(List<Answer> answers, IntSummaryStatistics reasoning) {
+    private static double expectedSlowdown(List<Answer> answers, IntSummaryStatistics reasoning) {
         return Math.max(
                 1,
                 reasoning.getAverage()
@@ -222,13 +222,13 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
     private static final class TokenCollector implements GenerationListener {
         private final IntStream.Builder ids = IntStream.builder();
         private final CountDownLatch ended = new CountDownLatch(1);
-        private final boolean startsInside;
+        private final boolean startsInReasoning;
         private final AnswerBudget budget;
         private double logProb;
         private RuntimeException failure;
 
-        TokenCollector(boolean startsInside, AnswerBudget budget) {
-            this.startsInside = startsInside;
+        TokenCollector(boolean startsInReasoning, AnswerBudget budget) {
+            this.startsInReasoning = startsInReasoning;
             this.budget = budget;
         }
 

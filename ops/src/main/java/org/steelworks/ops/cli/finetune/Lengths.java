@@ -33,7 +33,7 @@ record Lengths(List<Integer> all, double answer) {
                 UNLIMITED,
                 limited.tokenizer(),
                 limited.modelTemplate(),
-                limited.answers());
+                limited.referenceAnswerRule());
         List<Integer> lengths = new ArrayList<>();
         IntSummaryStatistics answers = new IntSummaryStatistics();
         ExampleView view = new ExampleView(request);
@@ -48,10 +48,10 @@ record Lengths(List<Integer> all, double answer) {
                         .count());
             });
         }
-        if (!view.refusal().isEmpty()) {
+        if (!view.rejectionReason().isEmpty()) {
             throw new IllegalArgumentException("the examples cannot be trained on: "
-                    + InputReport.visible(
-                            lengths.isEmpty() && !view.firstBad().isEmpty() ? view.firstBad() : view.refusal()));
+                    + InputReport.escapeControlCharacters(
+                            lengths.isEmpty() && !view.firstInvalidRow().isEmpty() ? view.firstInvalidRow() : view.rejectionReason()));
         }
         Collections.sort(lengths);
         return new Lengths(lengths, answers.getAverage());

@@ -39,7 +39,7 @@ record OutputFolder(Path dir) {
     }
 
     /** The file with the initial model's answers to the held-out questions. */
-    Path before() {
+    Path initialAnswersFile() {
         return split().resolve("before.json");
     }
 
@@ -52,7 +52,7 @@ record OutputFolder(Path dir) {
         return Files.exists(recipe()) && Files.exists(request());
     }
 
-    boolean isFor(Request request) throws IOException {
+    boolean matchesRequest(Request request) throws IOException {
         return Files.readString(request()).equals(request.identity());
     }
 

@@ -10,7 +10,7 @@ record OutputSize(RunSpec.Training run) {
     private static final long LARGE_PARAMETERS = 1_000_000_000;
 
     /** Bytes per parameter: the weight and two optimizer moments. */
-    private static final int CHECKPOINT_BYTES = 3 * Float.BYTES;
+    private static final int CHECKPOINT_BYTES_PER_PARAMETER = 3 * Float.BYTES;
 
     /**
      * Returns whether to export in bf16. A large model trained in bf16 on a GPU gains little from an fp32 export of
@@ -22,13 +22,13 @@ record OutputSize(RunSpec.Training run) {
                 && table().base().elements() > LARGE_PARAMETERS;
     }
 
-    /** @throws IllegalArgumentException if the last checkpoint and the export need more than {@code free} bytes */
-    void require(long free) {
-        long needed = table().elements() * CHECKPOINT_BYTES
+    /** @throws IllegalArgumentException if the last checkpoint and the export need more than {@code freeBytes} bytes */
+    void requireFreeSpace(long freeBytes) {
+        long needed = table().elements() * CHECKPOINT_BYTES_PER_PARAMETER
                 + table().base().elements() * (exportsBf16() ? Short.BYTES : Float.BYTES);
-        if (needed > free) {
-            throw new IllegalArgumentException("a checkpoint and the exported model need " + GpuBudget.size(needed)
-                    + ", and the disk of --out has " + GpuBudget.size(free)
+        if (needed > freeBytes) {
+            throw new IllegalArgumentException("a checkpoint and the exported model need " + GpuBudget.formatSize(needed)
+                    + ", and the disk of --out has " + GpuBudget.formatSize(freeBytes)
                     + " free: make room, or name a folder on another disk");
         }
     }

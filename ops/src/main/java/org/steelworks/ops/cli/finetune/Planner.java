@@ -61,7 +61,7 @@ final class Planner implements FinetuneRule.Machine {
     private static final int SAMPLE_CHARACTERS = 2_000_000;
 
     /** The minimum fraction of tokens that emptying the default system prompt must save. */
-    private static final double MIN_SAVING = 0.1;
+    private static final double MIN_TOKEN_SAVING = 0.1;
 
     private static final int MIN_EXAMPLES_FOR_EMPTY_SYSTEM = 200;
 
@@ -84,7 +84,7 @@ final class Planner implements FinetuneRule.Machine {
     private final OutputFolder folder;
     private final boolean local;
     private final boolean deviceRequested;
-    private final List<String> settings;
+    private final List<String> overrides;
     private final Consumer<String> log;
     private final long startNs = System.nanoTime();
     private final Map<FinetuneRule.Shape, Double> stepSecondsCache = new HashMap<>();
@@ -113,7 +113,7 @@ final class Planner implements FinetuneRule.Machine {
         this.hardware = hardware;
         this.local = hardware.local();
         this.deviceRequested = deviceRequested;
-        this.settings = Stream.concat(request.settings().stream(), workerSettings.stream())
+        this.overrides = Stream.concat(request.settings().stream(), workerSettings.stream())
                 .toList();
         this.log = command.commandLine().getErr()::println;
     }
@@ -124,23 +124,23 @@ final class Planner implements FinetuneRule.Machine {
                 request.data(), request.columns(), !request.reward().isEmpty());
         kind = kind(layout.content());
         draft = draft.with("kind", kind.key()).withText("model.init", request.model());
-        FinetuneRule rule = kind == RunKind.PRETRAIN ? documents(layout) : examples(layout);
+        FinetuneRule rule = kind == RunKind.PRETRAIN ? prepareDocuments(layout) : prepareExamples(layout);
         double startupSeconds = OverheadPlan.seconds(
                 4 * rule.model().parameters(), 4 * rule.model().parameters(), 1, 1);
-        FinetuneRule.Choice choice = rule.choose(this, request.seconds(), startupSeconds + elapsed());
-        Recipe first = read(shaped(choice.shape()));
-        requireDisk(first.training());
-        HubRecipes.download(command, first);
+        FinetuneRule.Choice choice = rule.choose(this, request.seconds(), startupSeconds + elapsedSeconds());
+        Recipe initialRecipe = read(draftForShape(choice.shape()));
+        requireDisk(initialRecipe.training());
+        HubRecipes.download(command, initialRecipe);
         if (local) {
             // All input is validated by now. The exported model will take about as long to answer, so this time counts
             // twice.
-            double answersStart = elapsed();
+            double answersStart = elapsedSeconds();
             Invocation.of(command).note("Answering held-out questions with the starting model");
-            FinetuneCommand.answersBefore(
-                    command, folder, first.training(), DeviceChoice.forInference(first.training()), request.seconds());
-            choice = rule.choose(this, request.seconds(), startupSeconds + 2 * elapsed() - answersStart);
+            FinetuneCommand.baselineAnswers(
+                    command, folder, initialRecipe.training(), DeviceChoice.forInference(initialRecipe.training()), request.seconds());
+            choice = rule.choose(this, request.seconds(), startupSeconds + 2 * elapsedSeconds() - answersStart);
         }
-        requireDisk(read(shaped(choice.shape())).training());
+        requireDisk(read(draftForShape(choice.shape())).training());
         describeGpus(choice.shape());
         choice.reasons().forEach(log);
         if (!local) {
@@ -151,7 +151,7 @@ final class Planner implements FinetuneRule.Machine {
         if (!request.settings().isEmpty()) {
             log.accept("Your settings replace these choices: " + String.join(", ", request.settings()));
         }
-        RecipeDraft chosen = shaped(choice.shape())
+        RecipeDraft chosen = draftForShape(choice.shape())
                 .with("train.steps", choice.steps())
                 .with("train.optimizer.lr", String.format(Locale.ROOT, "%.1e", choice.rate()))
                 .with("train.optimizer.weight_decay", 0.0)
@@ -171,20 +171,20 @@ final class Planner implements FinetuneRule.Machine {
                 folder.recipe(),
                 "# Written by steel finetune. Paths are relative to this file. To train with changes:\n"
                         + "#   steel train recipe.yaml --dir another-run\n"
-                        + chosen.withAll(settings).yaml());
+                        + chosen.withAll(overrides).yaml());
     }
 
     private void requireDisk(RunSpec.Training run) throws IOException {
         FileStore disk = Files.getFileStore(folder.dir());
         // some network file systems report no size
         if (local && disk.getTotalSpace() > 0) {
-            new OutputSize(run).require(disk.getUsableSpace());
+            new OutputSize(run).requireFreeSpace(disk.getUsableSpace());
         }
     }
 
     private void describeGpus(FinetuneRule.Shape shape) {
         if (hardware.hasGpus()) {
-            RunSpec.Training run = read(shaped(shape)).training();
+            RunSpec.Training run = read(draftForShape(shape)).training();
             int used = workers(run);
             log.accept(DeviceChoice.describe(
                             used, hardware.gpus().get(0), run.train().precision())
@@ -192,7 +192,7 @@ final class Planner implements FinetuneRule.Machine {
         }
     }
 
-    private double elapsed() {
+    private double elapsedSeconds() {
         return (System.nanoTime() - startNs) / 1e9;
     }
 
@@ -211,41 +211,41 @@ final class Planner implements FinetuneRule.Machine {
         return RunKind.GRPO;
     }
 
-    private FinetuneRule documents(DataLayout layout) throws IOException {
-        if (settings.stream().anyMatch(setting -> setting.startsWith(FinetuneCommand.THINKING))) {
+    private FinetuneRule prepareDocuments(DataLayout layout) throws IOException {
+        if (overrides.stream().anyMatch(setting -> setting.startsWith(FinetuneCommand.THINKING_OVERRIDE_PREFIX))) {
             throw new IllegalArgumentException(
                     "--thinking needs questions or conversations, but the data is plain text: omit --thinking");
         }
         DocumentSplit split = DocumentSplit.write(layout, folder.split());
-        Path files = HubArguments.local(command, Path.of(request.model()), HubPart.TOKENIZER);
-        if (!Files.exists(files.resolve("config.json"))) {
-            throw new IllegalArgumentException("training on documents starts from a Hugging Face folder, and " + files
+        Path modelDir = HubArguments.resolveToLocal(command, Path.of(request.model()), HubPart.TOKENIZER);
+        if (!Files.exists(modelDir.resolve("config.json"))) {
+            throw new IllegalArgumentException("training on documents starts from a Hugging Face folder, and " + modelDir
                     + " has no config.json: if it is a run, export it with steel export first");
         }
         boolean onHub = !Path.of(request.model()).isAbsolute();
         draft = draft.withText(
                         "model.config",
-                        onHub ? request.model() : files.resolve("config.json").toString())
+                        onHub ? request.model() : modelDir.resolve("config.json").toString())
                 .withText("model.tokenizer", request.model())
                 .withPath("data.train", OutputFolder.SPLIT + "/" + DocumentSplit.TRAIN_SHARDS)
                 .withPath("data.validation", OutputFolder.SPLIT + "/" + DocumentSplit.HELD_OUT_SHARDS);
         ModelSpec model =
                 read(draft.with("data.sequence_length", 1)).training().model().spec();
         chooseDevice(model);
-        ShardIndex index = split.pack(files, model.maxPositions());
+        ShardIndex index = split.pack(modelDir, model.maxPositions());
         draft = draft.with("train.ignore_index", index.padId()).with("train.loss.normalize", "token");
         log.accept(String.format(
                 Locale.ROOT,
                 "Data:   plain text with %,d tokens, so continued pretraining; some passages are held out%s",
                 index.tokens(),
-                split.leftOut() == 0
+                split.droppedCount() == 0
                         ? ""
-                        : ", and " + split.leftOut() + " duplicate or unreadable documents are left out"));
+                        : ", and " + split.droppedCount() + " duplicate or unreadable documents are left out"));
         int length = index.blockLength() - 1;
         return rule(model, true, new FinetuneRule.Data(kind, index.blocks(), List.of(length), length));
     }
 
-    private FinetuneRule examples(DataLayout layout) throws IOException, InterruptedException {
+    private FinetuneRule prepareExamples(DataLayout layout) throws IOException, InterruptedException {
         ExampleSplit split = ExampleSplit.write(layout, kind, folder.split());
         split.report().forEach(log);
         log.accept(String.format(
@@ -270,25 +270,25 @@ final class Planner implements FinetuneRule.Machine {
         chooseDevice(model);
         requireMemory(model);
         HubRecipes.download(command, recipe);
-        Optional<UntrainedEnd> untrained = UntrainedEnd.of(recipe.training());
-        if (untrained.isPresent() && untrained.get().plainWorks() && mayUsePlain(recipe)) {
+        Optional<UntrainedEnd> untrainedEos = UntrainedEnd.of(recipe.training());
+        if (untrainedEos.isPresent() && untrainedEos.get().plainEosTrained() && mayUsePlain(recipe)) {
             log.accept("Format: plain, because the model was not trained on the end token "
-                    + untrained.get().token() + " of its chat format");
+                    + untrainedEos.get().token() + " of its chat format");
             draft = draft.with("data.template", ExamplesSpec.PLAIN);
             recipe = sampleRecipe();
             lengths = Lengths.of(recipe.training());
-            untrained = Optional.empty();
+            untrainedEos = Optional.empty();
         }
         if (kind == RunKind.SFT && split.train() >= MIN_EXAMPLES_FOR_EMPTY_SYSTEM) {
             lengths = withEmptySystem(lengths);
         }
-        boolean knowsMarkers = untrained.isEmpty()
+        boolean trainedOnChatTokens = untrainedEos.isEmpty()
                 && (recipe.training().examples().template().equals(ExamplesSpec.PLAIN)
                         || StartingModel.of(recipe.training().model())
                                 .template()
                                 .isPresent());
         FinetuneRule rule =
-                rule(model, knowsMarkers, new FinetuneRule.Data(kind, split.train(), lengths.all(), lengths.answer()));
+                rule(model, trainedOnChatTokens, new FinetuneRule.Data(kind, split.train(), lengths.all(), lengths.answer()));
         if (kind == RunKind.GRPO) {
             chooseSampling(rule.maxLength(), lengths);
         }
@@ -366,7 +366,7 @@ final class Planner implements FinetuneRule.Machine {
             return original;
         }
         double saving = 1 - shorter.mean() / original.mean();
-        if (saving < MIN_SAVING || shorter.all().size() < original.all().size()) {
+        if (saving < MIN_TOKEN_SAVING || shorter.all().size() < original.all().size()) {
             return original;
         }
         log.accept(String.format(
@@ -396,8 +396,8 @@ final class Planner implements FinetuneRule.Machine {
         ModelDevice device = local
                 ? DeviceChoice.forInference(run)
                 : ModelDevice.cpu(Runtime.getRuntime().availableProcessors());
-        HeldOutAnswers before = FinetuneCommand.answersBefore(command, folder, run, device, request.seconds());
-        double temperature = FinetuneRule.temperature(before.confidence());
+        HeldOutAnswers initialAnswers = FinetuneCommand.baselineAnswers(command, folder, run, device, request.seconds());
+        double temperature = FinetuneRule.temperature(initialAnswers.confidence());
         if (temperature > 1) {
             log.accept(String.format(
                     Locale.ROOT,
@@ -405,7 +405,7 @@ final class Planner implements FinetuneRule.Machine {
                     temperature));
         }
         draft = draft.with("grpo.temperature", temperature);
-        IntSummaryStatistics tokens = before.answers().stream()
+        IntSummaryStatistics tokens = initialAnswers.answers().stream()
                 .mapToInt(HeldOutAnswers.Answer::tokens)
                 .summaryStatistics();
         draft = draft.with("grpo.new_tokens", Math.min(availableTokens, Math.max(0, tokens.getMax()) * 5 / 4 + 8));
@@ -431,7 +431,7 @@ final class Planner implements FinetuneRule.Machine {
     }
 
     private Optional<String> gpuRefusal(ModelSpec model, TrainSpec.Precision precision) {
-        return CudaSupportRule.refusal(
+        return CudaSupportRule.unsupportedReason(
                 model.attention().headSize(), precision, hardware.gpus().get(0).capability());
     }
 
@@ -440,65 +440,65 @@ final class Planner implements FinetuneRule.Machine {
         if (!hardware.hasGpus()) {
             return;
         }
-        RecipeDraft before = draft;
+        RecipeDraft savedDraft = draft;
         draft = kind == RunKind.GRPO ? draft.with("grpo.new_tokens", 1) : draft;
         rule(model, true, new FinetuneRule.Data(kind, 1, List.of(1), 1)).requireMemory(this);
-        draft = before;
+        draft = savedDraft;
     }
 
-    private FinetuneRule rule(ModelSpec model, boolean knowsMarkers, FinetuneRule.Data data) {
+    private FinetuneRule rule(ModelSpec model, boolean trainedOnChatTokens, FinetuneRule.Data data) {
         layers = model.layers();
-        FinetuneRule.Model size = new FinetuneRule.Model(
+        FinetuneRule.Model modelInfo = new FinetuneRule.Model(
                 ParameterTable.of(model.base()).elements(),
                 model.hiddenSize(),
                 model.maxPositions(),
                 !model.feedForward().mixesPositions(),
-                knowsMarkers);
+                trainedOnChatTokens);
         // A tiny model's matmuls are too small to benefit from multiple threads or CPU bf16.
-        boolean mixed = !size.isToy() && hardware.cpuBf16();
+        boolean mixedPrecision = !modelInfo.isTiny() && hardware.cpuBf16();
         // One multi-threaded worker needs only one copy of the model, and a small batch cannot keep a second worker
         // busy.
-        int threads = size.isToy() ? 1 : Runtime.getRuntime().availableProcessors();
+        int threads = modelInfo.isTiny() ? 1 : Runtime.getRuntime().availableProcessors();
         if (hardware.hasGpus()) {
             draft = draft.with("train.device", TrainSpec.Device.CUDA.key());
-            mixed = gpuRefusal(model, TrainSpec.Precision.BF16_MIXED).isEmpty();
+            mixedPrecision = gpuRefusal(model, TrainSpec.Precision.BF16_MIXED).isEmpty();
             threads = Math.max(1, Math.min(ClusterSpec.CUDA_THREADS, threads / gpus()));
         }
-        draft = draft.with("train.precision", mixed ? "bf16-mixed" : "fp32");
+        draft = draft.with("train.precision", mixedPrecision ? "bf16-mixed" : "fp32");
         if (local) {
             draft = draft.with("cluster.threads_per_worker", threads);
         }
-        return new FinetuneRule(size, data, request.method());
+        return new FinetuneRule(modelInfo, data, request.method());
     }
 
     /** Applies the shape to the draft, with as many workers as the batch and the memory allow. */
-    private RecipeDraft shaped(FinetuneRule.Shape shape) {
+    private RecipeDraft draftForShape(FinetuneRule.Shape shape) {
         int microBatches = shape.rows() / shape.microBatch();
         // a cluster may get more workers later
         int workers = local ? Math.min(microBatches, Integer.highestOneBit(hardware.workers())) : microBatches;
-        while (workers > 1 && shortageOf(shaped(shape, workers)).isPresent()) {
+        while (workers > 1 && shortageOf(draftForShape(shape, workers)).isPresent()) {
             workers /= 2;
         }
-        return shaped(shape, workers);
+        return draftForShape(shape, workers);
     }
 
-    private RecipeDraft shaped(FinetuneRule.Shape shape, int workers) {
-        RecipeDraft shaped = draft;
+    private RecipeDraft draftForShape(FinetuneRule.Shape shape, int workers) {
+        RecipeDraft draftForShape = draft;
         if (kind == RunKind.GRPO) {
-            shaped = shaped.with("grpo.prompt_tokens", shape.length());
+            draftForShape = draftForShape.with("grpo.prompt_tokens", shape.length());
         } else {
-            shaped = shaped.with("data.sequence_length", shape.length());
+            draftForShape = draftForShape.with("data.sequence_length", shape.length());
         }
         if (kind == RunKind.SFT) {
-            shaped = shaped.with("data.packing", shape.packed() ? "apart" : "none");
+            draftForShape = draftForShape.with("data.packing", shape.packed() ? "apart" : "none");
         }
         if (shape.lora()) {
-            shaped = shaped.with("lora.rank", FinetuneRule.RANK)
+            draftForShape = draftForShape.with("lora.rank", FinetuneRule.RANK)
                     .with("lora.alpha", FinetuneRule.ALPHA)
                     .with("lora.targets", "all-linear");
         }
         int microBatches = shape.rows() / shape.microBatch();
-        return shaped.with("train.global_batch", shape.rows())
+        return draftForShape.with("train.global_batch", shape.rows())
                 .with("train.micro_batch", shape.microBatch())
                 .with("train.accumulate", microBatches / workers)
                 .with("train.recompute_layers", shape.recomputes() ? layers : 0)
@@ -508,26 +508,26 @@ final class Planner implements FinetuneRule.Machine {
     @Override
     public double stepSeconds(FinetuneRule.Shape shape) {
         return stepSecondsCache.computeIfAbsent(shape, key -> {
-            RunSpec.Training run = read(shaped(shape).withAll(probeOverrides)).training();
+            RunSpec.Training run = read(draftForShape(shape).withAll(probeOverrides)).training();
             Workload workload = Workload.of(run);
             int workers = workers(run);
             if (hardware.hasGpus()) {
-                return local ? measured(run, workload, workers) : AssumedGpuPace.stepSeconds(run, workload, workers);
+                return local ? measureStepSeconds(run, workload, workers) : AssumedGpuPace.stepSeconds(run, workload, workers);
             }
             if (local) {
-                return measured(run, workload, 1);
+                return measureStepSeconds(run, workload, 1);
             }
             if (!DeviceFacts.hasNativeBf16(Placement.HOST)) {
                 // This CPU has no native bf16, so measure in fp32 to avoid timing an emulation.
-                run = read(shaped(shape).withAll(probeOverrides).with("train.precision", "fp32"))
+                run = read(draftForShape(shape).withAll(probeOverrides).with("train.precision", "fp32"))
                         .training();
             }
             double leaves = run.train().leaves();
-            return measured(run, workload, 1) * Math.ceil(leaves / workers) / leaves;
+            return measureStepSeconds(run, workload, 1) * Math.ceil(leaves / workers) / leaves;
         });
     }
 
-    private double measured(RunSpec.Training run, Workload workload, int workers) {
+    private double measureStepSeconds(RunSpec.Training run, Workload workload, int workers) {
         return (kind == RunKind.GRPO ? GRPO_PROBE_CORRECTION : PROBE_CORRECTION)
                 * new PaceProbe(run, workload).plan(Layout.local(workers), null).stepSeconds();
     }
@@ -540,11 +540,11 @@ final class Planner implements FinetuneRule.Machine {
 
     @Override
     public Optional<Shortage> shortage(FinetuneRule.Shape shape) {
-        return shortageOf(shaped(shape));
+        return shortageOf(draftForShape(shape));
     }
 
-    private Optional<Shortage> shortageOf(RecipeDraft keys) {
-        RunSpec.Training run = read(keys).training();
+    private Optional<Shortage> shortageOf(RecipeDraft candidate) {
+        RunSpec.Training run = read(candidate).training();
         if (hardware.hasGpus()) {
             // The user's overrides may select a precision that the GPU does not support.
             gpuRefusal(run.model().spec(), run.train().precision()).ifPresent(reason -> {
@@ -563,11 +563,11 @@ final class Planner implements FinetuneRule.Machine {
      * Parses a draft as if it were the output folder's recipe, after adding placeholders for required keys and the
      * user's overrides.
      */
-    private Recipe read(RecipeDraft keys) {
-        RecipeDraft complete = keys.withDefault("train.steps", 1)
+    private Recipe read(RecipeDraft candidate) {
+        RecipeDraft complete = candidate.withDefault("train.steps", 1)
                 .withDefault("train.global_batch", 1)
                 .withDefault("train.micro_batch", 1)
-                .withAll(settings);
+                .withAll(overrides);
         Path file = folder.dir().resolve(".recipe.yaml");
         try {
             try {

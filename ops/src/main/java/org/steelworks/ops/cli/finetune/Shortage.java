@@ -20,12 +20,12 @@ record Shortage(String sizes, String otherRemedies) {
 
     static Shortage onGpu(long needed, GpuBudget gpu) {
         // this command and the worker each have a CUDA context
-        boolean occupied = needed <= gpu.idle().forWorkers(1).forWorkers(1).usableBytes();
+        boolean fitsOnIdleGpu = needed <= gpu.idle().forWorkers(1).forWorkers(1).usableBytes();
         return new Shortage(
-                GpuBudget.size(needed) + " of GPU memory" + (gpu.hasBf16() ? "" : " in fp32 (this GPU has no bf16)")
-                        + ", and " + GpuBudget.size(gpu.usableBytes()) + " of the GPU's "
-                        + GpuBudget.size(gpu.totalBytes()) + " are available",
-                (occupied ? ", stop the other programs on the GPU (nvidia-smi lists them)" : "")
+                GpuBudget.formatSize(needed) + " of GPU memory" + (gpu.hasBf16() ? "" : " in fp32 (this GPU has no bf16)")
+                        + ", and " + GpuBudget.formatSize(gpu.usableBytes()) + " of the GPU's "
+                        + GpuBudget.formatSize(gpu.totalBytes()) + " are available",
+                (fitsOnIdleGpu ? ", stop the other programs on the GPU (nvidia-smi lists them)" : "")
                         + ", or give --device cpu");
     }
 }

@@ -158,7 +158,7 @@ public final class BenchCommand implements Runnable {
                         + " thread per process."
             })
     int train(
-            @Mixin BenchPairs pairing,
+            @Mixin BenchPairs runner,
             @Mixin Shape shape,
             @Option(
                             names = "--case",
@@ -200,16 +200,16 @@ public final class BenchCommand implements Runnable {
                     int steps)
             throws IOException {
         if (device.equals("cpu")) {
-            GpuSetup.detect().cpuNotice("add --device cuda").ifPresent(pairing::progress);
+            GpuSetup.detect().cpuNotice("add --device cuda").ifPresent(runner::progress);
         }
         int threadsPerWorker = workers > 1 ? 1 : threads;
         TrainBench bench = new TrainBench(
                 BenchPairs.home().resolve("steel"), shape.model(), precision, device, workers, threadsPerWorker, steps);
         List<Baseline> baselines = new ArrayList<>();
         against.forEach(name -> baselines.add(Baseline.of(name)));
-        TorchBaseline torch = pairing.torch();
-        return pairing.measure(
-                torch, new TrainComparison(bench, torch, baselines, pairing.pairs(), pairing::progress)::run);
+        TorchBaseline torch = runner.torch();
+        return runner.measure(
+                torch, new TrainComparison(bench, torch, baselines, runner.pairs(), runner::progress)::run);
     }
 
     @Command(
@@ -217,7 +217,7 @@ public final class BenchCommand implements Runnable {
             description = "Measure the gradient exchange between worker processes. Baseline: Gloo's all-reduce.",
             mixinStandardHelpOptions = true)
     int allreduce(
-            @Mixin BenchPairs pairing,
+            @Mixin BenchPairs runner,
             @Option(
                             names = "--mb",
                             paramLabel = "MiB",
@@ -242,26 +242,26 @@ public final class BenchCommand implements Runnable {
                                     + " encrypted. Needs root.")
                     boolean network)
             throws IOException {
-        TorchBaseline torch = pairing.torch();
+        TorchBaseline torch = runner.torch();
         ExchangeBench bench = new ExchangeBench(mebibytes, workers, rounds);
         if (network && workers < 2) {
             throw new CommandFailure(CommandFailure.USAGE, "--network needs --workers 2 or more");
         }
-        return pairing.measure(
+        return runner.measure(
                 torch,
                 network
-                        ? new NetworkExchangeBench(bench, torch, pairing.pairs(), pairing::progress)::run
-                        : new ExchangeComparison(bench, torch, pairing.pairs(), pairing::progress)::run);
+                        ? new NetworkExchangeBench(bench, torch, runner.pairs(), runner::progress)::run
+                        : new ExchangeComparison(bench, torch, runner.pairs(), runner::progress)::run);
     }
 
     @Command(
             name = "checkpoint",
             description = "Measure saving and publishing a checkpoint. Baseline: torch.save.",
             mixinStandardHelpOptions = true)
-    int checkpoint(@Mixin BenchPairs pairing, @Mixin Shape shape) throws IOException {
-        TorchBaseline torch = pairing.torch();
-        return pairing.measure(
-                torch, new CheckpointBench(shape.model(), torch, pairing.pairs(), pairing::progress)::run);
+    int checkpoint(@Mixin BenchPairs runner, @Mixin Shape shape) throws IOException {
+        TorchBaseline torch = runner.torch();
+        return runner.measure(
+                torch, new CheckpointBench(shape.model(), torch, runner.pairs(), runner::progress)::run);
     }
 
     @Command(
@@ -269,7 +269,7 @@ public final class BenchCommand implements Runnable {
             description = "Measure greedy generation with a KV cache: prefill, then decoding.",
             mixinStandardHelpOptions = true)
     int generate(
-            @Mixin BenchPairs pairing,
+            @Mixin BenchPairs runner,
             @Mixin Shape shape,
             @Mixin NewTokens newTokens,
             @Option(
@@ -277,7 +277,7 @@ public final class BenchCommand implements Runnable {
                             paramLabel = "N",
                             defaultValue = "1",
                             description = "Batch size: sequences generated in parallel (default: ${DEFAULT-VALUE}).")
-                    int texts,
+                    int batchSize,
             @Option(
                             names = "--threads",
                             paramLabel = "T",
@@ -285,17 +285,17 @@ public final class BenchCommand implements Runnable {
                             description = "Compute threads (default: ${DEFAULT-VALUE}).")
                     int threads)
             throws IOException {
-        TorchBaseline torch = pairing.torch();
-        return pairing.measure(
+        TorchBaseline torch = runner.torch();
+        return runner.measure(
                 torch,
                 new GenerateBench(
                                 shape.model(),
                                 newTokens.count,
-                                texts,
+                                batchSize,
                                 threads,
                                 torch,
-                                pairing.pairs(),
-                                pairing::progress)::run);
+                                runner.pairs(),
+                                runner::progress)::run);
     }
 
     /** The options for a Qwen2-architecture model, which every baseline supports. */
@@ -335,7 +335,7 @@ public final class BenchCommand implements Runnable {
             description = "Measure 5-shot multiple-choice evaluation. Baseline: lm-eval with transformers.",
             mixinStandardHelpOptions = true)
     int eval(
-            @Mixin BenchPairs pairing,
+            @Mixin BenchPairs runner,
             @Mixin Qwen2Options model,
             @Option(
                             names = "--questions",
@@ -344,10 +344,10 @@ public final class BenchCommand implements Runnable {
                             description = "Number of synthetic questions per run (default: ${DEFAULT-VALUE}).")
                     int questions)
             throws IOException {
-        TorchBaseline programs = pairing.modelBaseline();
-        return pairing.measure(
-                programs,
-                new EvalBench(model.spec(), questions, model.threads, programs, pairing.pairs(), pairing::progress)
+        TorchBaseline baseline = runner.modelBaseline();
+        return runner.measure(
+                baseline,
+                new EvalBench(model.spec(), questions, model.threads, baseline, runner.pairs(), runner::progress)
                         ::run);
     }
 
@@ -362,17 +362,17 @@ public final class BenchCommand implements Runnable {
                         + " caching: the time to score each of a question's second to fourth choices over HTTP, divided"
                         + " by the time for the first."
             })
-    int serve(@Mixin BenchPairs pairing, @Mixin Qwen2Options model, @Mixin NewTokens newTokens) throws IOException {
-        TorchBaseline programs = pairing.modelBaseline();
-        return pairing.measure(
-                programs,
+    int serve(@Mixin BenchPairs runner, @Mixin Qwen2Options model, @Mixin NewTokens newTokens) throws IOException {
+        TorchBaseline baseline = runner.modelBaseline();
+        return runner.measure(
+                baseline,
                 new ServeBench(
                                 model.spec(),
                                 newTokens.count,
                                 model.threads,
-                                programs,
-                                pairing.pairs(),
-                                pairing::progress)::run);
+                                baseline,
+                                runner.pairs(),
+                                runner::progress)::run);
     }
 
     @Command(
@@ -387,7 +387,7 @@ public final class BenchCommand implements Runnable {
                         + " --threads then defaults to all CPU cores."
             })
     int sft(
-            @Mixin BenchPairs pairing,
+            @Mixin BenchPairs runner,
             @Mixin Qwen2Options model,
             @Option(
                             names = "--model",
@@ -425,8 +425,8 @@ public final class BenchCommand implements Runnable {
             int threads = parsed.hasMatchedOption("--threads")
                     ? model.threads
                     : Runtime.getRuntime().availableProcessors();
-            TorchBaseline transformers = pairing.transformers();
-            return pairing.measure(
+            TorchBaseline transformers = runner.transformers();
+            return runner.measure(
                     transformers,
                     new ModelTuningBench(
                                     steel,
@@ -435,13 +435,13 @@ public final class BenchCommand implements Runnable {
                                     threads,
                                     steps,
                                     transformers,
-                                    pairing.pairs(1),
-                                    pairing::progress)::run);
+                                    runner.pairs(1),
+                                    runner::progress)::run);
         }
-        TorchBaseline programs = pairing.modelBaseline();
-        return pairing.measure(
-                programs,
-                new TuningBench(steel, model.spec(), model.threads, steps, programs, pairing.pairs(), pairing::progress)
+        TorchBaseline baseline = runner.modelBaseline();
+        return runner.measure(
+                baseline,
+                new TuningBench(steel, model.spec(), model.threads, steps, baseline, runner.pairs(), runner::progress)
                         ::run);
     }
 
@@ -451,7 +451,7 @@ public final class BenchCommand implements Runnable {
                     + " (compared with the estimate of steel plan).",
             mixinStandardHelpOptions = true)
     int rollout(
-            @Mixin BenchPairs pairing,
+            @Mixin BenchPairs runner,
             @Mixin Qwen2Options model,
             @Option(
                             names = "--completions",
@@ -461,18 +461,18 @@ public final class BenchCommand implements Runnable {
                     int completions,
             @Mixin NewTokens newTokens)
             throws IOException {
-        TorchBaseline programs = pairing.modelBaseline();
+        TorchBaseline baseline = runner.modelBaseline();
         Path steel = BenchPairs.home().resolve("steel");
-        return pairing.measure(
-                programs,
+        return runner.measure(
+                baseline,
                 new RolloutBench(
                         steel,
                         model.spec(),
                         model.threads,
                         completions,
                         newTokens.count,
-                        programs,
-                        pairing.pairs(),
-                        pairing::progress)::run);
+                        baseline,
+                        runner.pairs(),
+                        runner::progress)::run);
     }
 }

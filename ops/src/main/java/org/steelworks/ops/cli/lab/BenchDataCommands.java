@@ -43,7 +43,7 @@ final class BenchDataCommands {
             mixinStandardHelpOptions = true)
     static final class Prepare implements Callable<Integer> {
         @Mixin
-        private BenchPairs pairing;
+        private BenchPairs runner;
 
         @Mixin
         private CorpusOptions corpus;
@@ -59,14 +59,14 @@ final class BenchDataCommands {
             Path bundled = BenchPairs.home().resolve("data-actors/src/main/resources/recipes/" + recipe + ".yaml");
             boolean isBundled = Files.exists(bundled);
             Path file = isBundled ? bundled : Path.of(recipe).toAbsolutePath();
-            DataComparison.Tools tools = pairing.dataTools();
-            return pairing.measure(null, folder -> DataComparison.prepare(
+            DataComparison.Tools tools = runner.dataTools();
+            return runner.measure(null, folder -> DataComparison.prepare(
                             tools,
                             corpus.corpus(folder),
                             isBundled ? recipe : file.toString(),
                             file,
-                            pairing.pairs(),
-                            pairing::progress)
+                            runner.pairs(),
+                            runner::progress)
                     .run(folder));
         }
     }
@@ -89,20 +89,20 @@ final class BenchDataCommands {
             mixinStandardHelpOptions = true)
     static final class Tokenize implements Callable<Integer> {
         @Mixin
-        private BenchPairs pairing;
+        private BenchPairs runner;
 
         @Mixin
         private CorpusOptions corpus;
 
         @Mixin
-        private TokenizerOptions words;
+        private TokenizerOptions tokenizerOptions;
 
         @Override
         public Integer call() throws IOException {
-            DataComparison.Tools tools = pairing.dataTools();
-            Path tokenizer = words.tokenizer.toAbsolutePath();
-            return pairing.measure(null, folder -> DataComparison.tokenize(
-                            tools, corpus.corpus(folder), tokenizer, pairing.pairs(), pairing::progress)
+            DataComparison.Tools tools = runner.dataTools();
+            Path tokenizer = tokenizerOptions.tokenizer.toAbsolutePath();
+            return runner.measure(null, folder -> DataComparison.tokenize(
+                            tools, corpus.corpus(folder), tokenizer, runner.pairs(), runner::progress)
                     .run(folder));
         }
     }
@@ -115,20 +115,20 @@ final class BenchDataCommands {
             mixinStandardHelpOptions = true)
     static final class Pack implements Callable<Integer> {
         @Mixin
-        private BenchPairs pairing;
+        private BenchPairs runner;
 
         @Mixin
         private CorpusOptions corpus;
 
         @Mixin
-        private TokenizerOptions words;
+        private TokenizerOptions tokenizerOptions;
 
         @Override
         public Integer call() throws IOException {
-            DataComparison.Tools tools = pairing.dataTools();
-            Path tokenizer = words.tokenizer.toAbsolutePath();
-            return pairing.measure(null, folder -> DataComparison.pack(
-                            tools, corpus.corpus(folder), tokenizer, pairing.pairs(), pairing::progress)
+            DataComparison.Tools tools = runner.dataTools();
+            Path tokenizer = tokenizerOptions.tokenizer.toAbsolutePath();
+            return runner.measure(null, folder -> DataComparison.pack(
+                            tools, corpus.corpus(folder), tokenizer, runner.pairs(), runner::progress)
                     .run(folder));
         }
     }

@@ -60,8 +60,8 @@ final class BenchPairs {
         return pairs(DEFAULT_PAIRS);
     }
 
-    int pairs(int byDefault) {
-        return pairs == null ? byDefault : pairs;
+    int pairs(int defaultPairs) {
+        return pairs == null ? defaultPairs : pairs;
     }
 
     /** Returns the PyTorch baseline, or null without {@code --baseline}. */

@@ -45,21 +45,21 @@ final class BenchS3Command implements Callable<Integer> {
     public Integer call() throws IOException {
         report.put("bytes", Files.size(file));
         S3Url url = S3Url.parse(folder).resolve("steel-bench-" + UUID.randomUUID());
-        Path copies = file.resolveSibling(url.name());
+        Path downloadDir = file.resolveSibling(url.name());
         Stopwatch upload = new Stopwatch();
         try (S3Storage storage = S3Storage.open(S3Settings.ofEnvironment())) {
             String etag = storage.upload(file, url);
             upload.stop("upload");
             try {
                 Stopwatch download = new Stopwatch();
-                storage.download(new S3Object(url, Files.size(file), etag, Instant.now()), copies.resolve("copy"));
+                storage.download(new S3Object(url, Files.size(file), etag, Instant.now()), downloadDir.resolve("copy"));
                 download.stop("download");
-                if (Files.mismatch(file, copies.resolve("copy")) >= 0) {
+                if (Files.mismatch(file, downloadDir.resolve("copy")) >= 0) {
                     throw new IOException(
                             url + " differs from " + file + ": check the server, and that nothing writes to the file");
                 }
             } finally {
-                Disk.delete(copies);
+                Disk.delete(downloadDir);
                 storage.delete(List.of(url));
             }
         }
@@ -73,17 +73,17 @@ final class BenchS3Command implements Callable<Integer> {
 
     private final class Stopwatch {
         private final long beganNs = System.nanoTime();
-        private final Duration cpuBefore = cpu();
+        private final Duration cpuBefore = processCpuTime();
 
         void stop(String name) throws IOException {
             double seconds = (System.nanoTime() - beganNs) / 1e9;
             report.put(name + "_seconds", seconds)
-                    .put(name + "_cpu_seconds", cpu().minus(cpuBefore).toMillis() / 1e3)
+                    .put(name + "_cpu_seconds", processCpuTime().minus(cpuBefore).toMillis() / 1e3)
                     .put(name + "_mb_per_second", Files.size(file) / 1e6 / seconds);
         }
     }
 
-    private static Duration cpu() {
+    private static Duration processCpuTime() {
         return ProcessHandle.current().info().totalCpuDuration().orElseThrow();
     }
 }

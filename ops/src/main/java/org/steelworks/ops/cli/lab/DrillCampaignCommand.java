@@ -65,7 +65,7 @@ final class DrillCampaignCommand implements Callable<Integer> {
             converter = TimeSpan.Converter.class,
             defaultValue = "15s",
             description = "Mean time between faults (default: ${DEFAULT-VALUE}).")
-    private TimeSpan between;
+    private TimeSpan meanTimeBetweenFaults;
 
     @Option(
             names = "--for",
@@ -115,7 +115,7 @@ final class DrillCampaignCommand implements Callable<Integer> {
                     CommandFailure.FAILED, dir + " already exists: delete it, or name another folder with --dir");
         }
         PrintWriter err = spec.commandLine().getErr();
-        List<Fault> plan = FaultPlan.of(seed, between.seconds(), time.seconds(), machines);
+        List<Fault> plan = FaultPlan.of(seed, meanTimeBetweenFaults.seconds(), time.seconds(), machines);
         Files.createDirectories(dir);
         FaultedRun run = runInLab(plan, err);
         err.println("Training the same " + run.steps() + " steps without faults");
@@ -125,7 +125,7 @@ final class DrillCampaignCommand implements Callable<Integer> {
         spec.commandLine().getOut().println(dir.resolve("campaign.html"));
         err.println((report.exact() ? "Exact" : "NOT EXACT") + ": " + plan.size()
                 + (plan.size() == 1 ? " fault, " : " faults, ") + report.steps() + " steps, effective time "
-                + Math.round(100 * report.time().effective()) + " %");
+                + Math.round(100 * report.time().goodput()) + " %");
         return report.exact() ? 0 : CommandFailure.FAILED;
     }
 
@@ -140,16 +140,16 @@ final class DrillCampaignCommand implements Callable<Integer> {
             await("the first machine answers", lab::isServing);
             int port = freePort();
             lab.serve(port);
-            ApiClient client = new ApiClient(URI.create("http://127.0.0.1:" + port), UserToken.find(lab.token()), null);
+            ApiClient client = new ApiClient(URI.create("http://127.0.0.1:" + port), UserToken.find(lab.tokenFile()), null);
             Path recipe = DrillRun.write(lab.folder(1).resolve("drill"));
             String job = submit(client, recipe);
-            Path run = lab.state().resolve("jobs").resolve(job);
+            Path run = lab.stateDir().resolve("jobs").resolve(job);
             StepClock steps = new StepClock(run);
             Campaign campaign = new Campaign(lab, steps, count -> scale(client, job, count), line -> {
                 err.println(line);
                 err.flush();
             });
-            int workers = Math.min(machines, DrillRun.WORKERS);
+            int workers = Math.min(machines, DrillRun.MAX_WORKERS);
             await(workers + " workers train", () -> {
                 steps.poll(campaign.now());
                 return !steps.steps().isEmpty()
@@ -157,13 +157,13 @@ final class DrillCampaignCommand implements Callable<Integer> {
             });
             err.println("Timing fault-free steps with 1 to " + workers + " workers, after a warm-up of " + warmUp);
             err.flush();
-            campaign.watch(campaign.now() + warmUp.seconds());
+            campaign.pollUntil(campaign.now() + warmUp.seconds());
             double warmUpEnd = campaign.now();
             campaign.calibrate(workers, RECOVERY_TIMEOUT_S);
             Outcome outcome = injectFaults(lab, campaign, plan, steps, warmUpEnd);
             stop(client, job);
             steps.poll(campaign.now());
-            return new FaultedRun(run, recipe, steps.last(), outcome);
+            return new FaultedRun(run, recipe, steps.lastStep(), outcome);
         }
     }
 
@@ -175,7 +175,7 @@ final class DrillCampaignCommand implements Callable<Integer> {
         try (CpuProfile profile = new CpuProfile(lab::processes)) {
             double from = campaign.now();
             List<FaultOutcome> faults = campaign.run(plan, RECOVERY_TIMEOUT_S);
-            campaign.watch(from + time.seconds());
+            campaign.pollUntil(from + time.seconds());
             return new Outcome(
                     faults, TimeBudget.of(steps.steps(), warmUpEnd, from, campaign.now(), faults), profile.seconds());
         }
@@ -200,8 +200,8 @@ final class DrillCampaignCommand implements Callable<Integer> {
                 if (condition.holds()) {
                     return;
                 }
-            } catch (CommandFailure notYet) {
-                lastError = notYet.getMessage() + "; ";
+            } catch (CommandFailure failure) {
+                lastError = failure.getMessage() + "; ";
             }
             if (System.nanoTime() > endNs) {
                 throw new CommandFailure(
@@ -261,7 +261,7 @@ final class DrillCampaignCommand implements Callable<Integer> {
         boolean sameLedger = Files.mismatch(run.resolve("ledger.jsonl"), referenceDir.resolve("ledger.jsonl")) == -1;
         return new CampaignReport(
                 seed,
-                between.seconds(),
+                meanTimeBetweenFaults.seconds(),
                 lastStep,
                 outcome.faults(),
                 outcome.time(),

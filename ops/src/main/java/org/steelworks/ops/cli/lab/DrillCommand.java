@@ -71,11 +71,11 @@ public final class DrillCommand implements Runnable {
                 description = "Folder of the lab (default: ${DEFAULT-VALUE}).")
         private Path lab;
 
-        private InjectedFault inject(String request, int number) throws IOException {
+        private InjectedFault inject(String request, int machineNumber) throws IOException {
             return InjectedFault.of(
                     () -> LabControl.send(lab, request),
-                    () -> LabControl.send(lab, "heal " + number),
-                    "type steel lab heal " + number);
+                    () -> LabControl.send(lab, "heal " + machineNumber),
+                    "type steel lab heal " + machineNumber);
         }
     }
 
@@ -97,13 +97,13 @@ public final class DrillCommand implements Runnable {
     @Command(name = "kill", description = "Kill a worker, or a node with its workers.", mixinStandardHelpOptions = true)
     int kill(
             @Mixin ClusterOptions cluster,
-            @Mixin ConfirmationOption confirmed,
+            @Mixin ConfirmationOption confirmation,
             @Parameters(paramLabel = "NAME", description = TARGET_HELP) String name)
             throws IOException, InterruptedException {
         ApiClient client = cluster.client();
         DrillTarget target = DrillTarget.find(client.status(), name);
         List<ProcessHandle> processes = target.processes();
-        confirmed.require(
+        confirmation.require(
                 name,
                 target.isNode()
                         ? "This kills " + name
@@ -120,35 +120,35 @@ public final class DrillCommand implements Runnable {
             mixinStandardHelpOptions = true)
     int hang(
             @Mixin ClusterOptions cluster,
-            @Mixin ConfirmationOption confirmed,
-            @Mixin DurationOption lasting,
+            @Mixin ConfirmationOption confirmation,
+            @Mixin DurationOption duration,
             @Parameters(paramLabel = "NAME", description = TARGET_HELP) String name)
             throws IOException, InterruptedException {
         ApiClient client = cluster.client();
         DrillTarget target = DrillTarget.find(client.status(), name);
         List<ProcessHandle> processes = target.processes();
-        confirmed.require(name, "This pauses " + name + " for " + lasting.time);
+        confirmation.require(name, "This pauses " + name + " for " + duration.time);
         DrillWatch watch = watch(client, target, FaultKind.HANG_WORKER);
         InjectedFault stopped = InjectedFault.of(
                 () -> Signals.send("STOP", processes),
                 () -> Signals.send("CONT", processes),
                 "kill -CONT the processes " + processes);
-        return watch.follow(stopped, lasting.time);
+        return watch.follow(stopped, duration.time);
     }
 
     @Command(name = "cut", description = "Disconnect a lab machine from the network.", mixinStandardHelpOptions = true)
     int cut(
             @Mixin ClusterOptions cluster,
-            @Mixin ConfirmationOption confirmed,
-            @Mixin DurationOption lasting,
+            @Mixin ConfirmationOption confirmation,
+            @Mixin DurationOption duration,
             @Mixin Link link)
             throws IOException, InterruptedException {
         ApiClient client = cluster.client();
         DrillTarget target = DrillTarget.find(client.status(), link.machine);
         int machine = target.machine();
-        confirmed.require(link.machine, "This takes " + link.machine + " off the network for " + lasting.time);
+        confirmation.require(link.machine, "This takes " + link.machine + " off the network for " + duration.time);
         DrillWatch watch = watch(client, target, FaultKind.CUT_MACHINE);
-        return watch.follow(link.inject("cut " + machine, machine), lasting.time);
+        return watch.follow(link.inject("cut " + machine, machine), duration.time);
     }
 
     @Command(
@@ -157,8 +157,8 @@ public final class DrillCommand implements Runnable {
             mixinStandardHelpOptions = true)
     int slow(
             @Mixin ClusterOptions cluster,
-            @Mixin ConfirmationOption confirmed,
-            @Mixin DurationOption lasting,
+            @Mixin ConfirmationOption confirmation,
+            @Mixin DurationOption duration,
             @Mixin Link link,
             @Mixin RateOption limit)
             throws IOException, InterruptedException {
@@ -166,9 +166,9 @@ public final class DrillCommand implements Runnable {
         ApiClient client = cluster.client();
         DrillTarget target = DrillTarget.find(client.status(), link.machine);
         int machine = target.machine();
-        confirmed.require(link.machine, "This limits " + link.machine + " to " + rate + " for " + lasting.time);
+        confirmation.require(link.machine, "This limits " + link.machine + " to " + rate + " for " + duration.time);
         DrillWatch watch = watch(client, target, FaultKind.SLOW_MACHINE);
-        return watch.follow(link.inject("slow " + machine + " " + rate, machine), lasting.time);
+        return watch.follow(link.inject("slow " + machine + " " + rate, machine), duration.time);
     }
 
     /**
@@ -184,7 +184,7 @@ public final class DrillCommand implements Runnable {
             description = "Make a run's checkpoint writes fail for a while, as on a full disk.",
             mixinStandardHelpOptions = true)
     int fill(
-            @Mixin ConfirmationOption confirmed,
+            @Mixin ConfirmationOption confirmation,
             @Parameters(paramLabel = "RUN", description = "Run folder.") Path run,
             @Option(
                             names = "--for",
@@ -198,17 +198,17 @@ public final class DrillCommand implements Runnable {
         if (!Files.isDirectory(folder)) {
             throw new CommandFailure(CommandFailure.NOT_FOUND, run + " has no folder " + CheckpointLocation.FOLDER);
         }
-        confirmed.require(run.toString(), "No checkpoint of " + run + " can be written for " + time);
-        Path aside = run.resolve(CheckpointLocation.FOLDER + ".drill");
-        long before = lines(run);
+        confirmation.require(run.toString(), "No checkpoint of " + run + " can be written for " + time);
+        Path movedFolder = run.resolve(CheckpointLocation.FOLDER + ".drill");
+        long stepsBefore = lines(run);
         try (InjectedFault full = InjectedFault.of(
-                () -> Files.move(folder, aside),
-                () -> restore(folder, aside),
-                "move " + aside + " back to " + folder)) {
+                () -> Files.move(folder, movedFolder),
+                () -> restore(folder, movedFolder),
+                "move " + movedFolder + " back to " + folder)) {
             Files.writeString(folder, "steel drill fill put this here, and takes it away again\n");
             TimeUnit.MILLISECONDS.sleep(time.millis());
         }
-        long newSteps = lines(run) - before;
+        long newSteps = lines(run) - stepsBefore;
         printLine("promised: training continues, the job reports what it is waiting for, and the last good"
                 + " checkpoint is kept");
         printLine("observed: " + newSteps + " steps meanwhile; steel checkpoint verify " + run
@@ -216,9 +216,9 @@ public final class DrillCommand implements Runnable {
         return newSteps > 0 ? 0 : CommandFailure.FAILED;
     }
 
-    private static void restore(Path folder, Path aside) throws IOException {
+    private static void restore(Path folder, Path movedFolder) throws IOException {
         Files.deleteIfExists(folder);
-        Files.move(aside, folder);
+        Files.move(movedFolder, folder);
     }
 
     private static long lines(Path run) throws IOException {
@@ -236,7 +236,7 @@ public final class DrillCommand implements Runnable {
             description = "Flip one bit of a checkpoint, check that the damage is detected, and restore the bit.",
             mixinStandardHelpOptions = true)
     int corrupt(
-            @Mixin ConfirmationOption confirmed,
+            @Mixin ConfirmationOption confirmation,
             @Parameters(paramLabel = "CHECKPOINT", description = "Checkpoint folder.") Path checkpoint)
             throws IOException {
         List<Path> files;
@@ -248,13 +248,13 @@ public final class DrillCommand implements Runnable {
         if (files.isEmpty()) {
             throw new CommandFailure(CommandFailure.NOT_FOUND, checkpoint + " has no tensor file: is it a checkpoint?");
         }
-        confirmed.require(checkpoint.toString(), "This flips a bit of " + checkpoint + " for a moment");
+        confirmation.require(checkpoint.toString(), "This flips a bit of " + checkpoint + " for a moment");
         Path file = files.get(files.size() / 2);
         long offset = Files.size(file) / 2;
         int verifyExitCode;
         try (InjectedFault flipped = InjectedFault.of(
-                () -> flip(file, offset),
-                () -> flip(file, offset),
+                () -> flipBit(file, offset),
+                () -> flipBit(file, offset),
                 "flip bit 0 of byte " + offset + " of " + file + " back")) {
             verifyExitCode = new CommandLine(new CheckpointCommand())
                     .setOut(spec.commandLine().getErr())
@@ -268,7 +268,7 @@ public final class DrillCommand implements Runnable {
         return verifyExitCode == 0 ? CommandFailure.FAILED : 0;
     }
 
-    private static void flip(Path file, long offset) throws IOException {
+    private static void flipBit(Path file, long offset) throws IOException {
         try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "rw")) {
             bytes.seek(offset);
             int value = bytes.read();

@@ -30,7 +30,7 @@ final class DrillWatch {
     private final FaultKind kind;
     private final Consumer<String> out;
     /** The jobs that have not recovered yet, with their generation before the fault. */
-    private final Map<String, Long> waiting = new LinkedHashMap<>();
+    private final Map<String, Long> generationByPendingJob = new LinkedHashMap<>();
 
     private final Map<String, Long> stepBefore = new HashMap<>();
     private final long startNs;
@@ -40,28 +40,28 @@ final class DrillWatch {
         this.client = client;
         this.kind = kind;
         this.out = out;
-        jobs.forEach(job -> waiting.put(job, client.job(job).path("generation").asLong()));
+        jobs.forEach(job -> generationByPendingJob.put(job, client.job(job).path("generation").asLong()));
         this.startNs = System.nanoTime();
     }
 
     /**
      * Watches a fault that is undone after the given time, regardless of the cluster's state. Returns the exit code.
      */
-    int follow(InjectedFault damage, TimeSpan time) throws IOException, InterruptedException {
+    int follow(InjectedFault fault, TimeSpan time) throws IOException, InterruptedException {
         // undo the fault on another thread, because polling a paused node blocks
-        CompletableFuture<IOException> repair = CompletableFuture.supplyAsync(
+        CompletableFuture<IOException> undoResult = CompletableFuture.supplyAsync(
                 () -> {
                     try {
-                        damage.close();
+                        fault.close();
                         return null;
                     } catch (IOException e) {
                         return e;
                     }
                 },
                 CompletableFuture.delayedExecutor(time.millis(), TimeUnit.MILLISECONDS));
-        try (damage) {
+        try (fault) {
             int exitCode = follow();
-            IOException failure = repair.join();
+            IOException failure = undoResult.join();
             if (failure != null) {
                 throw failure;
             }
@@ -71,19 +71,19 @@ final class DrillWatch {
 
     /** Prints the promised recovery and each job's actual recovery time. Returns the exit code. */
     int follow() throws InterruptedException {
-        if (waiting.isEmpty()) {
+        if (generationByPendingJob.isEmpty()) {
             out.accept("observed: it was not working on a job");
             return 0;
         }
-        out.accept(String.format(Locale.ROOT, "promised: %s, within %.0f s", kind.promise(), kind.promisedSeconds()));
-        while (!waiting.isEmpty() && elapsedMs() < TIMEOUT_MS) {
-            waiting.keySet().removeIf(this::hasRecovered);
+        out.accept(String.format(Locale.ROOT, "promised: %s, within %.0f s", kind.expectedBehaviour(), kind.recoveryObjectiveSeconds()));
+        while (!generationByPendingJob.isEmpty() && elapsedMs() < TIMEOUT_MS) {
+            generationByPendingJob.keySet().removeIf(this::hasRecovered);
             TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MS);
         }
-        for (String job : waiting.keySet()) {
+        for (String job : generationByPendingJob.keySet()) {
             out.accept("observed: no step within " + TIMEOUT_MS / 1000 + " s; steel job " + job + " says why");
         }
-        return withinDeadline && waiting.isEmpty() ? 0 : CommandFailure.FAILED;
+        return withinDeadline && generationByPendingJob.isEmpty() ? 0 : CommandFailure.FAILED;
     }
 
     private boolean hasRecovered(String job) {
@@ -103,11 +103,11 @@ final class DrillWatch {
         }
         // a step is reported once the next one is decided, so the first new one may predate the fault
         boolean progressed = step > stepBefore.get(job) + 1;
-        if (status.path("step_generation").asLong(status.path("generation").asLong()) <= waiting.get(job)
+        if (status.path("step_generation").asLong(status.path("generation").asLong()) <= generationByPendingJob.get(job)
                 && !progressed) {
             return false;
         }
-        withinDeadline &= elapsedMs <= 1000 * kind.promisedSeconds();
+        withinDeadline &= elapsedMs <= 1000 * kind.recoveryObjectiveSeconds();
         out.accept(String.format(
                 Locale.ROOT,
                 "observed: step %d of job %s after %.2f s, with %d workers",

@@ -85,7 +85,7 @@ public final class LabCommand implements Runnable {
             throw new CommandFailure(
                     CommandFailure.FAILED, dir + " already exists: delete it, or name another folder with --dir");
         }
-        CompletableFuture<Integer> shutdown = ShutdownSignals.first();
+        CompletableFuture<Integer> shutdown = ShutdownSignals.firstSignal();
         PrintWriter out = spec.commandLine().getOut();
         try (LabCluster cluster = new LabCluster(dir, launcher(), workers);
                 LabControl control = LabControl.serve(dir, cluster)) {
@@ -97,9 +97,9 @@ public final class LabCommand implements Runnable {
             if (shutdown.isDone()) {
                 return shutdown.get();
             }
-            String notice = UserToken.save(cluster.token());
+            String notice = UserToken.save(cluster.tokenFile());
             out.println("Cluster http://127.0.0.1:" + port);
-            out.println("Token   " + cluster.token());
+            out.println("Token   " + cluster.tokenFile());
             out.flush();
             Invocation.of(spec)
                     .note((notice == null ? "" : notice + "\n") + machines
@@ -187,7 +187,7 @@ public final class LabCommand implements Runnable {
     @Command(name = "relay", hidden = true)
     int relay(@Parameters Path socket) throws IOException, InterruptedException, ExecutionException {
         try (Relay relay = LabCluster.relay(socket)) {
-            return ShutdownSignals.first().get();
+            return ShutdownSignals.firstSignal().get();
         }
     }
 

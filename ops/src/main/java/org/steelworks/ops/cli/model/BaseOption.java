@@ -7,7 +7,7 @@ import picocli.CommandLine.Option;
 /** The option {@code --base}. */
 final class BaseOption {
     @Option(
-            names = HubArguments.BASE,
+            names = HubArguments.BASE_OPTION,
             paramLabel = "DIR",
             converter = HubArguments.Model.class,
             description = "Base model of a LoRA adapter: a model folder or Hugging Face Hub name (default: the base"

@@ -52,7 +52,7 @@ public final class ChatCommand implements Callable<Integer> {
             arity = "0..1",
             paramLabel = "MODEL",
             converter = HubArguments.Model.class,
-            description = HubArguments.MODEL)
+            description = HubArguments.MODEL_HELP)
     private Path modelParameter;
 
     @Option(
@@ -99,23 +99,23 @@ public final class ChatCommand implements Callable<Integer> {
         }
         Path model = modelParameter != null ? modelParameter : modelOption;
         Conversation conversation = new Conversation(system);
-        ModelChoice choice = new ModelChoice(model, tokenizer, base.folder(), thinking.chosen());
-        try (LanguageModel loaded = LanguageModel.load(choice, device.chosen());
+        ModelChoice choice = new ModelChoice(model, tokenizer, base.folder(), thinking.mode());
+        try (LanguageModel languageModel = LanguageModel.load(choice, device.modelDevice());
                 ChatInput input = ChatInput.of(Invocation.of(spec).streams(), interrupted)) {
-            loaded.notes().forEach(err()::println);
-            TextGenerator generator = new TextGenerator(loaded);
+            languageModel.notes().forEach(err()::println);
+            TextGenerator generator = new TextGenerator(languageModel);
             TextGenerator.Settings settings =
-                    new TextGenerator.Settings(maxNewTokens, sampling.of(model, base.folder()), generator.chatStops());
+                    new TextGenerator.Settings(maxNewTokens, sampling.of(model, base.folder()), generator.chatStopIds());
             if (input.isInteractive()) {
                 err().println("/help lists commands, Ctrl-C stops an answer, Ctrl-D exits");
             }
             for (String line = input.next(); line != null && !line.strip().equals("/exit"); line = input.next()) {
                 if (line.startsWith("/")) {
-                    command(line.strip(), conversation);
+                    runCommand(line.strip(), conversation);
                 } else if (!line.isBlank()) {
-                    conversation.user(line);
+                    conversation.addUserMessage(line);
                     try {
-                        answer(loaded, generator, settings, conversation);
+                        answer(languageModel, generator, settings, conversation);
                     } catch (RefusedConversation e) {
                         conversation.removeLast();
                         err().println("the model's chat template rejects this message: " + e.getMessage());
@@ -130,7 +130,7 @@ public final class ChatCommand implements Callable<Integer> {
         return spec.commandLine().getErr();
     }
 
-    private void command(String line, Conversation conversation) {
+    private void runCommand(String line, Conversation conversation) {
         String[] words = line.split("\\s+", 2);
         String text = words.length > 1 ? words[1] : null;
         switch (words[0]) {
@@ -158,11 +158,11 @@ public final class ChatCommand implements Callable<Integer> {
     }
 
     private void answer(
-            LanguageModel loaded, TextGenerator generator, TextGenerator.Settings settings, Conversation conversation)
+            LanguageModel languageModel, TextGenerator generator, TextGenerator.Settings settings, Conversation conversation)
             throws IOException {
-        int contextLength = loaded.spec().maxPositions();
+        int contextLength = languageModel.spec().maxPositions();
         int maxPromptTokens = contextLength - Math.min(maxNewTokens, contextLength / ANSWER_RESERVE_DIVISOR);
-        int dropped = conversation.fit(messages -> generator.prompt(messages).length, maxPromptTokens);
+        int dropped = conversation.truncateToFit(messages -> generator.prompt(messages).length, maxPromptTokens);
         if (dropped > 0) {
             err().println("(the model's context length is " + contextLength + " tokens: the oldest " + dropped
                     + " messages are dropped)");
@@ -180,7 +180,7 @@ public final class ChatCommand implements Callable<Integer> {
         interrupted.set(false);
         String note = "";
         try {
-            TextGenerator.Result result = generator.answer(
+            TextGenerator.Result result = generator.chat(
                     conversation.messages(),
                     settings,
                     piece -> {
@@ -189,21 +189,21 @@ public final class ChatCommand implements Callable<Integer> {
                         out.flush();
                     },
                     interrupted::get);
-            note = note(result.end(), contextLength);
+            note = note(result.finishReason(), contextLength);
         } catch (ComputeCancelled e) {
             note = "(interrupted)";
         }
         out.println();
         out.flush();
-        conversation.assistant(
-                reply.toString(), loaded.chat().opensReasoning(new ChatRequest(conversation.messages())));
+        conversation.addAssistantMessage(
+                reply.toString(), languageModel.chat().opensReasoning(new ChatRequest(conversation.messages())));
         if (!note.isEmpty()) {
             err().println(note);
         }
     }
 
-    private String note(Completion.FinishReason end, int contextLength) {
-        return switch (end) {
+    private String note(Completion.FinishReason finishReason, int contextLength) {
+        return switch (finishReason) {
             case LENGTH -> "(cut off after " + maxNewTokens + " tokens: --max-new-tokens allows more)";
             case MAX_POSITIONS ->
                 "(cut off: the model's context of " + contextLength

@@ -19,7 +19,7 @@ final class Conversation {
     /** Counts the tokens of messages after the chat template is applied. */
     @FunctionalInterface
     interface TokenCounter {
-        int of(List<ChatMessage> messages) throws IOException;
+        int count(List<ChatMessage> messages) throws IOException;
     }
 
     private static final String ASSISTANT = "assistant";
@@ -46,7 +46,7 @@ final class Conversation {
         return system;
     }
 
-    void user(String text) {
+    void addUserMessage(String text) {
         turns.add(new ChatMessage("user", text));
     }
 
@@ -54,10 +54,10 @@ final class Conversation {
      * Appends an assistant turn, adding any missing opening or closing reasoning tag. Chat templates need both tags to
      * separate reasoning from the answer.
      *
-     * @param startsInside whether the prompt has already opened the reasoning block
+     * @param startsInReasoning whether the prompt has already opened the reasoning block
      */
-    void assistant(String output, boolean startsInside) {
-        String text = FinalAnswer.withOpeningTag(output, startsInside);
+    void addAssistantMessage(String output, boolean startsInReasoning) {
+        String text = FinalAnswer.withOpeningTag(output, startsInReasoning);
         boolean cutOff = text.stripLeading().startsWith(Reasoning.OPEN) && !text.contains(Reasoning.CLOSE);
         turns.add(new ChatMessage(ASSISTANT, cutOff ? text + "\n" + Reasoning.CLOSE : text));
     }
@@ -81,9 +81,9 @@ final class Conversation {
      *
      * @return the number of messages dropped
      */
-    int fit(TokenCounter length, int maxTokens) throws IOException {
+    int truncateToFit(TokenCounter tokenCounter, int maxTokens) throws IOException {
         int dropped = 0;
-        while (turns.size() > 1 && length.of(messages()) > maxTokens) {
+        while (turns.size() > 1 && tokenCounter.count(messages()) > maxTokens) {
             do {
                 turns.remove(0);
                 dropped++;

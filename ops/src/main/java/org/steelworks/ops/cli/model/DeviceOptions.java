@@ -28,16 +28,16 @@ final class DeviceOptions {
     @Spec
     private CommandSpec mixin;
 
-    private boolean announced;
+    private boolean cpuNoticeShown;
 
     /** Returns the selected device with fp32 precision. */
-    ModelDevice chosen() {
-        return chosen(TrainSpec.Precision.FP32);
+    ModelDevice modelDevice() {
+        return modelDevice(TrainSpec.Precision.FP32);
     }
 
-    ModelDevice chosen(TrainSpec.Precision precision) {
-        if (!announced && device.equals(TrainSpec.Device.CPU.key())) {
-            announced = true;
+    ModelDevice modelDevice(TrainSpec.Precision precision) {
+        if (!cpuNoticeShown && device.equals(TrainSpec.Device.CPU.key())) {
+            cpuNoticeShown = true;
             GpuSetup.detect().cpuNotice("add --device cuda").ifPresent(line -> Invocation.of(
                             mixin.commandLine().getCommandSpec())
                     .note(line));

@@ -56,7 +56,7 @@ public final class EvalCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
-    @Option(names = "--model", paramLabel = "D", converter = HubArguments.Model.class, description = HubArguments.MODEL)
+    @Option(names = "--model", paramLabel = "D", converter = HubArguments.Model.class, description = HubArguments.MODEL_HELP)
     private Path model;
 
     @Option(
@@ -130,7 +130,7 @@ public final class EvalCommand implements Callable<Integer> {
     private String reward = EvaluationSpec.EXACT;
 
     @Option(names = "--reasoned", description = "Use chain-of-thought prompts for ceval.")
-    private boolean reasoned;
+    private boolean chainOfThought;
 
     @Option(names = "--partial", description = "Score a benchmark even if some of its subjects are missing.")
     private boolean partial;
@@ -185,18 +185,18 @@ public final class EvalCommand implements Callable<Integer> {
     }
 
     private void evaluateAll(ExampleReward scorer) throws IOException {
-        List<EvalTask> chosen = tasks.stream().map(EvalTask::of).toList();
+        List<EvalTask> evalTasks = tasks.stream().map(EvalTask::of).toList();
         EvalSpec evalSpec = new EvalSpec(
                 model,
                 tokenizer,
-                chosen,
+                evalTasks,
                 data,
                 out,
                 limit == null ? EvalSpec.ALL : limit,
                 fewShot,
                 List.of("none").equals(promptMappers) ? List.of() : promptMappers,
-                device.chosen(),
-                new PromptOptions(chat, letters, reasoned, partial, Style.of(style), split, scorer, thinking.chosen()),
+                device.modelDevice(),
+                new PromptOptions(chat, letters, chainOfThought, partial, Style.of(style), split, scorer, thinking.mode()),
                 base.folder());
         switch (checkpoints) {
             case NEWEST -> evaluate(evalSpec, "");

@@ -105,19 +105,19 @@ final class EvalCompareCommand implements Callable<Integer> {
                 "asked"));
         for (ComparedTask task : comparison.tasks()) {
             Tally tally = task.tally();
-            boolean counted = tally.questions() > 0;
+            boolean hasSharedQuestions = tally.questions() > 0;
             out.println(String.format(
                     Locale.ROOT,
                     ROW,
                     task.name(),
                     score(task.first()),
                     score(task.second()),
-                    counted ? tally.questions() : "-",
-                    counted ? tally.both() : "-",
-                    counted ? tally.first() : "-",
-                    counted ? tally.second() : "-",
-                    counted ? tally.neither() : "-",
-                    counted ? String.format(Locale.ROOT, "%.4f", tally.pValue()) : "-",
+                    hasSharedQuestions ? tally.questions() : "-",
+                    hasSharedQuestions ? tally.bothCorrect() : "-",
+                    hasSharedQuestions ? tally.onlyFirstCorrect() : "-",
+                    hasSharedQuestions ? tally.onlySecondCorrect() : "-",
+                    hasSharedQuestions ? tally.neitherCorrect() : "-",
+                    hasSharedQuestions ? String.format(Locale.ROOT, "%.4f", tally.pValue()) : "-",
                     describePrompting(task)));
         }
         comparison.differences().forEach(difference -> out.println("differs: " + difference.text()));
@@ -137,8 +137,8 @@ final class EvalCompareCommand implements Callable<Integer> {
         }
         List<String> differences = new ArrayList<>(
                 task.differences().stream().map(Difference::text).toList());
-        if (task.otherPrompts() > 0) {
-            differences.add(task.otherPrompts() + " different prompts");
+        if (task.differentPrompts() > 0) {
+            differences.add(task.differentPrompts() + " different prompts");
         }
         return "in another way: " + String.join(", ", differences);
     }
@@ -153,10 +153,10 @@ final class EvalCompareCommand implements Callable<Integer> {
             Tally tally = task.tally();
             ObjectNode row = tasks.putObject(task.name());
             row.put("metric", task.metric()).put("first", task.first()).put("second", task.second());
-            row.put("questions", tally.questions()).put("both_right", tally.both());
-            row.put("only_first_right", tally.first()).put("only_second_right", tally.second());
-            row.put("both_wrong", tally.neither()).put("p", tally.questions() > 0 ? (Double) tally.pValue() : null);
-            row.put("asked_alike", task.askedAlike()).put("other_prompts", task.otherPrompts());
+            row.put("questions", tally.questions()).put("both_right", tally.bothCorrect());
+            row.put("only_first_right", tally.onlyFirstCorrect()).put("only_second_right", tally.onlySecondCorrect());
+            row.put("both_wrong", tally.neitherCorrect()).put("p", tally.questions() > 0 ? (Double) tally.pValue() : null);
+            row.put("asked_alike", task.askedAlike()).put("other_prompts", task.differentPrompts());
             put(row.putArray("differences"), task.differences());
             task.remarks().stream().map(Reason::english).forEach(row.putArray("remarks")::add);
         }
@@ -166,7 +166,7 @@ final class EvalCompareCommand implements Callable<Integer> {
     private static void put(ArrayNode array, List<Difference> differences) {
         for (Difference difference : differences) {
             array.addObject()
-                    .put("what", difference.what())
+                    .put("what", difference.setting())
                     .put("first", difference.first())
                     .put("second", difference.second());
         }

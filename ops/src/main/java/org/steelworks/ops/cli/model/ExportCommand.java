@@ -112,13 +112,13 @@ public final class ExportCommand implements Callable<Integer> {
             throw new CommandFailure(
                     CommandFailure.USAGE, "--format " + format + ": the formats are safetensors and gguf");
         }
-        Optional<S3Url> url = S3Url.givenAs(out);
+        Optional<S3Url> url = S3Url.fromPath(out);
         if (url.isPresent()) {
             exportToS3(url.get(), gguf);
             spec.commandLine().getOut().println(url.get());
         } else if (gguf) {
             GgufFiles files = exportGguf(out);
-            describe(files, files.modelfile().toString());
+            printSummary(files, files.modelfile().toString());
             spec.commandLine().getOut().println(files.file());
         } else {
             spec.commandLine().getOut().println(exportFolder(out).folder());
@@ -134,7 +134,7 @@ public final class ExportCommand implements Callable<Integer> {
                 GgufFiles files = exportGguf(output.path());
                 S3Url modelfile = output.publishFile(files.modelfile(), progress);
                 progress.close();
-                describe(files, modelfile.toString());
+                printSummary(files, modelfile.toString());
             } else {
                 // a run may have a newer checkpoint by now, so no earlier result is reused
                 String attempt = UUID.randomUUID().toString();
@@ -178,7 +178,7 @@ public final class ExportCommand implements Callable<Integer> {
                         "--dtype " + dtype + ": a GGUF file is exported as f32, f16, bf16 or q8_0"));
     }
 
-    private void describe(GgufFiles files, String modelfile) {
+    private void printSummary(GgufFiles files, String modelfile) {
         PrintWriter err = spec.commandLine().getErr();
         files.notes().forEach(err::println);
         err.println("wrote " + files.bytes() + " bytes as " + ggufType().key() + ", and " + modelfile
@@ -213,8 +213,8 @@ public final class ExportCommand implements Callable<Integer> {
         if (trained.isPresent()) {
             return trained.get().usage(tokenizerDir);
         }
-        Optional<Path> folder = model.huggingFace().filter(ModelUsage::hasGeneration);
-        return folder.isEmpty() ? ModelUsage.PRETRAINED : new ModelUsage(null, ModelUsage.generationOf(folder.get()));
+        Optional<Path> folder = model.huggingFaceDir().filter(ModelUsage::hasGenerationConfig);
+        return folder.isEmpty() ? ModelUsage.PRETRAINED : new ModelUsage(null, ModelUsage.readGenerationConfig(folder.get()));
     }
 
     private AdaptedModel adapterOf(ModelFolder model) {

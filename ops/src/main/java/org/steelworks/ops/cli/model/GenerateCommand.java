@@ -54,7 +54,7 @@ public final class GenerateCommand implements Callable<Integer> {
             required = true,
             paramLabel = "D",
             converter = HubArguments.Model.class,
-            description = HubArguments.MODEL)
+            description = HubArguments.MODEL_HELP)
     private Path model;
 
     @Option(
@@ -117,26 +117,26 @@ public final class GenerateCommand implements Callable<Integer> {
             throw new CommandFailure(
                     CommandFailure.USAGE, "--chat and --system need --prompt; --ids are used unchanged");
         }
-        if (!chat && thinking.chosen() != Thinking.AUTO) {
+        if (!chat && thinking.mode() != Thinking.AUTO) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
                     "--thinking is a setting of the chat template: use it with --chat and --prompt");
         }
-        Sampling chosen = sampling.of(model, base.folder());
+        Sampling samplingSettings = sampling.of(model, base.folder());
         List<int[]> prompts = prompt.ids == null ? List.of() : PromptIds.read(prompt.ids);
-        ModelChoice choice = new ModelChoice(model, tokenizer, base.folder(), thinking.chosen());
-        try (LanguageModel loaded = LanguageModel.load(choice, device.chosen())) {
-            loaded.notes().forEach(spec.commandLine().getErr()::println);
-            TextGenerator generator = new TextGenerator(loaded);
-            Set<Integer> stops = ignoreEos ? Set.of() : chat ? generator.chatStops() : generator.defaultStops();
+        ModelChoice choice = new ModelChoice(model, tokenizer, base.folder(), thinking.mode());
+        try (LanguageModel languageModel = LanguageModel.load(choice, device.modelDevice())) {
+            languageModel.notes().forEach(spec.commandLine().getErr()::println);
+            TextGenerator generator = new TextGenerator(languageModel);
+            Set<Integer> stops = ignoreEos ? Set.of() : chat ? generator.chatStopIds() : generator.defaultStopIds();
             Set<Integer> allStops = new HashSet<>(stops);
             allStops.addAll(stopIds);
-            TextGenerator.Settings settings = new TextGenerator.Settings(maxNewTokens, chosen, Set.copyOf(allStops));
+            TextGenerator.Settings settings = new TextGenerator.Settings(maxNewTokens, samplingSettings, Set.copyOf(allStops));
             if (prompt.ids == null) {
-                continueText(generator, settings, loaded.spec());
+                continueText(generator, settings, languageModel.spec());
             } else {
                 for (int[] ids : prompts) {
-                    print(generator.write(ids, settings, piece -> {}, () -> false), loaded.hasTokenizer());
+                    print(generator.generateFromIds(ids, settings, piece -> {}, () -> false), languageModel.hasTokenizer());
                 }
             }
         }
@@ -149,22 +149,22 @@ public final class GenerateCommand implements Callable<Integer> {
                 ? new String(Invocation.of(spec).streams().in().readAllBytes(), StandardCharsets.UTF_8)
                 : prompt.text;
         PrintWriter out = spec.commandLine().getOut();
-        Consumer<String> pieces = json
+        Consumer<String> onText = json
                 ? piece -> {}
                 : piece -> {
                     out.print(piece);
                     out.flush();
                 };
         TextGenerator.Result result = chat
-                ? generator.answer(conversation(text), settings, pieces, () -> false)
-                : generator.complete(text, settings, pieces, () -> false);
+                ? generator.chat(conversation(text), settings, onText, () -> false)
+                : generator.complete(text, settings, onText, () -> false);
         if (json) {
             print(result, true);
         } else {
             out.println();
             out.flush();
         }
-        if (result.end() == Completion.FinishReason.MAX_POSITIONS) {
+        if (result.finishReason() == Completion.FinishReason.MAX_POSITIONS) {
             spec.commandLine()
                     .getErr()
                     .println("the model's context length is reached (" + architecture.maxPositionsKey() + ")");
@@ -185,7 +185,7 @@ public final class GenerateCommand implements Callable<Integer> {
         if (hasText) {
             node.put("text", result.text());
         }
-        node.put("finish_reason", result.end().name().toLowerCase(Locale.ROOT));
+        node.put("finish_reason", result.finishReason().name().toLowerCase(Locale.ROOT));
         spec.commandLine().getOut().println(node);
     }
 }

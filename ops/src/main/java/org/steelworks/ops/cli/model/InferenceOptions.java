@@ -28,7 +28,7 @@ final class InferenceOptions {
                             + " memory, but changes the answers slightly.")
     private String quantize;
 
-    ModelDevice chosen() {
+    ModelDevice modelDevice() {
         if (quantize != null && !quantize.equals("int8")) {
             throw new CommandFailure(CommandFailure.USAGE, "--quantize " + quantize + ": the only type is int8");
         }
@@ -36,7 +36,7 @@ final class InferenceOptions {
     }
 
     private ModelDevice unquantized() {
-        return device.chosen(Arrays.stream(TrainSpec.Precision.values())
+        return device.modelDevice(Arrays.stream(TrainSpec.Precision.values())
                 .filter(candidate -> candidate.key().equals(precision))
                 .findFirst()
                 .orElseThrow(() -> new CommandFailure(

@@ -59,7 +59,7 @@ public final class LogitsCommand implements Callable<Integer> {
             required = true,
             paramLabel = "D",
             converter = HubArguments.Model.class,
-            description = HubArguments.MODEL)
+            description = HubArguments.MODEL_HELP)
     private Path model;
 
     @Option(names = "--in", required = true, paramLabel = "F", description = "Safetensors file with the input tensors.")
@@ -92,7 +92,7 @@ public final class LogitsCommand implements Callable<Integer> {
             throw new CommandFailure(
                     CommandFailure.USAGE, "--dtype " + dtype + ": only float32 is supported; omit the option");
         }
-        ModelDevice modelDevice = device.chosen();
+        ModelDevice modelDevice = device.modelDevice();
         if (objective.isRequested()) {
             return writeResults(objective.compute(model, in, grads, modelDevice));
         }

@@ -51,11 +51,11 @@ final class ObjectiveOptions {
             names = "--set",
             paramLabel = "a.b=c",
             description = "Set a recipe key of the objective, such as grpo.clip=0.1; may be repeated.")
-    private List<String> sets = new ArrayList<>();
+    private List<String> overrides = new ArrayList<>();
 
     /** Whether {@code --objective} was given. Rejects options that require it if it was not. */
     boolean isRequested() {
-        if (kind == null && (reference != null || !sets.isEmpty())) {
+        if (kind == null && (reference != null || !overrides.isEmpty())) {
             throw usage("--reference and --set require --objective: add --objective sft, dpo or grpo");
         }
         return kind != null;
@@ -69,7 +69,7 @@ final class ObjectiveOptions {
         RunKind runKind = RunKind.of(kind)
                 .filter(RunKind::isFineTuning)
                 .orElseThrow(() -> usage("--objective " + kind + ": give sft, dpo or grpo"));
-        for (String option : sets) {
+        for (String option : overrides) {
             if (!option.startsWith(kind + ".")) {
                 throw usage("--set " + option + ": "
                         + (runKind == RunKind.SFT
@@ -78,7 +78,7 @@ final class ObjectiveOptions {
                                         + (runKind == RunKind.DPO ? "beta" : "clip")));
             }
         }
-        return RecipeReader.objective(runKind, sets);
+        return RecipeReader.objective(runKind, overrides);
     }
 
     /** Computes the loss, the log-probabilities and optionally the gradients for the rows in a file. */

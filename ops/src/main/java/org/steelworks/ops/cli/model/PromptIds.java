@@ -31,7 +31,7 @@ final class PromptIds {
             throw new NoSuchFileException(file + ": there is no such file; give a file with token ids as JSON");
         }
         if (file.toString().endsWith(".safetensors")) {
-            return tensor(file);
+            return readSafetensors(file);
         }
         String text;
         try {
@@ -40,12 +40,12 @@ final class PromptIds {
             throw new IOException(file + ": is not UTF-8 text; give token ids as JSON, such as [1, 2, 3]", e);
         }
         PromptIds reader = new PromptIds(file);
-        if (text.strip().lines().count() > 1 && isPerLine(text)) {
-            long number = 0;
+        if (text.strip().lines().count() > 1 && isJsonLines(text)) {
+            long lineNumber = 0;
             for (String line : text.lines().toList()) {
-                number++;
+                lineNumber++;
                 if (!line.isBlank()) {
-                    reader.add(line, file + ", line " + number);
+                    reader.add(line, file + ", line " + lineNumber);
                 }
             }
         } else {
@@ -57,7 +57,7 @@ final class PromptIds {
         return reader.prompts;
     }
 
-    private static List<int[]> tensor(Path file) throws IOException {
+    private static List<int[]> readSafetensors(Path file) throws IOException {
         HostTensor ids = TensorFile.read(file, "input_ids");
         int rank = ids == null ? 0 : ids.shape().rank();
         if (rank != 1 && rank != 2) {
@@ -83,7 +83,7 @@ final class PromptIds {
     }
 
     /** Whether the first line is a whole JSON value by itself. */
-    private static boolean isPerLine(String text) {
+    private static boolean isJsonLines(String text) {
         try {
             CanonicalJson.read(text.strip().lines().findFirst().orElse(""), "first line");
             return true;

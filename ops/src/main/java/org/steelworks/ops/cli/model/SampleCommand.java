@@ -59,7 +59,7 @@ public final class SampleCommand implements Callable<Integer> {
             required = true,
             paramLabel = "D",
             converter = HubArguments.Model.class,
-            description = HubArguments.MODEL)
+            description = HubArguments.MODEL_HELP)
     private Path model;
 
     @Option(
@@ -100,7 +100,7 @@ public final class SampleCommand implements Callable<Integer> {
             arity = "1..*",
             paramLabel = "PROGRAM",
             description = "External reward program to use instead, as in grpo.reward.command.")
-    private List<String> command = List.of();
+    private List<String> rewardCommand = List.of();
 
     @Mixin
     private SamplingOptions sampling;
@@ -132,17 +132,17 @@ public final class SampleCommand implements Callable<Integer> {
                 false,
                 ObjectiveSpec.Mean.TOKEN,
                 reward,
-                command,
+                rewardCommand,
                 false,
                 false);
         List<String> rows = SamplePrompts.read(prompts, rewardSpec);
         Sampling samplingSettings = sampling.of(model, base.folder());
         recordOrCheckSettings(samplingSettings);
         ModelChoice choice = new ModelChoice(model, tokenizer, base.folder(), Thinking.AUTO);
-        try (LanguageModel loaded = LanguageModel.load(choice, device.chosen())) {
-            loaded.notes().forEach(spec.commandLine().getErr()::println);
+        try (LanguageModel languageModel = LanguageModel.load(choice, device.modelDevice())) {
+            languageModel.notes().forEach(spec.commandLine().getErr()::println);
             new AnswerSampler(
-                            loaded,
+                            languageModel,
                             tokenizerFolder(),
                             new AnswerSampler.Settings(completions, maxNewTokens, samplingSettings, rewardSpec))
                     .write(rows, out, (done, line) -> printProgress(done, rows.size(), line));
@@ -171,15 +171,15 @@ public final class SampleCommand implements Callable<Integer> {
         }
         settings.put("prompts", prompts.toAbsolutePath().normalize().toString());
         settings.put("completions", completions).put("max_new_tokens", maxNewTokens);
-        settings.put("reward", command.isEmpty() ? reward : String.join(" ", command));
+        settings.put("reward", rewardCommand.isEmpty() ? reward : String.join(" ", rewardCommand));
         settings.put("sampling", samplingSettings.toString());
         Path file = out.resolve(SETTINGS_FILE);
         if (Files.exists(file)) {
-            JsonNode before = JSON.readTree(Files.readAllBytes(file));
-            if (!before.equals(settings)) {
+            JsonNode savedSettings = JSON.readTree(Files.readAllBytes(file));
+            if (!savedSettings.equals(settings)) {
                 throw new CommandFailure(
                         CommandFailure.USAGE,
-                        out + " has answers that were generated with " + before + ", not with " + settings
+                        out + " has answers that were generated with " + savedSettings + ", not with " + settings
                                 + ": use the same options to resume, or choose another folder");
             }
             return;

@@ -52,7 +52,7 @@ public final class ServeCommand implements Callable<Integer> {
     private List<String> models = List.of();
 
     @Option(names = "--model", paramLabel = "MODEL", description = "Same as the MODEL parameter; may be repeated.")
-    private List<String> more = List.of();
+    private List<String> modelOptions = List.of();
 
     @Option(
             names = "--tokenizer",
@@ -103,14 +103,14 @@ public final class ServeCommand implements Callable<Integer> {
             names = "--slots",
             paramLabel = "N",
             description = "Maximum batch size for continuous batching (default: ${DEFAULT-VALUE}).")
-    private int slots = 4;
+    private int maxBatchSize = 4;
 
     @Option(
             names = "--waiting",
             paramLabel = "N",
             description = "Maximum number of queued sequences. Further requests are told to retry later"
                     + " (default: ${DEFAULT-VALUE}).")
-    private int waiting = 256;
+    private int maxQueued = 256;
 
     @Option(
             names = "--memory",
@@ -135,8 +135,8 @@ public final class ServeCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException, ExecutionException {
         CommandFailure.checkRange("--port", port, 0, 65_535);
-        CommandFailure.checkRange("--slots", slots, 1, 1024);
-        CommandFailure.checkRange("--waiting", waiting, 1, 1 << 20);
+        CommandFailure.checkRange("--slots", maxBatchSize, 1, 1024);
+        CommandFailure.checkRange("--waiting", maxQueued, 1, 1 << 20);
         for (String name : allowedHosts) {
             if (!name.matches("[\\w.-]+|\\[[\\p{XDigit}:.]+]")) {
                 throw new CommandFailure(
@@ -145,26 +145,26 @@ public final class ServeCommand implements Callable<Integer> {
                                 + " without a scheme, port or wildcard");
             }
         }
-        List<String> all = Stream.concat(models.stream(), more.stream()).toList();
-        if (all.isEmpty()) {
+        List<String> modelArguments = Stream.concat(models.stream(), modelOptions.stream()).toList();
+        if (modelArguments.isEmpty()) {
             throw new CommandFailure(CommandFailure.USAGE, "name a model to serve: steel serve my/model");
         }
-        List<String> local = all.stream().map(this::local).toList();
+        List<String> localModels = modelArguments.stream().map(this::resolveModel).toList();
         Serving.Options options = new Serving.Options(
-                local,
+                localModels,
                 tokenizer,
                 host,
                 port,
                 key(),
                 tls(),
-                device.chosen(),
+                device.modelDevice(),
                 memoryLimit(),
-                slots,
-                waiting,
+                maxBatchSize,
+                maxQueued,
                 allowedHosts,
                 reasoning,
                 base.folder());
-        CompletableFuture<Integer> shutdown = ShutdownSignals.first();
+        CompletableFuture<Integer> shutdown = ShutdownSignals.firstSignal();
         try (Serving serving = Serving.start(options)) {
             PrintWriter err = spec.commandLine().getErr();
             serving.notes().forEach(err::println);
@@ -190,11 +190,11 @@ public final class ServeCommand implements Callable<Integer> {
      * Resolves a MODEL argument to a local folder, downloading it if it is a hub model. A hub model is served under its
      * hub name unless NAME= is given.
      */
-    private String local(String model) {
-        int equals = model.indexOf('=');
-        Path argument = Path.of(model.substring(equals + 1));
-        Path folder = HubArguments.local(spec, argument, HubPart.MODEL);
-        return folder.equals(argument) ? model : (equals > 0 ? model.substring(0, equals) : argument) + "=" + folder;
+    private String resolveModel(String model) {
+        int equalsIndex = model.indexOf('=');
+        Path argument = Path.of(model.substring(equalsIndex + 1));
+        Path folder = HubArguments.resolveToLocal(spec, argument, HubPart.MODEL);
+        return folder.equals(argument) ? model : (equalsIndex > 0 ? model.substring(0, equalsIndex) : argument) + "=" + folder;
     }
 
     private Optional<String> key() throws IOException {
@@ -222,7 +222,7 @@ public final class ServeCommand implements Callable<Integer> {
     }
 
     private long memoryLimit() {
-        if (device.chosen().isGpu()) {
+        if (device.modelDevice().isGpu()) {
             // the server lowers this to the GPU's free memory
             return memory == null ? Long.MAX_VALUE : ServeSystemSettings.bytes(memory);
         }

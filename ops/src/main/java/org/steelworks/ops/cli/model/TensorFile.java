@@ -33,7 +33,7 @@ final class TensorFile {
         return read(file, name, List.of(DType.I64, DType.I32, DType.F32, DType.F64));
     }
 
-    private static HostTensor read(Path file, String name, List<DType> types) throws IOException {
+    private static HostTensor read(Path file, String name, List<DType> allowedTypes) throws IOException {
         if (!Files.isRegularFile(file)) {
             throw new NoSuchFileException(file + ": there is no such file; give a safetensors file");
         }
@@ -45,7 +45,7 @@ final class TensorFile {
             if (entry == null) {
                 return null;
             }
-            DType dtype = dtype(entry.type(), types, file, name);
+            DType dtype = dtype(entry.type(), allowedTypes, file, name);
             var bytes = AlignedBuffers.allocate(dtype, entry.shape().elements());
             reader.read(entry, 0, bytes);
             return new HostTensor(name, dtype, entry.shape(), bytes.flip());
@@ -62,14 +62,14 @@ final class TensorFile {
         return values;
     }
 
-    private static DType dtype(ElementType type, List<DType> types, Path file, String name) {
-        for (DType dtype : types) {
+    private static DType dtype(ElementType type, List<DType> allowedTypes, Path file, String name) {
+        for (DType dtype : allowedTypes) {
             if (ElementType.of(dtype) == type) {
                 return dtype;
             }
         }
         throw new FormatException(file + ": tensor " + name + " is " + type
-                + (types.contains(DType.F32)
+                + (allowedTypes.contains(DType.F32)
                         ? "; it must be I64, I32, F32 or F64: convert it with .to(torch.float32)"
                         : "; token ids must be I64 or I32: convert it with .to(torch.int64)"));
     }
@@ -80,14 +80,14 @@ final class TensorFile {
         Store store = new DirectoryStore(absolute.getParent());
         store.makeFolder("");
         String name = absolute.getFileName().toString();
-        List<SafetensorsHeader.TensorSpec> declared = new ArrayList<>();
+        List<SafetensorsHeader.TensorSpec> tensorSpecs = new ArrayList<>();
         Map<String, HostTensor> byName = new LinkedHashMap<>();
         for (HostTensor tensor : tensors) {
-            declared.add(
+            tensorSpecs.add(
                     new SafetensorsHeader.TensorSpec(tensor.name(), ElementType.of(tensor.dtype()), tensor.shape()));
             byName.put(tensor.name(), tensor);
         }
-        SafetensorsHeader header = SafetensorsHeader.sorted(declared);
+        SafetensorsHeader header = SafetensorsHeader.sorted(tensorSpecs);
         String temporary = name + ".tmp";
         try (SafetensorsWriter writer = SafetensorsWriter.create(store, temporary, header)) {
             for (SafetensorsHeader.Entry entry : header.entries()) {

@@ -24,7 +24,7 @@ public final class ThinkingOption {
         }
     }
 
-    public Thinking chosen() {
+    public Thinking mode() {
         return thinking;
     }
 }

@@ -22,19 +22,19 @@ record ChatQuiz(int questionCount, int correct, String example, String firstCorr
         try (model) {
             TextGenerator generator = new TextGenerator(model);
             TextGenerator.Settings settings =
-                    new TextGenerator.Settings(ANSWER_TOKENS, Sampling.GREEDY, generator.chatStops());
+                    new TextGenerator.Settings(ANSWER_TOKENS, Sampling.GREEDY, generator.chatStopIds());
             int correct = 0;
             String example = "";
             String firstCorrectQuestion = "";
             for (QuickstartCorpus.Question question : questions) {
                 String answer = generator
-                        .answer(List.of(new ChatMessage("user", question.text())), settings, piece -> {}, () -> false)
+                        .chat(List.of(new ChatMessage("user", question.text())), settings, piece -> {}, () -> false)
                         .text();
                 if (answer.contains(question.fact())) {
                     correct++;
                     firstCorrectQuestion = firstCorrectQuestion.isEmpty() ? question.text() : firstCorrectQuestion;
                 }
-                example = example.isEmpty() ? question.text() + " " + Stages.inOneLine(answer) : example;
+                example = example.isEmpty() ? question.text() + " " + Stages.toSingleLine(answer) : example;
             }
             return new ChatQuiz(questions.size(), correct, example, firstCorrectQuestion);
         }

@@ -60,10 +60,10 @@ final class FolderRun {
      *
      * @param model the exported model's folder
      * @param sha256 the hash of its weights
-     * @param before a text sample from the untrained model
+     * @param untrainedSample a text sample from the untrained model
      * @param device the device to use for inference
      */
-    record Trained(Path model, String sha256, String before, ModelDevice device) {}
+    record Trained(Path model, String sha256, String untrainedSample, ModelDevice device) {}
 
     /** The stages of a quickstart; returns the summary file. */
     interface Body {
@@ -71,7 +71,7 @@ final class FolderRun {
     }
 
     /** Runs the stages on an embedded node, which is closed afterwards. */
-    Path onNode(int port, Body body) throws Exception {
+    Path runOnNode(int port, Body body) throws Exception {
         LocalNode.Options options = LocalNode.Options.embedded(dir.resolve("node"), workers, 1, port);
         console.onNodeStarting(options.dir());
         try (LocalNode node = LocalNode.start(options)) {
@@ -85,7 +85,7 @@ final class FolderRun {
      *
      * @param markerFolders the subfolders that indicate an earlier quickstart; other files, such as the user's text, are allowed
      */
-    void begin(boolean resume, String... markerFolders) throws IOException {
+    void createFolder(boolean resume, String... markerFolders) throws IOException {
         if (!resume && Stream.of(markerFolders).anyMatch(folder -> Files.exists(dir.resolve(folder)))) {
             throw new IllegalArgumentException(dir
                     + " holds an earlier quickstart: add --resume to continue it, or name another folder with --dir");
@@ -103,15 +103,15 @@ final class FolderRun {
             return DEFAULT_SEED;
         }
         Path recipe = dir.resolve("recipe.yaml");
-        Matcher earlier = SEED.matcher(Files.exists(recipe) ? Files.readString(recipe) : "");
-        if (earlier.find() && !earlier.group(1).equals(requestedSeed.toString())) {
+        Matcher seedMatch = SEED.matcher(Files.exists(recipe) ? Files.readString(recipe) : "");
+        if (seedMatch.find() && !seedMatch.group(1).equals(requestedSeed.toString())) {
             throw new IllegalArgumentException("--seed is " + requestedSeed + ", but the quickstart in " + dir
-                    + " began with seed " + earlier.group(1) + ": leave out --seed, or name another folder with --dir");
+                    + " began with seed " + seedMatch.group(1) + ": leave out --seed, or name another folder with --dir");
         }
         return requestedSeed;
     }
 
-    static Recipe read(Path recipe) {
+    static Recipe readRecipe(Path recipe) {
         return RunRecipes.reader().read(recipe, new Overrides(List.of(), Map.of()));
     }
 
@@ -123,17 +123,17 @@ final class FolderRun {
      */
     Trained trainAndExport(Recipe recipe, String prompt, Sampling sampling, ModelCard card, Stages.Work<Long> training)
             throws Exception {
-        String before =
+        String untrainedSample =
                 stages.run(Stage.SAMPLE_BEFORE, () -> Stages.samples(untrained(recipe), List.of(prompt), sampling)
                         .get(0));
-        console.println("  untrained model: " + Stages.inOneLine(before));
+        console.println("  untrained model: " + Stages.toSingleLine(untrainedSample));
         long step = stages.run(Stage.TRAIN, training);
         CheckpointFolder checkpoint = checkpoints().open(step);
         String sha256 = CheckpointHash.ofWeights(checkpoint);
         return new Trained(
                 stages.run(Stage.EXPORT, () -> stages.export(checkpoint, card, !sampling.greedy())),
                 sha256,
-                before,
+                untrainedSample,
                 DeviceChoice.forInference(recipe.training()));
     }
 
@@ -155,19 +155,19 @@ final class FolderRun {
      */
     long train(LocalNode node, Recipe recipe, int kills) throws Exception {
         long steps = recipe.training().train().steps();
-        RunRecord earlier = RunRecord.read(dir.resolve("run"));
-        if (earlier.steps() > 0) {
+        RunRecord history = RunRecord.read(dir.resolve("run"));
+        if (history.steps() > 0) {
             console.println(
-                    "  step " + earlier.steps() + " of " + steps + " is done, kills so far: " + earlier.kills());
+                    "  step " + history.steps() + " of " + steps + " is done, kills so far: " + history.kills());
         }
-        KillPlan plan = KillPlan.of(earlier.steps(), steps, workers, earlier.kills(), kills);
-        JobView finalStatus = job(node, recipe, new TrainingStage(node::killWorker, console, steps, plan));
+        KillPlan plan = KillPlan.of(history.steps(), steps, workers, history.kills(), kills);
+        JobView finalStatus = runJob(node, recipe, new TrainingStage(node::killWorker, console, steps, plan));
         requireSuccess(finalStatus);
         return finalStatus.step();
     }
 
     /** Submits or resumes the recipe's job, and follows it until it ends. */
-    JobView job(LocalNode node, Recipe recipe, JobFollower.Listener listener) throws InterruptedException {
+    JobView runJob(LocalNode node, Recipe recipe, JobFollower.Listener listener) throws InterruptedException {
         return new TrainJob(
                         node,
                         recipe.resolvedYaml(),
@@ -198,11 +198,11 @@ final class FolderRun {
      * @param score inserted after the losses; may be empty
      * @param details printed after the samples
      */
-    Path finish(ObjectNode summary, Trained trained, List<String> after, String score, List<String> details)
+    Path finish(ObjectNode summary, Trained trained, List<String> trainedSamples, String score, List<String> details)
             throws IOException {
-        summary.put("sample_before", trained.before()).put("sample", after.get(0));
-        after.forEach(summary.putArray("samples")::add);
-        Path file = stages.write(summary);
+        summary.put("sample_before", trained.untrainedSample()).put("sample", trainedSamples.get(0));
+        trainedSamples.forEach(summary.putArray("samples")::add);
+        Path file = stages.writeSummary(summary);
         console.println("");
         console.println(String.format(
                 Locale.ROOT,
@@ -211,21 +211,21 @@ final class FolderRun {
                 summary.path("last_loss").asDouble(),
                 score,
                 summary.path("seconds").path("total").asDouble()));
-        console.println("Before:  " + Stages.inOneLine(trained.before()));
-        after.forEach(sample -> console.println("After:   " + Stages.inOneLine(sample)));
+        console.println("Before:  " + Stages.toSingleLine(trained.untrainedSample()));
+        trainedSamples.forEach(sample -> console.println("After:   " + Stages.toSingleLine(sample)));
         details.forEach(console::println);
         console.println("Summary: " + file);
         return file;
     }
 
     /** Builds the fields of {@code summary.json} that both quickstarts have. */
-    ObjectNode summary(PrepareReport cleaned, ShardIndex index, Recipe recipe, String sha256) throws IOException {
+    ObjectNode summary(PrepareReport prepareReport, ShardIndex index, Recipe recipe, String sha256) throws IOException {
         RunRecord record = RunRecord.read(dir.resolve("run"));
         ObjectNode summary = JSON.createObjectNode();
         summary.put(
-                "documents_in", cleaned.total().documents() + cleaned.total().quarantined());
-        summary.put("documents_kept", cleaned.total().kept());
-        summary.put("documents_quarantined", cleaned.total().quarantined());
+                "documents_in", prepareReport.total().documents() + prepareReport.total().quarantined());
+        summary.put("documents_kept", prepareReport.total().kept());
+        summary.put("documents_quarantined", prepareReport.total().quarantined());
         summary.put("tokens", index.tokens());
         summary.put(
                 "parameters",

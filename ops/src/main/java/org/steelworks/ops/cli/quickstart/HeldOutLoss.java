@@ -9,12 +9,12 @@ import java.util.Optional;
 /**
  * The validation loss of the best checkpoint, which is the one that is exported.
  *
- * @param before the loss of the untrained model
+ * @param initialLoss the loss of the untrained model
  * @param step the step of the best checkpoint
  * @param loss the loss at that step
- * @param last the loss at the last validation
+ * @param finalLoss the loss at the last validation
  */
-record HeldOutLoss(double before, long step, double loss, double last) {
+record HeldOutLoss(double initialLoss, long step, double loss, double finalLoss) {
     /** Overfitting is reported if the final loss exceeds the best loss by this factor. A smaller increase is noise. */
     private static final double OVERFIT_RATIO = 1.02;
 
@@ -36,15 +36,15 @@ record HeldOutLoss(double before, long step, double loss, double last) {
     }
 
     /** The result for the console. */
-    String sentence() {
+    String describe() {
         String result = String.format(
                 Locale.ROOT,
                 "Loss on held-out text, which was not trained on: %.2f -> %.2f at step %,d, the exported model",
-                before,
+                initialLoss,
                 loss,
                 step);
-        return last <= OVERFIT_RATIO * loss
+        return finalLoss <= OVERFIT_RATIO * loss
                 ? result
-                : result + String.format(Locale.ROOT, ". Later steps memorized the text and raised it to %.2f", last);
+                : result + String.format(Locale.ROOT, ". Later steps memorized the text and raised it to %.2f", finalLoss);
     }
 }

@@ -15,9 +15,9 @@ import java.util.List;
  * documents as a whole, and the ends of long ones. A text that is a single document is therefore split too.
  */
 public final class HeldOutText {
-    private static final double MAX_SHARE = 0.05;
+    private static final double MAX_HELD_OUT_FRACTION = 0.05;
     /** The maximum size of the held-out text: enough for a stable loss, but small enough to validate often. */
-    private static final double MAX_BYTES = 50_000;
+    private static final double MAX_HELD_OUT_BYTES = 50_000;
 
     private static final double PASSAGE_CHARACTERS = 1000;
     /**
@@ -34,8 +34,8 @@ public final class HeldOutText {
         for (Path file : documents) {
             bytes += Files.size(file);
         }
-        double share = Math.min(MAX_SHARE, MAX_BYTES / bytes);
-        double passage = Math.max(2, Math.min(PASSAGE_CHARACTERS, share * bytes / BYTES_PER_PASSAGE_CHARACTER));
+        double heldOutFraction = Math.min(MAX_HELD_OUT_FRACTION, MAX_HELD_OUT_BYTES / bytes);
+        double passageLength = Math.max(2, Math.min(PASSAGE_CHARACTERS, heldOutFraction * bytes / BYTES_PER_PASSAGE_CHARACTER));
         double charactersToHoldOut = 0;
         try (OutputStream trainingOut = new BufferedOutputStream(Files.newOutputStream(training));
                 OutputStream heldOutStream = new BufferedOutputStream(Files.newOutputStream(heldOut))) {
@@ -43,13 +43,13 @@ public final class HeldOutText {
                 try (BufferedReader lines = Files.newBufferedReader(file)) {
                     for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                         String text = JSON.readTree(line).path("text").asText();
-                        charactersToHoldOut += share * text.length();
-                        int cut = charactersToHoldOut < Math.min(passage, text.length())
+                        charactersToHoldOut += heldOutFraction * text.length();
+                        int splitIndex = charactersToHoldOut < Math.min(passageLength, text.length())
                                 ? text.length()
-                                : cut(text, (int) charactersToHoldOut);
-                        charactersToHoldOut -= text.length() - cut;
-                        write(trainingOut, text.substring(0, cut));
-                        write(heldOutStream, text.substring(cut));
+                                : splitIndex(text, (int) charactersToHoldOut);
+                        charactersToHoldOut -= text.length() - splitIndex;
+                        write(trainingOut, text.substring(0, splitIndex));
+                        write(heldOutStream, text.substring(splitIndex));
                     }
                 }
             }
@@ -59,16 +59,16 @@ public final class HeldOutText {
     /**
      * Returns the index at which the last {@code length} characters start, moved back to a line start if one is near.
      */
-    private static int cut(String text, int length) {
+    private static int splitIndex(String text, int length) {
         if (length >= text.length()) {
             return 0;
         }
-        int cut = text.length() - length;
-        int line = text.lastIndexOf('\n', cut) + 1;
-        if (line > 0 && cut - line < length) {
-            return line;
+        int splitIndex = text.length() - length;
+        int lineStart = text.lastIndexOf('\n', splitIndex) + 1;
+        if (lineStart > 0 && splitIndex - lineStart < length) {
+            return lineStart;
         }
-        return Character.isLowSurrogate(text.charAt(cut)) ? cut - 1 : cut;
+        return Character.isLowSurrogate(text.charAt(splitIndex)) ? splitIndex - 1 : splitIndex;
     }
 
     private static void write(OutputStream out, String text) throws IOException {

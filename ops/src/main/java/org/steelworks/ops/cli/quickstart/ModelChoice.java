@@ -8,18 +8,18 @@ import java.util.function.ToDoubleFunction;
  * Chooses the model size, the batch size and an initial step count from the amount of text, the machine's speed and the
  * time. Larger models learn more per token, but need more tokens and more time per token.
  *
- * @param sequence the sequence length
+ * @param sequenceLength the sequence length
  * @param microBatch sequences per leaf
  * @param textTokens the number of tokens in the packed text
  */
-record ModelChoice(Size size, int sequence, int microBatch, long steps, long textTokens) {
+record ModelChoice(Size size, int sequenceLength, int microBatch, long steps, long textTokens) {
     /** Further epochs bring almost no improvement. */
     static final int MAX_EPOCHS = 16;
     /**
      * Any model memorizes a text with fewer tokens within seconds, so training then stops after {@link #MAX_EPOCHS}
      * epochs.
      */
-    static final long TINY_TEXT = 20_000;
+    static final long TINY_CORPUS_TOKENS = 20_000;
 
     static final int MAX_MICRO_BATCH = 4;
 
@@ -34,18 +34,18 @@ record ModelChoice(Size size, int sequence, int microBatch, long steps, long tex
     /**
      * A model's size.
      *
-     * @param width the hidden size
+     * @param hiddenSize the hidden size
      * @param heads the number of attention heads
      */
-    record Size(int width, int layers, int heads) {
+    record Size(int hiddenSize, int layers, int heads) {
         /** The approximate parameter count, excluding embeddings. */
         long parameters() {
-            return 12L * width * width * layers;
+            return 12L * hiddenSize * hiddenSize * layers;
         }
 
         /** The feed-forward layer's intermediate size: about 8/3 of the width. */
         int intermediateSize() {
-            return (width * 8 / 3 + 7) / 8 * 8;
+            return (hiddenSize * 8 / 3 + 7) / 8 * 8;
         }
     }
 
@@ -67,47 +67,47 @@ record ModelChoice(Size size, int sequence, int microBatch, long steps, long tex
      * @param seconds the training time
      * @param tokensPerSecond measures a size's training speed in tokens per second
      */
-    static ModelChoice of(long textTokens, double seconds, int sequence, ToDoubleFunction<Size> tokensPerSecond) {
+    static ModelChoice of(long textTokens, double seconds, int sequenceLength, ToDoubleFunction<Size> tokensPerSecond) {
         Size best = SIZES.get(0);
         double tokens = tokensPerSecond.applyAsDouble(best) * seconds;
         for (Size size : SIZES.subList(1, SIZES.size())) {
-            double needed = TOKENS_PER_PARAMETER * size.parameters();
+            double requiredTokens = TOKENS_PER_PARAMETER * size.parameters();
             // a larger model is slower, so one that is already ruled out is not measured
-            if (Math.min(tokens, (double) MAX_EPOCHS * textTokens) < needed) {
+            if (Math.min(tokens, (double) MAX_EPOCHS * textTokens) < requiredTokens) {
                 break;
             }
             double trainableTokens = tokensPerSecond.applyAsDouble(size) * seconds;
-            if (trainableTokens < needed) {
+            if (trainableTokens < requiredTokens) {
                 break;
             }
             best = size;
             tokens = trainableTokens;
         }
         int microBatch = MAX_MICRO_BATCH;
-        while (microBatch * sequence > MIN_LEAF_TOKENS && tokens < TARGET_STEPS * tokensPerStep(microBatch, sequence)) {
+        while (microBatch * sequenceLength > MIN_LEAF_TOKENS && tokens < TARGET_STEPS * tokensPerStep(microBatch, sequenceLength)) {
             microBatch /= 2;
         }
-        long perStep = tokensPerStep(microBatch, sequence);
+        long perStep = tokensPerStep(microBatch, sequenceLength);
         long steps = Math.min(maxSteps(textTokens, perStep), Math.max(MIN_STEPS, Math.round(tokens / perStep)));
-        return new ModelChoice(best, sequence, microBatch, steps, textTokens);
+        return new ModelChoice(best, sequenceLength, microBatch, steps, textTokens);
     }
 
     /** Returns the step limit, regardless of the time. Only a tiny text has one. */
     static long maxSteps(long textTokens, long tokensPerStep) {
-        return textTokens < TINY_TEXT ? Math.max(MIN_STEPS, MAX_EPOCHS * textTokens / tokensPerStep) : Long.MAX_VALUE;
+        return textTokens < TINY_CORPUS_TOKENS ? Math.max(MIN_STEPS, MAX_EPOCHS * textTokens / tokensPerStep) : Long.MAX_VALUE;
     }
 
-    private static long tokensPerStep(int microBatch, int sequence) {
-        return (long) OwnTextRecipe.LEAVES * microBatch * sequence;
+    private static long tokensPerStep(int microBatch, int sequenceLength) {
+        return (long) OwnTextRecipe.LEAVES * microBatch * sequenceLength;
     }
 
     /** The number of passes through the text. */
     double epochs() {
-        return (double) steps * tokensPerStep(microBatch, sequence) / textTokens;
+        return (double) steps * tokensPerStep(microBatch, sequenceLength) / textTokens;
     }
 
     /** Explains the choice in two lines. */
-    List<String> reasons(long parameters) {
+    List<String> explanation(long parameters) {
         String coverage = epochs() < 1.5
                 ? String.format(Locale.ROOT, "%.0f %% of the text", 100 * epochs())
                 : "the text " + Math.round(epochs()) + " times";
@@ -115,20 +115,20 @@ record ModelChoice(Size size, int sequence, int microBatch, long steps, long tex
                 String.format(
                         Locale.ROOT,
                         "Model: %s parameters, %d layers of width %d, chosen for the amount of text and the time",
-                        rounded(parameters),
+                        formatParameterCount(parameters),
                         size.layers(),
-                        size.width()),
+                        size.hiddenSize()),
                 String.format(
                         Locale.ROOT,
                         "Steps: %,d, which read %s; %s",
                         steps,
                         coverage,
-                        steps == maxSteps(textTokens, tokensPerStep(microBatch, sequence))
+                        steps == maxSteps(textTokens, tokensPerStep(microBatch, sequenceLength))
                                 ? "the run ends early, because more steps would only memorize so little text"
                                 : "the number is corrected during training to fit the time"));
     }
 
-    private static String rounded(long parameters) {
+    private static String formatParameterCount(long parameters) {
         return parameters < 1_000_000
                 ? String.format(Locale.ROOT, "%,d thousand", Math.round(parameters / 1e3))
                 : String.format(Locale.ROOT, "%.1f million", parameters / 1e6);

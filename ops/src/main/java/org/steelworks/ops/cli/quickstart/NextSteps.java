@@ -29,27 +29,27 @@ record NextSteps(Path home, Path workingDir, Path dir, int workers) {
      * @param deviceOption the option that selects the same device, with a leading space; may be empty
      */
     List<String> lines(String question, long seed, String deviceOption) {
-        String steel = steel();
+        String launcherCommand = launcherCommand();
         String model = shellPath(dir.resolve("model"));
         return List.of(
                 "",
                 question.isEmpty()
                         ? "Chat with the model, or generate text:"
                         : "Chat with the model (" + question + "), or generate text:",
-                "  " + steel + " chat " + model,
-                "  " + steel + " serve " + model + "     # in a browser",
-                "  " + steel + " generate --model " + model + " --prompt '苹果是' --max-new-tokens 60",
+                "  " + launcherCommand + " chat " + model,
+                "  " + launcherCommand + " serve " + model + "     # in a browser",
+                "  " + launcherCommand + " generate --model " + model + " --prompt '苹果是' --max-new-tokens 60",
                 "Reproduce the same weights without kills, and verify every checksum:",
-                "  " + steel + " quickstart --workers 1 --kills 0" + deviceOption
+                "  " + launcherCommand + " quickstart --workers 1 --kills 0" + deviceOption
                         + (seed == FolderRun.DEFAULT_SEED ? "" : " --seed " + seed) + " --dir "
                         + shellPath(dir.resolveSibling(dir.getFileName() + "-calm")),
-                "  " + steel + " checkpoint verify " + shellPath(dir.resolve("run")),
+                "  " + launcherCommand + " checkpoint verify " + shellPath(dir.resolve("run")),
                 "Train a model on your own text, from any folder (this example uses the bundled stories):",
-                "  " + steel + " quickstart --in " + shellPath(dir.resolve("clean/stories.jsonl")) + " --minutes 5",
+                "  " + launcherCommand + " quickstart --in " + shellPath(dir.resolve("clean/stories.jsonl")) + " --minutes 5",
                 "The dashboard stopped with this command. Start a cluster that keeps running (dashboard at"
                         + " http://127.0.0.1:7600):",
-                "  " + steel + " up --workers " + workers + " --dir " + shellPath(dir.resolve("cluster")),
-                "  " + steel + " submit " + shellPath(dir.resolve("recipe.yaml"))
+                "  " + launcherCommand + " up --workers " + workers + " --dir " + shellPath(dir.resolve("cluster")),
+                "  " + launcherCommand + " submit " + shellPath(dir.resolve("recipe.yaml"))
                         + " --follow     # in a second terminal");
     }
 
@@ -58,22 +58,22 @@ record NextSteps(Path home, Path workingDir, Path dir, int workers) {
      *
      * @param question empty if the text has no conversations
      */
-    List<String> afterOwnText(String opening, String question) {
-        String steel = steel();
-        String generate = "  " + steel + " generate --model " + shellPath(dir.resolve("model"));
+    List<String> afterOwnText(String prompt, String question) {
+        String launcherCommand = launcherCommand();
+        String generate = "  " + launcherCommand + " generate --model " + shellPath(dir.resolve("model"));
         List<String> lines = new ArrayList<>(List.of(
                 "",
                 "Generate text:",
-                generate + " --prompt " + quoted(opening) + " --max-new-tokens 200 --temperature 0.8"));
+                generate + " --prompt " + quoted(prompt) + " --max-new-tokens 200 --temperature 0.8"));
         if (!question.isEmpty()) {
             lines.add("Chat with the model (" + question + "):");
-            lines.add("  " + steel + " chat " + shellPath(dir.resolve("model")));
-            lines.add("  " + steel + " serve " + shellPath(dir.resolve("model")) + "     # in a browser");
+            lines.add("  " + launcherCommand + " chat " + shellPath(dir.resolve("model")));
+            lines.add("  " + launcherCommand + " serve " + shellPath(dir.resolve("model")) + "     # in a browser");
         }
         lines.addAll(List.of(
                 "Train it longer, or edit the recipe and train from scratch:",
-                "  " + steel + " continue " + shellPath(dir.resolve("run")) + " --steps +200",
-                "  " + steel + " train " + shellPath(dir.resolve("recipe.yaml")) + " --dir "
+                "  " + launcherCommand + " continue " + shellPath(dir.resolve("run")) + " --steps +200",
+                "  " + launcherCommand + " train " + shellPath(dir.resolve("recipe.yaml")) + " --dir "
                         + shellPath(dir.resolve("run-2")),
                 "See what was read, kept and dropped, and why:",
                 "  " + shellPath(dir.resolve("clean/report.html"))));
@@ -91,18 +91,18 @@ record NextSteps(Path home, Path workingDir, Path dir, int workers) {
                         tokens,
                         minTokens),
                 "For better results, start from a pretrained model (a 270 MB download that knows mainly English):",
-                "  " + steel() + " finetune " + OwnTextRecipe.PRETRAINED + " --data " + shellPath(dir.resolve("clean"))
+                "  " + launcherCommand() + " finetune " + OwnTextRecipe.PRETRAINED + " --data " + shellPath(dir.resolve("clean"))
                         + " --out " + shellPath(dir.resolve("finetuned")),
                 "Or do the same step by step, with a recipe that you can edit:",
-                "  " + steel() + " pack --in " + shellPath(dir.resolve("clean")) + " --tokenizer "
+                "  " + launcherCommand() + " pack --in " + shellPath(dir.resolve("clean")) + " --tokenizer "
                         + OwnTextRecipe.PRETRAINED + " --block " + (OwnTextRecipe.PRETRAINED_SEQUENCE + 1) + " --out "
                         + shellPath(dir.resolve("pretrained-shards")),
-                "  " + steel() + " train " + shellPath(dir.resolve("pretrained.yaml")) + " --dir " + run
+                "  " + launcherCommand() + " train " + shellPath(dir.resolve("pretrained.yaml")) + " --dir " + run
                         + " --workers 1",
-                "  " + steel() + " generate --model " + run + " --prompt 'Your words'");
+                "  " + launcherCommand() + " generate --model " + run + " --prompt 'Your words'");
     }
 
-    private String steel() {
+    private String launcherCommand() {
         return home.equals(workingDir) ? "./steel" : shellPath(home.resolve("steel"));
     }
 

@@ -50,11 +50,11 @@ record Opening(List<String> prompts, String question) {
      * @param cleaned all cleaned files
      */
     static Opening of(List<Path> heldOut, List<Path> cleaned) throws IOException {
-        Candidates unseen = Candidates.in(heldOut);
+        Candidates heldOutCandidates = Candidates.in(heldOut);
         Candidates all = Candidates.in(cleaned);
-        Set<String> sentences = unseen.sentences.size() >= PROMPTS ? unseen.sentences : all.sentences;
+        Set<String> sentences = heldOutCandidates.sentences.size() >= PROMPTS ? heldOutCandidates.sentences : all.sentences;
         List<String> best = Stream.of(sentences, all.others, all.answers)
-                .filter(found -> !found.isEmpty())
+                .filter(candidates -> !candidates.isEmpty())
                 .findFirst()
                 .map(List::copyOf)
                 .orElse(List.of("..."));
@@ -73,17 +73,17 @@ record Opening(List<String> prompts, String question) {
         private String question = "";
 
         static Candidates in(List<Path> files) throws IOException {
-            Candidates found = new Candidates();
+            Candidates candidates = new Candidates();
             for (Path file : files) {
                 try (BufferedReader lines = Files.newBufferedReader(file, StandardCharsets.UTF_8)) {
                     int remaining = MAX_CANDIDATES;
                     for (String line = lines.readLine(); line != null && remaining > 0; line = lines.readLine()) {
                         remaining--;
-                        found.read(JSON.readTree(line).path("text").asText());
+                        candidates.read(JSON.readTree(line).path("text").asText());
                     }
                 }
             }
-            return found;
+            return candidates;
         }
 
         private void read(String text) {
@@ -121,12 +121,12 @@ record Opening(List<String> prompts, String question) {
     static String of(String text) {
         Matcher chinese = CHINESE.matcher(text);
         Matcher words = WORDS.matcher(text);
-        boolean inChinese = chinese.find();
-        boolean inWords = words.find();
-        if (inChinese && (!inWords || chinese.start() <= words.start())) {
+        boolean hasChinese = chinese.find();
+        boolean hasWords = words.find();
+        if (hasChinese && (!hasWords || chinese.start() <= words.start())) {
             return chinese.group();
         }
-        if (inWords) {
+        if (hasWords) {
             return words.group();
         }
         Matcher letters = LETTERS.matcher(text);

@@ -38,26 +38,26 @@ final class OwnTextRecipe {
     private OwnTextRecipe() {}
 
     /** Returns the sequence length for a text of the given size. */
-    static int sequence(long textTokens) {
+    static int sequenceLength(long textTokens) {
         return textTokens / DEFAULT_SEQUENCE >= MIN_BLOCKS ? DEFAULT_SEQUENCE : SHORT_SEQUENCE;
     }
 
     /** Returns a vocabulary size at which each token occurs often enough in a text of the given size. */
-    static int vocabulary(long textBytes) {
+    static int vocabSize(long textBytes) {
         long target = Math.round(2.5 * Math.sqrt(textBytes) / 100) * 100;
         return (int) Math.max(400, Math.min(16_000, target));
     }
 
-    static ModelSpec model(ModelChoice.Size size, int vocabulary, int sequence) {
+    static ModelSpec model(ModelChoice.Size size, int vocabSize, int sequenceLength) {
         return ModelSpec.builder()
-                .vocabSize(vocabulary)
-                .hiddenSize(size.width())
+                .vocabSize(vocabSize)
+                .hiddenSize(size.hiddenSize())
                 .layers(size.layers())
-                .maxPositions(Math.max(512, 2 * sequence))
+                .maxPositions(Math.max(512, 2 * sequenceLength))
                 .heads(size.heads(), size.heads())
                 .feedForward(FeedForwardSpec.swiGlu(size.intermediateSize()))
                 .tied(true)
-                .tokenIds(vocabulary - 3, vocabulary - 1)
+                .tokenIds(vocabSize - 3, vocabSize - 1)
                 .build();
     }
 
@@ -66,12 +66,12 @@ final class OwnTextRecipe {
             throws IOException {
         Files.writeString(
                 dir.resolve("config.json"), ModelConfigReader.write(model).toPrettyString() + "\n");
-        boolean validates = Files.exists(dir.resolve(HELD_OUT).resolve(ShardIndex.FILE));
-        return Disk.replace(dir.resolve("recipe.yaml"), text(model, choice, workers, seed, validates, device));
+        boolean hasValidationSet = Files.exists(dir.resolve(HELD_OUT).resolve(ShardIndex.FILE));
+        return Disk.replace(dir.resolve("recipe.yaml"), text(model, choice, workers, seed, hasValidationSet, device));
     }
 
     /** Whether the recipe's step count may be adjusted. False for the cosine schedule that an earlier release wrote. */
-    static boolean isRevisable(Path dir, TrainSpec train) throws IOException {
+    static boolean canUpdateSteps(Path dir, TrainSpec train) throws IOException {
         String text = Files.readString(dir.resolve("recipe.yaml"));
         return train.schedule().name() == TrainSpec.Schedule.Shape.WSD
                 && train.schedule().decaySteps() == train.steps()
@@ -80,7 +80,7 @@ final class OwnTextRecipe {
     }
 
     /** Rewrites the step count and decay steps in the folder's recipe, and returns the recipe's path. */
-    static Path revise(Path dir, long steps, long decaySteps) throws IOException {
+    static Path updateSteps(Path dir, long steps, long decaySteps) throws IOException {
         Path recipe = dir.resolve("recipe.yaml");
         String text = STEPS.matcher(Files.readString(recipe)).replaceFirst("  steps: " + steps);
         return Disk.replace(recipe, DECAY.matcher(text).replaceFirst("decay_steps: " + decaySteps));
@@ -124,9 +124,9 @@ final class OwnTextRecipe {
     }
 
     private static String text(
-            ModelSpec model, ModelChoice choice, int workers, long seed, boolean validates, QuickstartDevice device) {
+            ModelSpec model, ModelChoice choice, int workers, long seed, boolean hasValidationSet, QuickstartDevice device) {
         // wider models need lower learning rates
-        double rate = 3e-3 * 128 / model.hiddenSize();
+        double learningRate = 3e-3 * 128 / model.hiddenSize();
         long interval = Math.max(10, choice.steps() / VALIDATIONS);
         return String.format(
                 Locale.ROOT,
@@ -154,22 +154,22 @@ final class OwnTextRecipe {
                 checkpoint: {every_steps: %d, keep: %d}
                 cluster: {workers: {min: 1, max: %d}, threads_per_worker: 1}
                 """,
-                validates ? "{path: " + HELD_OUT + "}" : "",
-                choice.sequence(),
-                choice.sequence() + 1,
+                hasValidationSet ? "{path: " + HELD_OUT + "}" : "",
+                choice.sequenceLength(),
+                choice.sequenceLength() + 1,
                 choice.steps(),
                 LEAVES * choice.microBatch(),
                 choice.microBatch(),
                 LEAVES,
                 LEAVES,
-                rate,
+                learningRate,
                 Math.max(5, Math.min(100, choice.steps() / 20)),
                 choice.steps(),
-                rate / 10,
+                learningRate / 10,
                 device.recipeKeys(),
                 seed,
                 model.vocabSize() - 3,
-                validates ? interval : 0,
+                hasValidationSet ? interval : 0,
                 interval,
                 // With several epochs, any checkpoint may have the lowest validation loss, so keep more of them.
                 choice.epochs() > 1 ? 4 * VALIDATIONS : VALIDATIONS / 2,

@@ -70,7 +70,7 @@ public final class OwnTextRun {
     }
 
     /** Leaves these operators out of the cleaning recipe. */
-    OwnTextRun skipping(List<String> operators) {
+    OwnTextRun withSkippedOperators(List<String> operators) {
         skippedOperators = List.copyOf(operators);
         return this;
     }
@@ -83,55 +83,55 @@ public final class OwnTextRun {
 
     /** Runs all stages; returns the file with the summary. */
     public Path run() throws Exception {
-        run.begin(spec.resume(), "node");
+        run.createFolder(spec.resume(), "node");
         long seed = run.seed(spec.seed());
-        return run.onNode(spec.port(), node -> runStages(node, seed));
+        return run.runOnNode(spec.port(), node -> runStages(node, seed));
     }
 
     private Path runStages(LocalNode node, long seed) throws Exception {
         // Use the node's start-up time as an estimate of the time needed outside the measured stages. It exceeds JVM
         // start-up plus post-training work, even on a busy machine.
-        double finishSeconds = stages.elapsed();
-        PrepareReport cleaned = stages.run(Stage.PREPARE, () -> clean(node));
-        printReport(cleaned);
-        List<Path> documents = cleaned.outputs().stream()
+        double finishSeconds = stages.elapsedSeconds();
+        PrepareReport prepareReport = stages.run(Stage.PREPARE, () -> clean(node));
+        printReport(prepareReport);
+        List<Path> documents = prepareReport.outputs().stream()
                 .map(PrepareReport.Output::file)
-                .filter(file -> cleaned.sets().stream().anyMatch(set -> file.equals(set.name() + ".jsonl")))
+                .filter(file -> prepareReport.sets().stream().anyMatch(set -> file.equals(set.name() + ".jsonl")))
                 .map(file -> dir.resolve("clean").resolve(file))
                 .toList();
         ShardIndex index = tokenize(documents);
         console.println(String.format(Locale.ROOT, "  %,d tokens", index.tokens()));
-        boolean small = index.tokens() < MIN_USEFUL_TOKENS;
-        if (small) {
+        boolean corpusTooSmall = index.tokens() < MIN_USEFUL_TOKENS;
+        if (corpusTooSmall) {
             OwnTextRecipe.writePretrained(dir, index.tokens());
             console.println(
                     "  This text is too small to train a useful model from scratch. Start from a pretrained model"
                             + " instead: the commands are shown at the end.");
         }
-        Recipe planned = stages.run(Stage.CHOOSE, () -> recipe(index, finishSeconds, seed));
-        Opening opening = Opening.of(Files.exists(heldOut()) ? List.of(heldOut()) : List.of(), documents);
+        Recipe initialRecipe = stages.run(Stage.CHOOSE, () -> recipe(index, finishSeconds, seed));
+        Opening demoPrompts = Opening.of(Files.exists(heldOut()) ? List.of(heldOut()) : List.of(), documents);
         Sampling sampling = new Sampling(
-                TEMPERATURE, TOP_K, 1, 1, planned.training().train().seed());
+                TEMPERATURE, TOP_K, 1, 1, initialRecipe.training().train().seed());
         ModelCard card = new ModelCard(dir.getFileName().toString(), List.of("text of its maker"), List.of());
-        String prompt = opening.prompts().get(0);
+        String prompt = demoPrompts.prompts().get(0);
         FolderRun.Trained trained =
-                run.trainAndExport(planned, prompt, sampling, card, () -> train(node, planned, index, finishSeconds));
-        List<String> samples = run.samples(trained, opening.prompts(), sampling);
+                run.trainAndExport(initialRecipe, prompt, sampling, card, () -> train(node, initialRecipe, index, finishSeconds));
+        List<String> samples = run.samples(trained, demoPrompts.prompts(), sampling);
 
-        ObjectNode summary = run.summary(cleaned, index, FolderRun.read(dir.resolve("recipe.yaml")), trained.sha256());
+        ObjectNode summary = run.summary(prepareReport, index, FolderRun.readRecipe(dir.resolve("recipe.yaml")), trained.sha256());
         List<String> details = new ArrayList<>();
         details.add("         Each sample continues a few words of your text, at temperature " + TEMPERATURE + ".");
         Optional<HeldOutLoss> heldOut = heldOutLoss();
         heldOut.ifPresent(loss -> summary.putObject("held_out")
-                .put("loss_before", loss.before())
+                .put("loss_before", loss.initialLoss())
                 .put("loss", loss.loss())
                 .put("step", loss.step()));
-        details.add(heldOut.map(HeldOutLoss::sentence).orElse("No text was held out, so there is no held-out loss"));
+        details.add(heldOut.map(HeldOutLoss::describe).orElse("No text was held out, so there is no held-out loss"));
         Path file =
-                run.finish(summary.put("text_too_small", small), trained, samples, " on the training text", details);
+                run.finish(summary.put("text_too_small", corpusTooSmall), trained, samples, " on the training text", details);
         NextSteps next = NextSteps.of(dir, spec.workers());
-        next.afterOwnText(prompt, opening.question()).forEach(console::println);
-        if (small) {
+        next.afterOwnText(prompt, demoPrompts.question()).forEach(console::println);
+        if (corpusTooSmall) {
             next.fromPretrained(index.tokens(), MIN_USEFUL_TOKENS).forEach(console::println);
         }
         return file;
@@ -140,13 +140,13 @@ public final class OwnTextRun {
     /** Trains, and returns the step to export. */
     private long train(LocalNode node, Recipe recipe, ShardIndex index, double finishSeconds) throws Exception {
         TrainSpec train = recipe.training().train();
-        RunRecord earlier = RunRecord.read(dir.resolve("run"));
-        if (earlier.steps() < train.steps() && OwnTextRecipe.isRevisable(dir, train)) {
-            long perStep = (long) train.globalBatch() * recipe.training().data().sequenceLength();
+        RunRecord history = RunRecord.read(dir.resolve("run"));
+        if (history.steps() < train.steps() && OwnTextRecipe.canUpdateSteps(dir, train)) {
+            long tokensPerStep = (long) train.globalBatch() * recipe.training().data().sequenceLength();
             // a resumed run counts the time of its earlier steps
-            DoubleSupplier clock = () -> earlier.seconds() + stages.elapsed();
-            TimeRule rule = timeRule(clock.getAsDouble(), finishSeconds, ModelChoice.maxSteps(index.tokens(), perStep));
-            if (rule.budget() > spec.time().toSeconds()) {
+            DoubleSupplier clock = () -> history.seconds() + stages.elapsedSeconds();
+            TimeRule rule = timeRule(clock.getAsDouble(), finishSeconds, ModelChoice.maxSteps(index.tokens(), tokensPerStep));
+            if (rule.budgetSeconds() > spec.time().toSeconds()) {
                 console.println(
                         "  The time given by --minutes is nearly used up, so this run will take a little longer.");
             }
@@ -154,19 +154,19 @@ public final class OwnTextRun {
         } else {
             run.train(node, recipe, 0);
         }
-        long last = RunRecord.read(dir.resolve("run")).steps();
-        return heldOutLoss().map(HeldOutLoss::step).orElse(last);
+        long lastStep = RunRecord.read(dir.resolve("run")).steps();
+        return heldOutLoss().map(HeldOutLoss::step).orElse(lastStep);
     }
 
     private TimeRule timeRule(double now, double finishSeconds, long maxSteps) {
         TimeRule requested = new TimeRule((double) spec.time().toSeconds(), finishSeconds, maxSteps);
-        double missing = Math.max(0, now + MIN_TRAINING_SECONDS - requested.target());
-        return new TimeRule(requested.budget() + missing, finishSeconds, maxSteps);
+        double extraSeconds = Math.max(0, now + MIN_TRAINING_SECONDS - requested.target());
+        return new TimeRule(requested.budgetSeconds() + extraSeconds, finishSeconds, maxSteps);
     }
 
     private Optional<HeldOutLoss> heldOutLoss() throws IOException {
         return HeldOutLoss.lowest(
-                RunRecord.read(dir.resolve("run")).validations(),
+                RunRecord.read(dir.resolve("run")).validationLosses(),
                 run.checkpoints().list().stream()
                         .filter(CheckpointCatalog.Listing::complete)
                         .map(CheckpointCatalog.Listing::step)
@@ -189,12 +189,12 @@ public final class OwnTextRun {
             return tokenizer(List.of(training));
         });
         // a token holds about four bytes
-        int block = OwnTextRecipe.sequence(Files.size(training) / 4) + 1;
+        int blockLength = OwnTextRecipe.sequenceLength(Files.size(training) / 4) + 1;
         ShardIndex index = stages.run(Stage.PACK, () -> {
             if (Files.size(heldOut()) > 0) {
-                stages.pack(List.of(heldOut()), OwnTextRecipe.HELD_OUT, block);
+                stages.pack(List.of(heldOut()), OwnTextRecipe.HELD_OUT, blockLength);
             }
-            return stages.pack(List.of(training), "shards", block);
+            return stages.pack(List.of(training), "shards", blockLength);
         });
         Files.delete(training);
         return index;
@@ -210,24 +210,24 @@ public final class OwnTextRun {
         return stages.clean(node, prepare);
     }
 
-    private void printReport(PrepareReport cleaned) throws IOException {
-        cleaned.notes().forEach(note -> console.println("  " + note));
-        Optional<String> emptyResultMessage = NothingKept.explain(cleaned);
+    private void printReport(PrepareReport prepareReport) throws IOException {
+        prepareReport.notes().forEach(note -> console.println("  " + note));
+        Optional<String> emptyResultMessage = NothingKept.explain(prepareReport);
         if (emptyResultMessage.isPresent()) {
             throw new IOException(emptyResultMessage.get());
         }
         console.println(String.format(
                 Locale.ROOT,
                 "  kept %,d of %,d documents, %,d bad record%s in quarantine; see %s",
-                cleaned.total().kept(),
-                cleaned.total().documents(),
-                cleaned.total().quarantined(),
-                cleaned.total().quarantined() == 1 ? "" : "s",
+                prepareReport.total().kept(),
+                prepareReport.total().documents(),
+                prepareReport.total().quarantined(),
+                prepareReport.total().quarantined() == 1 ? "" : "s",
                 dir.resolve("clean/report.html")));
-        if (cleaned.dropped() > 0) {
-            console.println("  dropped most: " + DropCounts.formatLargest(cleaned));
+        if (prepareReport.dropped() > 0) {
+            console.println("  dropped most: " + DropCounts.formatLargest(prepareReport));
         }
-        cleaned.text()
+        prepareReport.text()
                 .warning(option -> "start again in a new --dir with " + option)
                 .forEach(line -> console.println("  " + line));
     }
@@ -241,7 +241,7 @@ public final class OwnTextRun {
         for (Path file : documents) {
             bytes += Files.size(file);
         }
-        int vocabularySize = OwnTextRecipe.vocabulary(bytes);
+        int vocabularySize = OwnTextRecipe.vocabSize(bytes);
         TokenizerTraining.Outcome outcome = TokenizerTraining.run(
                 new TokenizerTraining.Spec(
                         documents,
@@ -279,23 +279,23 @@ public final class OwnTextRun {
         Path file = dir.resolve("recipe.yaml");
         if (!Files.exists(file)) {
             int sequence = index.blockLength() - 1;
-            double now = stages.elapsed();
+            double now = stages.elapsedSeconds();
             double secondsLeft = timeRule(now, finishSeconds, Long.MAX_VALUE).target() - now;
             ModelChoice choice =
                     ModelChoice.of(index.tokens(), secondsLeft, sequence, size -> tokensPerSecond(index, size));
             ModelSpec model = OwnTextRecipe.model(choice.size(), index.vocabularySize(), sequence);
             OwnTextRecipe.write(dir, model, choice, spec.workers(), seed, device);
-            choice.reasons(ParameterTable.of(model).elements()).forEach(reason -> console.println("  " + reason));
+            choice.explanation(ParameterTable.of(model).elements()).forEach(reason -> console.println("  " + reason));
         }
-        return FolderRun.read(file);
+        return FolderRun.readRecipe(file);
     }
 
-    private RunSpec.Training oneStep(Path folder, ShardIndex index, ModelChoice.Size size, int microBatch)
+    private RunSpec.Training probeSpec(Path folder, ShardIndex index, ModelChoice.Size size, int microBatch)
             throws IOException {
         int sequence = index.blockLength() - 1;
         ModelSpec model = OwnTextRecipe.model(size, index.vocabularySize(), sequence);
         ModelChoice choice = new ModelChoice(size, sequence, microBatch, 1, index.tokens());
-        return FolderRun.read(
+        return FolderRun.readRecipe(
                         OwnTextRecipe.write(folder, model, choice, spec.workers(), FolderRun.DEFAULT_SEED, device))
                 .training();
     }
@@ -307,10 +307,10 @@ public final class OwnTextRun {
             // recipe
             Path probeDir = Files.createDirectories(dir.resolve("node/pace"));
             if (!size.equals(ModelChoice.SIZES.get(0))
-                    && !device.fits(oneStep(probeDir, index, size, ModelChoice.MAX_MICRO_BATCH))) {
+                    && !device.fits(probeSpec(probeDir, index, size, ModelChoice.MAX_MICRO_BATCH))) {
                 return 0;
             }
-            RunSpec.Training probe = oneStep(probeDir, index, size, 1);
+            RunSpec.Training probe = probeSpec(probeDir, index, size, 1);
             return new PaceProbe(probe, Workload.full(probe))
                             .plan(Layout.local(spec.workers()), null)
                             .tokensPerSecond()

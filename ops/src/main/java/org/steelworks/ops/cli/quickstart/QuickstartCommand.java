@@ -60,7 +60,7 @@ public final class QuickstartCommand implements Callable<Integer> {
     private DeviceChoice device;
 
     @Option(
-            names = DroppedText.OPTION,
+            names = DroppedText.SKIP_OPTION,
             split = ",",
             paramLabel = "NAME",
             description = "With --in: leave this operator out of the cleaning recipe.")
@@ -116,7 +116,7 @@ public final class QuickstartCommand implements Callable<Integer> {
 
     private void runBundled(QuickstartConsole console) throws Exception {
         if (!skippedOperators.isEmpty()) {
-            throw new IllegalArgumentException(DroppedText.OPTION + " requires --in: it applies only to your own text");
+            throw new IllegalArgumentException(DroppedText.SKIP_OPTION + " requires --in: it applies only to your own text");
         }
         if (minutes != null) {
             throw new IllegalArgumentException("--minutes requires --in: the bundled quickstart has a fixed length");
@@ -128,7 +128,7 @@ public final class QuickstartCommand implements Callable<Integer> {
         QuickstartSpec run = new QuickstartSpec(
                 folder, workers == null ? defaultWorkers : workers, kills == null ? 1 : kills, resume, port, seed);
         new QuickstartRun(run, console)
-                .withDevice(share(gpus, run.workers(), console))
+                .withDevice(assignGpus(gpus, run.workers(), console))
                 .run();
     }
 
@@ -156,8 +156,8 @@ public final class QuickstartCommand implements Callable<Integer> {
                 port,
                 seed);
         new OwnTextRun(run, console)
-                .withDevice(share(gpus, run.workers(), console))
-                .skipping(skippedOperators)
+                .withDevice(assignGpus(gpus, run.workers(), console))
+                .withSkippedOperators(skippedOperators)
                 .run();
     }
 
@@ -169,7 +169,7 @@ public final class QuickstartCommand implements Callable<Integer> {
                 spec.commandLine().getErr()::println);
     }
 
-    private static QuickstartDevice share(List<GpuBudget> gpus, int workers, QuickstartConsole console) {
+    private static QuickstartDevice assignGpus(List<GpuBudget> gpus, int workers, QuickstartConsole console) {
         QuickstartDevice chosen = QuickstartDevice.of(gpus, workers);
         if (!gpus.isEmpty()) {
             console.println(DeviceChoice.describe(Math.min(workers, gpus.size()), gpus.get(0), chosen.precision()));
@@ -195,9 +195,9 @@ public final class QuickstartCommand implements Callable<Integer> {
         }
 
         @Override
-        public void progress(String stage, double share, FittedLine detail) {
+        public void progress(String stage, double fraction, FittedLine detail) {
             status.show(() -> new FittedLine()
-                    .add(String.format(Locale.ROOT, "%-7s %3.0f %%", stage, 100 * share))
+                    .add(String.format(Locale.ROOT, "%-7s %3.0f %%", stage, 100 * fraction))
                     .add(detail));
         }
     }

@@ -12,5 +12,5 @@ public interface QuickstartConsole {
     void println(String line);
 
     /** Reports the current stage's progress, from 0 to 1. A terminal redraws it in place. */
-    void progress(String stage, double share, FittedLine detail);
+    void progress(String stage, double fraction, FittedLine detail);
 }

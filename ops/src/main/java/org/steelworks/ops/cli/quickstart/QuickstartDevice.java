@@ -25,15 +25,15 @@ record QuickstartDevice(GpuBudget gpu) {
     static QuickstartDevice of(List<GpuBudget> gpus, int workers) {
         GpuBudget smallest = null;
         for (int i = 0; i < Math.min(workers, gpus.size()); i++) {
-            GpuBudget share = gpus.get(i).forWorkers((workers - i + gpus.size() - 1) / gpus.size());
-            if (share.usableBytes() < MIN_BYTES) {
+            GpuBudget workerBudget = gpus.get(i).forWorkers((workers - i + gpus.size() - 1) / gpus.size());
+            if (workerBudget.usableBytes() < MIN_BYTES) {
                 throw new DeviceMissingException(
-                        "a worker needs " + GpuBudget.size(MIN_BYTES) + " of GPU memory, and GPU " + i + " has "
-                                + GpuBudget.size(share.usableBytes())
+                        "a worker needs " + GpuBudget.formatSize(MIN_BYTES) + " of GPU memory, and GPU " + i + " has "
+                                + GpuBudget.formatSize(workerBudget.usableBytes())
                                 + " left for it: stop the other programs on the GPU (nvidia-smi lists them), or give "
                                 + (workers > 1 ? "fewer --workers or " : "") + "--device cpu");
             }
-            smallest = smallest == null || share.freeBytes() < smallest.freeBytes() ? share : smallest;
+            smallest = smallest == null || workerBudget.freeBytes() < smallest.freeBytes() ? workerBudget : smallest;
         }
         return new QuickstartDevice(smallest);
     }

@@ -23,25 +23,25 @@ final class QuickstartRecipe {
     /** The number of leaves per step. */
     static final int LEAVES = 4;
 
-    static final int SEQUENCE = 64;
+    static final int SEQUENCE_LENGTH = 64;
     static final int STEPS = 800;
-    private static final int BATCH = 16;
+    private static final int GLOBAL_BATCH = 16;
     /** Lets a run resume in a new chapter if its folder comes from another machine or build. */
     private static final String OTHER_MACHINES_SETTING = "other_machines: chapter";
 
     private QuickstartRecipe() {}
 
     /** Returns the model for the given vocabulary size. */
-    static ModelSpec model(int vocabulary) {
+    static ModelSpec model(int vocabSize) {
         return ModelSpec.builder()
-                .vocabSize(vocabulary)
+                .vocabSize(vocabSize)
                 .hiddenSize(128)
                 .layers(2)
                 .maxPositions(512)
                 .heads(4, 4)
                 .feedForward(FeedForwardSpec.swiGlu(344))
                 .tied(true)
-                .tokenIds(vocabulary - 3, vocabulary - 1)
+                .tokenIds(vocabSize - 3, vocabSize - 1)
                 .build();
     }
 
@@ -49,7 +49,7 @@ final class QuickstartRecipe {
      * Writes the folder's recipe, and returns its path. An existing recipe keeps its model, which may come from an
      * earlier build. Paths are relative to the recipe, so that the folder can be moved.
      */
-    static Path inFolder(Path dir, ShardIndex index, int workers, long steps, long seed, QuickstartDevice device)
+    static Path writeTo(Path dir, ShardIndex index, int workers, long steps, long seed, QuickstartDevice device)
             throws IOException {
         Path recipe = dir.resolve("recipe.yaml");
         String text;
@@ -99,8 +99,8 @@ final class QuickstartRecipe {
                 .formatted(
                         index.blockLength() - 1,
                         steps,
-                        BATCH,
-                        BATCH / LEAVES,
+                        GLOBAL_BATCH,
+                        GLOBAL_BATCH / LEAVES,
                         device.recipeKeys(),
                         seed,
                         index.vocabularySize() - 3,

@@ -39,7 +39,7 @@ import org.steelworks.ops.node.wiring.LocalNode;
  * the folder, and complete stages are skipped, so {@code --resume} can continue a killed quickstart.
  */
 public final class QuickstartRun {
-    private static final List<String> SETS =
+    private static final List<String> DATASETS =
             List.of("conversations", "encyclopaedia", "exercises", "programs", "stories");
     /** The number of chat questions asked at the end. */
     private static final int QUESTIONS = 50;
@@ -71,20 +71,20 @@ public final class QuickstartRun {
 
     /** Runs all stages; returns the file with the summary. */
     public Path run() throws Exception {
-        run.begin(spec.resume(), "corpus", "node");
+        run.createFolder(spec.resume(), "corpus", "node");
         long seed = run.seed(spec.seed());
-        return run.onNode(spec.port(), node -> runStages(node, seed));
+        return run.runOnNode(spec.port(), node -> runStages(node, seed));
     }
 
     private Path runStages(LocalNode node, long seed) throws Exception {
-        PrepareReport cleaned = prepareCorpus(node);
-        console.println("  kept " + cleaned.total().kept() + " of "
-                + cleaned.total().documents() + " documents, "
-                + cleaned.total().quarantined() + " bad records in quarantine");
+        PrepareReport prepareReport = prepareCorpus(node);
+        console.println("  kept " + prepareReport.total().kept() + " of "
+                + prepareReport.total().documents() + " documents, "
+                + prepareReport.total().quarantined() + " bad records in quarantine");
         ShardIndex index = stages.run(Stage.PACK, this::pack);
         console.println(String.format(Locale.ROOT, "  %,d tokens", index.tokens()));
         Recipe recipe =
-                FolderRun.read(QuickstartRecipe.inFolder(dir, index, spec.workers(), spec.steps(), seed, device));
+                FolderRun.readRecipe(QuickstartRecipe.writeTo(dir, index, spec.workers(), spec.steps(), seed, device));
         ModelCard card = new ModelCard("Steelworks quickstart", List.of("the bundled corpus"), List.of());
         FolderRun.Trained trained =
                 run.trainAndExport(recipe, PROMPT, Sampling.GREEDY, card, () -> run.train(node, recipe, spec.kills()));
@@ -97,13 +97,13 @@ public final class QuickstartRun {
                 () -> ChatQuiz.of(
                         LanguageModel.load(model, null, trained.device()),
                         QuickstartCorpus.questions(QUESTIONS, QuickstartCorpus.DEFAULT_SEED)));
-        ObjectNode summary = run.summary(cleaned, index, recipe, trained.sha256());
+        ObjectNode summary = run.summary(prepareReport, index, recipe, trained.sha256());
         RunRecord record = RunRecord.read(dir.resolve("run"));
         summary.put("kills", record.kills());
         ArrayNode recoveries = summary.putArray("recovery_seconds");
-        record.recoveries().forEach(recoveries::add);
+        record.recoverySeconds().forEach(recoveries::add);
         ObjectNode eval = summary.putObject("eval");
-        scores.headline().forEach(eval::put);
+        scores.primaryScoreByTask().forEach(eval::put);
         eval.put("chance", CHANCE);
         summary.putObject("questions")
                 .put("asked", quiz.questionCount())
@@ -140,9 +140,9 @@ public final class QuickstartRun {
      */
     private PrepareReport prepareCorpus(LocalNode node) throws Exception {
         if (Files.exists(dir.resolve("shards").resolve(ShardIndex.FILE))) {
-            Optional<PrepareReport> earlier = ReportFile.read(dir.resolve("clean"));
-            if (earlier.isPresent()) {
-                return earlier.get();
+            Optional<PrepareReport> existingReport = ReportFile.read(dir.resolve("clean"));
+            if (existingReport.isPresent()) {
+                return existingReport.get();
             }
         }
         QuickstartCorpus.Output raw = stages.run(Stage.CORPUS, () -> corpus(dir.resolve("corpus")));
@@ -159,7 +159,7 @@ public final class QuickstartRun {
     private PrepareReport prepare(LocalNode node, Path raw) {
         OperatorRecipeReader recipes = new OperatorRecipeReader(OperatorRegistry.standard());
         List<InputSet> sets = new ArrayList<>();
-        for (String set : SETS) {
+        for (String set : DATASETS) {
             String recipe = set.equals("programs") ? "quickstart-code" : "quickstart-text";
             sets.add(new InputSet(
                     set, List.of(raw.resolve(set)), RawFormat.AUTO, recipes.bundled(recipe), "bundled " + recipe));
@@ -181,10 +181,10 @@ public final class QuickstartRun {
                 Files.copy(in, tokenizer.resolve(file), StandardCopyOption.REPLACE_EXISTING);
             }
         }
-        List<Path> inputs = SETS.stream()
+        List<Path> inputs = DATASETS.stream()
                 .map(set -> dir.resolve("clean").resolve(set + ".jsonl"))
                 .toList();
-        return stages.pack(inputs, "shards", QuickstartRecipe.SEQUENCE + 1);
+        return stages.pack(inputs, "shards", QuickstartRecipe.SEQUENCE_LENGTH + 1);
     }
 
     private ScoreReport evaluate(Path model, ModelDevice modelDevice, Path benchmark) throws IOException {

@@ -21,52 +21,52 @@ import org.steelworks.ops.run.files.ReasonJson;
  * @param firstLoss the loss of step 1; NaN without steps
  * @param lastLoss the loss of the last step; NaN without steps
  * @param kills the number of workers that were killed on request
- * @param recoveries the seconds from each loss of a worker to the next decided step
+ * @param recoverySeconds the seconds from each loss of a worker to the next decided step
  * @param seconds the total time of all steps
- * @param validations the validation loss by step; step 0 is the untrained model
+ * @param validationLosses the validation loss by step; step 0 is the untrained model
  */
 record RunRecord(
         long steps,
         double firstLoss,
         double lastLoss,
         int kills,
-        List<Double> recoveries,
+        List<Double> recoverySeconds,
         double seconds,
-        NavigableMap<Long, Double> validations) {
+        NavigableMap<Long, Double> validationLosses) {
 
     RunRecord {
-        recoveries = List.copyOf(recoveries);
+        recoverySeconds = List.copyOf(recoverySeconds);
     }
 
     /** Reads a run folder. Missing files count as empty. */
     static RunRecord read(Path run) throws IOException {
         List<JsonNode> metrics = lines(run.resolve("metrics.jsonl"));
         int kills = 0;
-        List<Double> recoveries = new ArrayList<>();
+        List<Double> recoverySeconds = new ArrayList<>();
         for (JsonNode event : lines(run.resolve("events.jsonl"))) {
             String type = event.path("type").asText();
             if (type.equals("recovered")) {
-                recoveries.add(event.path("recovery_seconds").asDouble());
+                recoverySeconds.add(event.path("recovery_seconds").asDouble());
             } else if (type.equals("lost") && ReasonJson.read(event).is(ReasonCode.KILLED_ON_REQUEST)) {
                 kills++;
             }
         }
         double seconds = 0;
-        NavigableMap<Long, Double> validations = new TreeMap<>();
+        NavigableMap<Long, Double> validationLosses = new TreeMap<>();
         for (JsonNode step : metrics) {
             seconds += step.path("seconds").asDouble();
             if (step.has(StepMetricsJson.VALIDATION_LOSS_BEFORE)) {
-                validations.put(
+                validationLosses.put(
                         0L, step.get(StepMetricsJson.VALIDATION_LOSS_BEFORE).asDouble());
             }
             if (step.has(StepMetricsJson.VALIDATION_LOSS)) {
-                validations.put(
+                validationLosses.put(
                         step.path("step").asLong(),
                         step.get(StepMetricsJson.VALIDATION_LOSS).asDouble());
             }
         }
         if (metrics.isEmpty()) {
-            return new RunRecord(0, Double.NaN, Double.NaN, kills, recoveries, seconds, validations);
+            return new RunRecord(0, Double.NaN, Double.NaN, kills, recoverySeconds, seconds, validationLosses);
         }
         JsonNode last = metrics.get(metrics.size() - 1);
         return new RunRecord(
@@ -74,9 +74,9 @@ record RunRecord(
                 metrics.get(0).path("loss").asDouble(),
                 last.path("loss").asDouble(),
                 kills,
-                recoveries,
+                recoverySeconds,
                 seconds,
-                validations);
+                validationLosses);
     }
 
     /** Reads only complete lines, because a killed process may have left a partial one. */

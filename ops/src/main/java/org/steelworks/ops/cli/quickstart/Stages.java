@@ -36,7 +36,7 @@ final class Stages {
 
     private final Path dir;
     private final QuickstartConsole console;
-    private final Map<Stage, Double> seconds = new EnumMap<>(Stage.class);
+    private final Map<Stage, Double> secondsByStage = new EnumMap<>(Stage.class);
     private final long startNs = System.nanoTime();
 
     Stages(Path dir, QuickstartConsole console) {
@@ -52,13 +52,13 @@ final class Stages {
         console.progress(stage.title(), 0, new FittedLine());
         long fromNs = System.nanoTime();
         T result = work.run();
-        seconds.put(stage, (System.nanoTime() - fromNs) / 1e9);
-        console.println(String.format(Locale.ROOT, "%s: done in %.1f s", stage.title(), seconds.get(stage)));
+        secondsByStage.put(stage, (System.nanoTime() - fromNs) / 1e9);
+        console.println(String.format(Locale.ROOT, "%s: done in %.1f s", stage.title(), secondsByStage.get(stage)));
         return result;
     }
 
     /** Returns the seconds since the quickstart started. */
-    double elapsed() {
+    double elapsedSeconds() {
         return (System.nanoTime() - startNs) / 1e9;
     }
 
@@ -70,7 +70,7 @@ final class Stages {
                         console::println,
                         progress -> console.progress(
                                 Stage.PREPARE.title(),
-                                share(progress.bytesDone(), progress.bytesTotal()),
+                                fraction(progress.bytesDone(), progress.bytesTotal()),
                                 new FittedLine().add(progress.documents() + " documents"))));
         try {
             return run.report().toCompletableFuture().join();
@@ -93,19 +93,19 @@ final class Stages {
                 dir.resolve("tokenizer"),
                 shards,
                 blockLength,
-                PackSpec.FIT,
+                PackSpec.AUTO_SIZE,
                 new PackRules.Corrected(FieldRule.TEXT),
                 Runtime.getRuntime().availableProcessors());
         return PackRun.run(
                         pack,
                         progress -> console.progress(
                                 Stage.PACK.title(),
-                                share(progress.bytesRead(), progress.bytesTotal()),
+                                fraction(progress.bytesRead(), progress.bytesTotal()),
                                 new FittedLine().add(progress.tokens() + " tokens")))
                 .index();
     }
 
-    private static double share(long done, long total) {
+    private static double fraction(long done, long total) {
         return total == 0 ? 0 : (double) done / total;
     }
 
@@ -133,7 +133,7 @@ final class Stages {
                 // with one seed, all samples would draw the same random numbers
                 Sampling promptSampling = sampling.withSeed(sampling.seed() + samples.size());
                 TextGenerator.Settings settings =
-                        new TextGenerator.Settings(SAMPLE_TOKENS, promptSampling, generator.defaultStops());
+                        new TextGenerator.Settings(SAMPLE_TOKENS, promptSampling, generator.defaultStopIds());
                 samples.add(prompt
                         + generator
                                 .complete(prompt, settings, piece -> {}, () -> false)
@@ -143,15 +143,15 @@ final class Stages {
         }
     }
 
-    static String inOneLine(String text) {
+    static String toSingleLine(String text) {
         return text.replaceAll("\\p{Cc}+", " ");
     }
 
     /** Writes {@code summary.json} with the times of the stages. */
-    Path write(ObjectNode summary) throws IOException {
+    Path writeSummary(ObjectNode summary) throws IOException {
         ObjectNode times = summary.putObject("seconds");
-        seconds.forEach((stage, duration) -> times.put(stage.key(), duration));
-        times.put("total", elapsed());
+        secondsByStage.forEach((stage, duration) -> times.put(stage.key(), duration));
+        times.put("total", elapsedSeconds());
         return Disk.replace(dir.resolve("summary.json"), summary.toPrettyString() + "\n");
     }
 }

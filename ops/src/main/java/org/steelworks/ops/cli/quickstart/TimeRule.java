@@ -8,11 +8,11 @@ import org.steelworks.gpu.optim.LearningRateSchedule;
  * <p>The run has a warmup-stable-decay schedule. Until the decay starts, no learning rate depends on the number of
  * steps. That number can therefore be corrected during training, and the final recipe still reproduces the run.
  *
- * @param budget seconds for the whole command
- * @param finishing estimated seconds for everything after training
+ * @param budgetSeconds seconds for the whole command
+ * @param postTrainingSeconds estimated seconds for everything after training
  * @param maxSteps the maximum number of steps
  */
-record TimeRule(double budget, double finishing, long maxSteps) {
+record TimeRule(double budgetSeconds, double postTrainingSeconds, long maxSteps) {
     /** The bounds on the time reserved for post-training work, as fractions of the budget. */
     private static final double MIN_RESERVE = 0.03;
 
@@ -28,14 +28,14 @@ record TimeRule(double budget, double finishing, long maxSteps) {
      * Changing the step count restarts the job, so small corrections are deferred until this fraction of the steps is
      * done, shortly before the decay phase.
      */
-    private static final double LATE = 0.8;
+    private static final double LATE_CORRECTION_FRACTION = 0.8;
     /**
-     * If the step count is off by more than this factor, it is corrected once the fraction {@link #EARLY} of the budget
+     * If the step count is off by more than this factor, it is corrected once the fraction {@link #EARLY_CORRECTION_FRACTION} of the budget
      * is used. This keeps the progress display accurate.
      */
-    private static final double LARGE_ERROR = 1.5;
+    private static final double LARGE_ERROR_FACTOR = 1.5;
 
-    private static final double EARLY = 0.4;
+    private static final double EARLY_CORRECTION_FRACTION = 0.4;
 
     /**
      * The state of a run.
@@ -50,12 +50,12 @@ record TimeRule(double budget, double finishing, long maxSteps) {
 
     /** The time at which training stops, even if steps are left. */
     double deadline() {
-        return budget - Math.max(MIN_RESERVE * budget, Math.min(MAX_RESERVE * budget, finishing));
+        return budgetSeconds - Math.max(MIN_RESERVE * budgetSeconds, Math.min(MAX_RESERVE * budgetSeconds, postTrainingSeconds));
     }
 
     /** The time at which training should end. */
     double target() {
-        return deadline() - MARGIN * budget;
+        return deadline() - MARGIN * budgetSeconds;
     }
 
     /** Whether the run must stop now, because the step in progress would end after the deadline. */
@@ -69,20 +69,20 @@ record TimeRule(double budget, double finishing, long maxSteps) {
      */
     long steps(Position position) {
         long minimum = minSteps(position);
-        double end = position.now() + (position.steps() - position.step()) * position.stepSeconds();
-        if (Double.isNaN(end) || minimum >= position.steps() || Math.abs(end - target()) <= TOLERANCE * budget) {
+        double projectedEnd = position.now() + (position.steps() - position.step()) * position.stepSeconds();
+        if (Double.isNaN(projectedEnd) || minimum >= position.steps() || Math.abs(projectedEnd - target()) <= TOLERANCE * budgetSeconds) {
             return position.steps();
         }
-        long fitting = position.step() + (long) ((target() - position.now()) / position.stepSeconds());
-        long revised = Math.max(minimum, Math.min(maxSteps, fitting));
-        long fewer = Math.min(revised, position.steps());
-        boolean large = Math.max(revised, position.steps()) > LARGE_ERROR * fewer && position.now() >= EARLY * budget;
-        return large || position.step() >= LATE * fewer ? revised : position.steps();
+        long stepsThatFit = position.step() + (long) ((target() - position.now()) / position.stepSeconds());
+        long revised = Math.max(minimum, Math.min(maxSteps, stepsThatFit));
+        long smallerCount = Math.min(revised, position.steps());
+        boolean correctEarly = Math.max(revised, position.steps()) > LARGE_ERROR_FACTOR * smallerCount && position.now() >= EARLY_CORRECTION_FRACTION * budgetSeconds;
+        return correctEarly || position.step() >= LATE_CORRECTION_FRACTION * smallerCount ? revised : position.steps();
     }
 
     /** Returns the smallest step count whose decay starts after the completed steps. */
     private static long minSteps(Position position) {
-        double stable = Math.max(0, position.step() - position.warmup());
-        return position.warmup() + (long) Math.ceil(stable / LearningRateSchedule.STABLE_FRACTION) + 1;
+        double stableSteps = Math.max(0, position.step() - position.warmup());
+        return position.warmup() + (long) Math.ceil(stableSteps / LearningRateSchedule.STABLE_FRACTION) + 1;
     }
 }

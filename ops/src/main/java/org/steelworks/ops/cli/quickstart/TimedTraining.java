@@ -45,32 +45,32 @@ final class TimedTraining {
     }
 
     /** Returns when the run has done all steps of its final recipe. */
-    void train(LocalNode node, Recipe first) throws IOException, InterruptedException {
-        Recipe recipe = first;
+    void train(LocalNode node, Recipe initialRecipe) throws IOException, InterruptedException {
+        Recipe recipe = initialRecipe;
         while (true) {
-            Watch watch = new Watch(node, recipe.training().train());
-            JobView finalStatus = run.job(node, recipe, watch);
-            if (finalStatus.state() != JobState.STOPPED || !watch.stopped) {
+            Watch monitor = new Watch(node, recipe.training().train());
+            JobView finalStatus = run.runJob(node, recipe, monitor);
+            if (finalStatus.state() != JobState.STOPPED || !monitor.stopped) {
                 run.requireSuccess(finalStatus);
                 return;
             }
-            long done = FolderRecipe.steps(dir.resolve("run"));
-            if (watch.timeIsUp(done)) {
-                console.println(String.format(Locale.ROOT, "  step %,d: the time is up", done));
-                revise(done, watch.train.steps());
+            long completedSteps = FolderRecipe.steps(dir.resolve("run"));
+            if (monitor.timeIsUp(completedSteps)) {
+                console.println(String.format(Locale.ROOT, "  step %,d: the time is up", completedSteps));
+                revise(completedSteps, monitor.train.steps());
                 return;
             }
-            long steps = rule.steps(watch.positionAt(done));
-            if (steps != watch.train.steps()) {
+            long steps = rule.steps(monitor.positionAt(completedSteps));
+            if (steps != monitor.train.steps()) {
                 console.println(String.format(
-                        Locale.ROOT, "  step %,d: at the measured speed, %,d steps fit the time", done, steps));
+                        Locale.ROOT, "  step %,d: at the measured speed, %,d steps fit the time", completedSteps, steps));
                 recipe = revise(steps, steps);
             }
         }
     }
 
     private Recipe revise(long steps, long decaySteps) throws IOException {
-        Recipe recipe = FolderRun.read(OwnTextRecipe.revise(dir, steps, decaySteps));
+        Recipe recipe = FolderRun.readRecipe(OwnTextRecipe.updateSteps(dir, steps, decaySteps));
         FolderRecipe.replace(dir.resolve("run"), recipe.resolvedYaml());
         return recipe;
     }
@@ -85,7 +85,7 @@ final class TimedTraining {
         private final LocalNode node;
         private final TrainSpec train;
         private final TrainingStage display;
-        private final Deque<Mark> marks = new ArrayDeque<>();
+        private final Deque<Mark> stepTimes = new ArrayDeque<>();
         private long step;
         private boolean stopped;
 
@@ -96,8 +96,8 @@ final class TimedTraining {
         }
 
         @Override
-        public void earlier(JsonNode metrics) {
-            display.earlier(metrics);
+        public void replayHistory(JsonNode metrics) {
+            display.replayHistory(metrics);
         }
 
         @Override
@@ -105,10 +105,10 @@ final class TimedTraining {
             display.step(metrics);
             step = metrics.path("step").asLong();
             double now = clock.getAsDouble();
-            marks.add(new Mark(step, now));
-            double window = Math.max(2 * MIN_SECONDS, WINDOW * rule.budget());
-            while (marks.size() > 2 * MIN_STEPS && now - marks.getFirst().seconds() > window) {
-                marks.removeFirst();
+            stepTimes.add(new Mark(step, now));
+            double window = Math.max(2 * MIN_SECONDS, WINDOW * rule.budgetSeconds());
+            while (stepTimes.size() > 2 * MIN_STEPS && now - stepTimes.getFirst().seconds() > window) {
+                stepTimes.removeFirst();
             }
         }
 
@@ -119,7 +119,7 @@ final class TimedTraining {
 
         @Override
         public void state(JobView job) {
-            if (stopped || marks.isEmpty() || job.state().ended()) {
+            if (stopped || stepTimes.isEmpty() || job.state().ended()) {
                 return;
             }
             if (timeIsUp(step) || rule.steps(positionAt(step)) != train.steps()) {
@@ -129,15 +129,15 @@ final class TimedTraining {
         }
 
         /** A run is not cut short before its first validation, so that it has a held-out loss. */
-        boolean timeIsUp(long done) {
-            return rule.timeIsUp(positionAt(done)) && done >= train.validateEvery() && done < train.steps();
+        boolean timeIsUp(long completedSteps) {
+            return rule.timeIsUp(positionAt(completedSteps)) && completedSteps >= train.validateEvery() && completedSteps < train.steps();
         }
 
-        TimeRule.Position positionAt(long done) {
-            long steps = marks.getLast().step() - marks.getFirst().step();
-            double seconds = marks.getLast().seconds() - marks.getFirst().seconds();
+        TimeRule.Position positionAt(long completedSteps) {
+            long steps = stepTimes.getLast().step() - stepTimes.getFirst().step();
+            double seconds = stepTimes.getLast().seconds() - stepTimes.getFirst().seconds();
             return new TimeRule.Position(
-                    done,
+                    completedSteps,
                     train.steps(),
                     train.schedule().warmupSteps(),
                     steps >= MIN_STEPS && seconds >= MIN_SECONDS ? seconds / steps : Double.NaN,

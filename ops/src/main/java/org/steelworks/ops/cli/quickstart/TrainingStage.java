@@ -19,10 +19,10 @@ import org.steelworks.ops.run.files.Eta;
  * joined the run, so that every kill removes a member.
  */
 final class TrainingStage implements JobFollower.Listener {
-    private final IntPredicate killer;
+    private final IntPredicate killWorker;
     private final QuickstartConsole console;
     private final long steps;
-    private final Deque<KillPlan.Kill> pending;
+    private final Deque<KillPlan.Kill> pendingKills;
     private final Set<Integer> joinedSlots = new HashSet<>();
     private final List<Double> losses = new ArrayList<>();
     private final Eta eta = new Eta();
@@ -30,17 +30,17 @@ final class TrainingStage implements JobFollower.Listener {
 
     /**
      * @param steps the run's total steps
-     * @param killer kills the process of a slot; returns false if there is none
+     * @param killWorker kills the process of a slot; returns false if there is none
      */
-    TrainingStage(IntPredicate killer, QuickstartConsole console, long steps, KillPlan plan) {
-        this.killer = killer;
+    TrainingStage(IntPredicate killWorker, QuickstartConsole console, long steps, KillPlan plan) {
+        this.killWorker = killWorker;
         this.console = console;
         this.steps = steps;
-        this.pending = new ArrayDeque<>(plan.kills());
+        this.pendingKills = new ArrayDeque<>(plan.kills());
     }
 
     @Override
-    public void earlier(JsonNode metrics) {
+    public void replayHistory(JsonNode metrics) {
         losses.add(metrics.path("loss").asDouble());
     }
 
@@ -56,7 +56,7 @@ final class TrainingStage implements JobFollower.Listener {
                 new FittedLine()
                         .add("step " + step + "/" + steps)
                         .add(String.format(Locale.ROOT, "loss %.2f", losses.get(losses.size() - 1)))
-                        .curve(losses, 2)
+                        .addSparkline(losses, 2)
                         .add(
                                 String.format(
                                         Locale.ROOT,
@@ -64,11 +64,11 @@ final class TrainingStage implements JobFollower.Listener {
                                         Math.round(metrics.path("tokens_per_second")
                                                 .asDouble())),
                                 1)
-                        .add("left " + Eta.text(eta.secondsLeft(steps - step))));
-        KillPlan.Kill next = pending.peek();
+                        .add("left " + Eta.format(eta.secondsLeft(steps - step))));
+        KillPlan.Kill next = pendingKills.peek();
         if (next != null && next.step() <= step && step < steps && joinedSlots.contains(next.slot())) {
-            pending.poll();
-            if (killer.test(next.slot())) {
+            pendingKills.poll();
+            if (killWorker.test(next.slot())) {
                 joinedSlots.remove(next.slot());
                 console.println("  step " + step + ": killed worker w" + next.slot() + " (kill -9), as you asked");
             }

@@ -49,7 +49,7 @@ public final class ConfigCommand implements Runnable {
             @Option(names = "--plain", description = "Omit the sources. The output is a recipe for the same run.")
                     boolean plain) {
         Recipe resolved = recipe.read();
-        spec.commandLine().getOut().print(plain ? resolved.resolvedYaml() : resolved.withOrigins());
+        spec.commandLine().getOut().print(plain ? resolved.resolvedYaml() : resolved.fullYamlWithOrigins());
         return 0;
     }
 
@@ -63,24 +63,24 @@ public final class ConfigCommand implements Runnable {
             @picocli.CommandLine.Parameters(paramLabel = "RECIPE", arity = "1..*", description = "Recipe files.")
                     List<Path> recipes,
             @Option(names = "--set", paramLabel = "a.b=c", description = "Override a recipe key; may be repeated.")
-                    List<String> sets) {
-        int result = 0;
+                    List<String> overrides) {
+        int exitCode = 0;
         for (Path recipe : recipes) {
             try {
-                Recipe resolved = RecipeOptions.read(spec, recipe, sets == null ? new ArrayList<>() : sets, null);
+                Recipe resolved = RecipeOptions.read(spec, recipe, overrides == null ? new ArrayList<>() : overrides, null);
                 spec.commandLine().getOut().println(recipe + ": ok");
                 RecipeFiles.missing(resolved)
                         .forEach(missing -> spec.commandLine().getErr().println("warning: " + missing.problem()));
                 RecipeAdvice.of(resolved)
                         .forEach(advice -> spec.commandLine().getErr().println("warning: " + advice));
             } catch (RecipeException e) {
-                result = CommandFailure.USAGE;
+                exitCode = CommandFailure.USAGE;
                 spec.commandLine().getErr().println(e.getMessage());
             } catch (CommandFailure e) {
-                result = result == 0 ? e.exitCode() : result;
+                exitCode = exitCode == 0 ? e.exitCode() : exitCode;
                 spec.commandLine().getErr().println(e.getMessage());
             }
         }
-        return result;
+        return exitCode;
     }
 }

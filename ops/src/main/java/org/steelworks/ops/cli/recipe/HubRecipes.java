@@ -32,14 +32,14 @@ public final class HubRecipes {
         try (DownloadProgress progress = new DownloadProgress(command)) {
             Hub hub = new Hub(HubSettings.ofProcess(), progress);
             return RunRecipes.reader()
-                    .withHub(hub.withRecordedCommits(recorded(dir)))
+                    .withHub(hub.withRecordedCommits(recordedHubModels(dir)))
                     .forRun(dir)
                     .read(file, overrides);
         }
     }
 
     /** Returns the Hub models recorded by the run in {@code dir}, or by each stage if it holds a pipeline. */
-    private static List<HubUse> recorded(Path dir) {
+    private static List<HubUse> recordedHubModels(Path dir) {
         if (dir == null) {
             return List.of();
         }
@@ -62,7 +62,7 @@ public final class HubRecipes {
 
     /** Downloads all Hub models and tokenizers that the recipe references. */
     public static void download(CommandSpec command, Recipe recipe) {
-        warnOfMissing(command, recipe);
+        warnIfNotOnHub(command, recipe);
         recipe.hubModels().forEach(use -> HubArguments.fetch(command, use.name(), use.part()));
     }
 
@@ -78,7 +78,7 @@ public final class HubRecipes {
      * Explains why a value that looks like a hub name is treated as a path, before a later step fails on the missing
      * path.
      */
-    public static void warnOfMissing(CommandSpec command, Recipe recipe) {
+    public static void warnIfNotOnHub(CommandSpec command, Recipe recipe) {
         for (Setting setting : recipe.settings()) {
             if (setting.notOnHub() != null) {
                 command.commandLine()
@@ -87,6 +87,6 @@ public final class HubRecipes {
                                 + setting.notOnHub().getMessage());
             }
         }
-        recipe.stages().forEach(stage -> warnOfMissing(command, stage));
+        recipe.stages().forEach(stage -> warnIfNotOnHub(command, stage));
     }
 }

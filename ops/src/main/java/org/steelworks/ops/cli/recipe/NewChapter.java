@@ -10,9 +10,9 @@ public final class NewChapter {
                     + " then starts a new chapter (a range of steps with the same numerics) at its newest"
                     + " checkpoint. A DPO or GRPO run of an earlier release moves to the faster arithmetic of this one."
                     + " Has no effect if nothing differs.")
-    private boolean asked;
+    private boolean requested;
 
     public boolean requested() {
-        return asked;
+        return requested;
     }
 }

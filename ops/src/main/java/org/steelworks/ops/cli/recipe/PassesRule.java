@@ -13,12 +13,12 @@ public final class PassesRule {
     private PassesRule() {}
 
     /** Returns a warning for the most repeated dataset, if it exceeds the limit. */
-    public static Optional<Advice> advice(long steps, int batch, SourcePasses all) {
-        SourcePasses.Passes mostRepeated = all.sources().stream()
+    public static Optional<Advice> advice(long steps, int globalBatch, SourcePasses epochsBySource) {
+        SourcePasses.Passes mostRepeated = epochsBySource.sources().stream()
                 .max(Comparator.comparingDouble(SourcePasses.Passes::passes))
                 .orElseThrow();
-        double passes = mostRepeated.passes();
-        if (passes <= MAX_EPOCHS) {
+        double epochs = mostRepeated.passes();
+        if (epochs <= MAX_EPOCHS) {
             return Optional.empty();
         }
         String problem = String.format(
@@ -26,12 +26,12 @@ public final class PassesRule {
                 "%,d steps of %,d sequences read %,.1f times the %,d sequences of %s: beyond about %d epochs"
                         + " a model overfits and memorises its training data",
                 steps,
-                batch,
-                passes,
+                globalBatch,
+                epochs,
                 mostRepeated.samples(),
                 mostRepeated.path(),
                 MAX_EPOCHS);
-        long suggestedSteps = Math.max(1, (long) (steps * (MAX_EPOCHS / passes)));
+        long suggestedSteps = Math.max(1, (long) (steps * (MAX_EPOCHS / epochs)));
         return Optional.of(new Advice(
                 problem, String.format(Locale.ROOT, "Add text, or train for about %d steps", suggestedSteps)));
     }

@@ -55,7 +55,7 @@ import picocli.CommandLine.TypeConversionException;
         mixinStandardHelpOptions = true)
 public final class PlanCommand implements Callable<Integer> {
     /** Bytes per parameter: the weight and two optimizer moments in fp32. */
-    private static final int STATE_BYTES = 12;
+    private static final int STATE_BYTES_PER_PARAMETER = 12;
     /**
      * A spare worker is recommended if losing a worker would multiply the busiest worker's load, in leaves, by at least
      * this factor.
@@ -109,29 +109,29 @@ public final class PlanCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Recipe resolved = dir == null ? recipe.read() : RecipeOptions.resuming(recipe.read(dir), dir);
+        Recipe resolved = dir == null ? recipe.read() : RecipeOptions.forResume(recipe.read(dir), dir);
         if (!(resolved.spec() instanceof RunSpec.Training run)) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
                     recipe.file() + ": a recipe of kind "
                             + resolved.spec().kind().key() + " trains nothing");
         }
-        int count = workers != null
+        int workerCount = workers != null
                 ? workers
                 : Math.max(
                         run.cluster().minWorkers(),
                         Math.min(
                                 run.cluster().maxWorkers(), Runtime.getRuntime().availableProcessors()));
-        if (machines < 1 || machines > count) {
+        if (machines < 1 || machines > workerCount) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
-                    "--machines " + machines + ": " + count + " workers can be on 1 to " + count
+                    "--machines " + machines + ": " + workerCount + " workers can be on 1 to " + workerCount
                             + " machines; --workers says how many there are in all");
         }
         if (gpuMemory != null && !(gpuMemory > 0)) {
             throw new CommandFailure(CommandFailure.USAGE, "--gpu-memory must be a positive number of GiB, such as 80");
         }
-        Layout layout = new Layout(count, machines, lab);
+        Layout layout = new Layout(workerCount, machines, lab);
         if (dir != null && !Files.isDirectory(dir.resolve(TuningRun.FOLDER))) {
             throw new CommandFailure(
                     CommandFailure.NOT_FOUND,
@@ -147,31 +147,31 @@ public final class PlanCommand implements Callable<Integer> {
         Workload workload = Workload.of(run);
         Optional<GpuBudget> gpu = run.train().device() == TrainSpec.Device.CUDA ? gpu() : Optional.empty();
         boolean encoded = dir != null && run.kind().isFineTuning() && run.fork() == null;
-        SourcePasses passes = encoded ? TuningRun.passes(run, dir) : RecipePasses.of(resolved, workload);
-        PlanReport plan = plan(run.withSteps(workload.steps()), workload, layout, gpu, passes);
+        SourcePasses epochs = encoded ? TuningRun.passes(run, dir) : RecipePasses.of(resolved, workload);
+        PlanReport plan = plan(run.withSteps(workload.steps()), workload, layout, gpu, epochs);
         if (json) {
             spec.commandLine().getOut().println(Mappers.JSON.valueToTree(plan).toPrettyString());
         } else {
-            PlanText.print(spec.commandLine().getOut(), plan, passes.lines());
+            PlanText.print(spec.commandLine().getOut(), plan, epochs.lines());
         }
-        passes.warnings().forEach(spec.commandLine().getErr()::println);
-        RecipeWarnings.printEndToken(resolved, spec.commandLine().getErr());
+        epochs.warnings().forEach(spec.commandLine().getErr()::println);
+        RecipeWarnings.printEndTokenWarning(resolved, spec.commandLine().getErr());
         RecipeWarnings.print(
                 resolved,
-                RecipeWarnings.localCpus(resolved, count, lab ? 1 : machines),
+                RecipeWarnings.localCpus(resolved, workerCount, lab ? 1 : machines),
                 spec.commandLine().getErr());
         List<RecipeFiles.Missing> missing = RecipeFiles.missing(resolved);
         missing.forEach(each -> spec.commandLine().getErr().println(each.problem()));
-        List<String> shortages = shortages(plan, layout.onHost());
-        gpu.flatMap(WorkerNeeds.onGpu(run, workload.longest())::shortage).ifPresent(shortages::add);
-        shortages.forEach(shortage -> spec.commandLine().getErr().println("does not fit: " + shortage));
-        if (shortages.isEmpty() && plan.oneWorkerFewer() != null) {
-            warnOfLoss(plan, layout);
+        List<String> memoryShortages = memoryShortages(plan, layout.workersOnHost());
+        gpu.flatMap(WorkerNeeds.onGpu(run, workload.maxLength())::shortageMessage).ifPresent(memoryShortages::add);
+        memoryShortages.forEach(shortage -> spec.commandLine().getErr().println("does not fit: " + shortage));
+        if (memoryShortages.isEmpty() && plan.oneWorkerFewer() != null) {
+            warnIfWorkerLossExceedsMemory(plan, layout);
         }
         if (!missing.isEmpty()) {
             return CommandFailure.USAGE;
         }
-        return shortages.isEmpty() ? 0 : CommandFailure.FAILED;
+        return memoryShortages.isEmpty() ? 0 : CommandFailure.FAILED;
     }
 
     private static PlanReport.Source source(SourcePasses.Passes source) {
@@ -194,8 +194,8 @@ public final class PlanCommand implements Callable<Integer> {
     /**
      * Warns if memory would run out after a worker is lost, when the others take over its optimizer state and leaves.
      */
-    private void warnOfLoss(PlanReport plan, Layout layout) {
-        int localWorkers = Math.min(layout.onHost(), layout.workers() - 1);
+    private void warnIfWorkerLossExceedsMemory(PlanReport plan, Layout layout) {
+        int localWorkers = Math.min(layout.workersOnHost(), layout.workers() - 1);
         long needed = hostBytes(plan, plan.oneWorkerFewer().memoryBytes(), localWorkers);
         long available = MachineFacts.read().memoryBytes();
         if (needed > available && plan.pace() != null) {
@@ -212,18 +212,18 @@ public final class PlanCommand implements Callable<Integer> {
      *
      * @param localWorkers the number of workers on this machine
      */
-    private static List<String> shortages(PlanReport plan, int localWorkers) {
-        List<String> shortages = new ArrayList<>();
+    private static List<String> memoryShortages(PlanReport plan, int localWorkers) {
+        List<String> memoryShortages = new ArrayList<>();
         long needed = hostBytes(plan, plan.memoryPerWorker().get("total"), localWorkers);
         long available = MachineFacts.read().memoryBytes();
         // Without a speed estimate, this machine lacks the recipe's device. It will not run the training, so its memory
         // is irrelevant.
         if (needed > available && plan.pace() != null) {
-            shortages.add(localWorkers + " workers need " + PlanText.size(needed) + ", this machine has "
+            memoryShortages.add(localWorkers + " workers need " + PlanText.size(needed) + ", this machine has "
                     + PlanText.size(available)
                     + "; use fewer workers, cluster.replicas below all, or a smaller train.micro_batch");
         }
-        return shortages;
+        return memoryShortages;
     }
 
     /** Parses a link rate, and reports the expected format if it is invalid. */
@@ -239,46 +239,46 @@ public final class PlanCommand implements Callable<Integer> {
     }
 
     private PlanReport plan(
-            RunSpec.Training run, Workload workload, Layout layout, Optional<GpuBudget> gpu, SourcePasses passes)
+            RunSpec.Training run, Workload workload, Layout layout, Optional<GpuBudget> gpu, SourcePasses epochs)
             throws IOException {
         int workers = layout.workers();
         ParameterTable table = ParameterTable.of(run.model().spec());
         TrainSpec train = run.train();
         int replicas = Math.min(run.cluster().replicas(), workers);
-        long free = gpu.map(GpuBudget::freeBytes).orElse(0L);
-        WorkerNeeds needs = WorkerNeeds.of(run, workers, workload.longest(), free);
+        long freeGpuBytes = gpu.map(GpuBudget::freeBytes).orElse(0L);
+        WorkerNeeds needs = WorkerNeeds.of(run, workers, workload.maxLength(), freeGpuBytes);
         boolean lora = table.spec().hasLora();
-        int length = run.data().sequenceLength();
+        int sequenceLength = run.data().sequenceLength();
         long rows = (long) train.globalBatch()
-                * (run.objective() == null ? 1 : run.objective().rows());
-        long tokens = Math.multiplyExact(rows * length, train.steps());
-        long checkpoint = table.elements() * STATE_BYTES;
+                * (run.objective() == null ? 1 : run.objective().sequencesPerSample());
+        long tokens = Math.multiplyExact(rows * sequenceLength, train.steps());
+        long checkpointBytes = table.elements() * STATE_BYTES_PER_PARAMETER;
         NetworkPlan network = machines > 1 ? measureNetwork(layout) : null;
         List<PlanReport.Scaling> scaling = null;
-        PlanReport.Pace pace = null;
-        String paceUnknown = null;
+        PlanReport.Pace throughput = null;
+        String throughputUnknownReason = null;
         try {
-            PaceProbe probe = new PaceProbe(run, workload, layout.onHost());
-            PacePlan time = probe.plan(layout, network);
+            PaceProbe probe = new PaceProbe(run, workload, layout.workersOnHost());
+            PacePlan timing = probe.plan(layout, network);
             scaling = network == null ? null : scaling(probe, layout, network);
             double overhead = OverheadPlan.seconds(
                     needs.host().total(),
-                    checkpoint,
+                    checkpointBytes,
                     train.steps(),
                     run.checkpoint().everySteps());
-            pace = new PlanReport.Pace(
-                    time.tokensPerSecond(),
-                    time.stepSeconds(),
-                    time.validationSeconds(),
-                    time.totalSeconds(),
+            throughput = new PlanReport.Pace(
+                    timing.tokensPerSecond(),
+                    timing.stepSeconds(),
+                    timing.validationSeconds(),
+                    timing.totalSeconds(),
                     overhead);
         } catch (DeviceMissingException e) {
-            paceUnknown = e.getMessage();
+            throughputUnknownReason = e.getMessage();
         } catch (KernelException e) {
             if (train.device() != TrainSpec.Device.CUDA) {
                 throw e;
             }
-            paceUnknown = "the GPU cannot compute a micro-batch: " + e.getMessage();
+            throughputUnknownReason = "the GPU cannot compute a micro-batch: " + e.getMessage();
         }
         return new PlanReport(
                 table.base().elements(),
@@ -289,30 +289,30 @@ public final class PlanCommand implements Callable<Integer> {
                 train.leaves(),
                 run.objective() == null
                         ? null
-                        : new PlanReport.Rows(rows, length, workload.length(), workload.longest()),
+                        : new PlanReport.Rows(rows, sequenceLength, workload.length(), workload.maxLength()),
                 train.steps(),
-                rows * length,
+                rows * sequenceLength,
                 tokens,
                 hostMemory(needs.host(), lora),
                 train.device() == TrainSpec.Device.CUDA ? gpuMemory(needs, gpu) : null,
                 needs.leaves(),
                 workers > 1
-                        ? oneFewer(workers, needs, WorkerNeeds.of(run, workers - 1, workload.longest(), free))
+                        ? afterWorkerLoss(workers, needs, WorkerNeeds.of(run, workers - 1, workload.maxLength(), freeGpuBytes))
                         : null,
                 network == null ? null : traffic(run, layout, network),
                 scaling,
-                pace,
-                paceUnknown,
-                checkpoint,
-                checkpoint * checkpointsOnDisk(run, pace),
-                passes.sources().stream().map(PlanCommand::source).toList());
+                throughput,
+                throughputUnknownReason,
+                checkpointBytes,
+                checkpointBytes * checkpointsOnDisk(run, throughput),
+                epochs.sources().stream().map(PlanCommand::source).toList());
     }
 
-    private static long checkpointsOnDisk(RunSpec.Training run, PlanReport.Pace pace) {
-        double minutes = pace == null ? Double.POSITIVE_INFINITY : pace.totalSeconds() / 60;
+    private static long checkpointsOnDisk(RunSpec.Training run, PlanReport.Pace throughput) {
+        double minutes = throughput == null ? Double.POSITIVE_INFINITY : throughput.totalSeconds() / 60;
         long keepEvery = run.checkpoint().keepEvery();
         long permanent = keepEvery == 0 ? 0 : run.train().steps() / keepEvery;
-        return permanent + run.checkpoint().keep() + 1L + run.checkpoint().timedKept(minutes);
+        return permanent + run.checkpoint().keep() + 1L + run.checkpoint().maxTimedCheckpoints(minutes);
     }
 
     private static Map<String, Long> hostMemory(MemoryPlan memory, boolean lora) {
@@ -320,15 +320,15 @@ public final class PlanCommand implements Callable<Integer> {
         parts.put("master_weights", memory.masterWeights());
         parts.put("compute_weights", memory.computeWeights());
         parts.put("gradients", memory.gradients());
-        parts.put("inbox", memory.inbox());
+        parts.put("inbox", memory.receivedGradients());
         if (memory.reference() > 0) {
             parts.put(lora ? "frozen_weights" : "reference", memory.reference());
         }
         parts.put("moments", memory.moments());
         parts.put("snapshots", memory.snapshots());
         parts.put("activations", memory.activations());
-        parts.put("fragments", memory.fragments());
-        parts.put("process", memory.process());
+        parts.put("fragments", memory.fragmentation());
+        parts.put("process", memory.processOverhead());
         parts.put("total", memory.total());
         return parts;
     }
@@ -346,7 +346,7 @@ public final class PlanCommand implements Callable<Integer> {
                 needs.offloadsSums());
     }
 
-    private static PlanReport.OneFewer oneFewer(int workers, WorkerNeeds before, WorkerNeeds after) {
+    private static PlanReport.OneFewer afterWorkerLoss(int workers, WorkerNeeds before, WorkerNeeds after) {
         return new PlanReport.OneFewer(
                 workers - 1,
                 after.leaves(),
@@ -362,7 +362,7 @@ public final class PlanCommand implements Callable<Integer> {
 
     private NetworkPlan measureNetwork(Layout layout) throws IOException {
         int cores = Runtime.getRuntime().availableProcessors();
-        int threads = layout.perMachine() * ExchangeSettings.aeron().tcpThreadsFor(cores);
+        int threads = layout.workersPerMachine() * ExchangeSettings.aeron().tcpThreadsFor(cores);
         return new NetworkPlan(link.bytesPerSecond(), TransportProbe.cpuSecondsPerByte(), Math.min(cores, threads));
     }
 
@@ -373,9 +373,9 @@ public final class PlanCommand implements Callable<Integer> {
                 run.train().reduceDtype().key(),
                 link.bytesPerSecond(),
                 network.dataPlaneBytesPerSecond(),
-                traffic.gradients(),
-                traffic.results(),
-                traffic.all(),
+                traffic.reduceBytes(),
+                traffic.broadcastBytes(),
+                traffic.totalBytes(),
                 network.seconds(traffic));
     }
 

@@ -10,21 +10,21 @@ import org.steelworks.ops.run.files.Eta;
 
 /** Prints a {@link PlanReport} as a table. */
 final class PlanText {
-    private static final double DAY = 86_400;
+    private static final double SECONDS_PER_DAY = 86_400;
 
     /** More machines are only recommended if they cut the step time to this fraction. */
-    private static final double WORTHWHILE = 0.95;
+    private static final double MAX_STEP_TIME_RATIO = 0.95;
 
     private PlanText() {}
 
-    static void print(PrintWriter out, PlanReport plan, List<String> passes) {
+    static void print(PrintWriter out, PlanReport plan, List<String> epochLines) {
         String parameters = plan.trainedParameters() == null
                 ? String.format(Locale.ROOT, "%,d", plan.parameters())
                 : String.format(
                         Locale.ROOT, "%,d frozen, and %,d in the adapter", plan.parameters(), plan.trainedParameters());
         row(out, "parameters", parameters);
         row(out, "tokens", tokens(plan));
-        passes.forEach(line -> row(out, "data", line));
+        epochLines.forEach(line -> row(out, "data", line));
         row(
                 out,
                 "workers",
@@ -43,12 +43,12 @@ final class PlanText {
             }
         }
         if (plan.oneWorkerFewer() != null) {
-            printOneFewer(out, plan.oneWorkerFewer(), plan.leavesPerWorker());
+            printAfterWorkerLoss(out, plan.oneWorkerFewer(), plan.leavesPerWorker());
         }
         if (plan.network() != null) {
             printNetwork(out, plan.network());
         }
-        printPace(out, plan);
+        printThroughput(out, plan);
         if (plan.scaling() != null) {
             printScaling(out, plan.scaling(), plan.network().machines());
         }
@@ -59,56 +59,56 @@ final class PlanText {
                         + " with those that are kept");
     }
 
-    private static void printOneFewer(PrintWriter out, PlanReport.OneFewer fewer, int leavesBefore) {
+    private static void printAfterWorkerLoss(PrintWriter out, PlanReport.OneFewer afterLoss, int leavesBefore) {
         String device =
-                fewer.deviceMemoryBytes() != null ? " and " + size(fewer.deviceMemoryBytes()) + " on its GPU" : "";
+                afterLoss.deviceMemoryBytes() != null ? " and " + size(afterLoss.deviceMemoryBytes()) + " on its GPU" : "";
         row(
                 out,
                 "one worker fewer",
-                "a worker needs " + size(fewer.memoryBytes()) + device
-                        + (Boolean.TRUE.equals(fewer.partialSumsOnHost()) ? ", with partial sums on the host" : ""));
-        if (fewer.spareRecommended()) {
+                "a worker needs " + size(afterLoss.memoryBytes()) + device
+                        + (Boolean.TRUE.equals(afterLoss.partialSumsOnHost()) ? ", with partial sums on the host" : ""));
+        if (afterLoss.spareRecommended()) {
             row(
                     out,
                     "",
                     "The busiest worker would compute "
-                            + fewer.leavesPerWorker() + " leaves instead of " + leavesBefore
+                            + afterLoss.leavesPerWorker() + " leaves instead of " + leavesBefore
                             + ". Keep a spare worker in the cluster.");
         }
     }
 
     private static void printNetwork(PrintWriter out, PlanReport.Network network) {
-        long busiest = network.gradientBytes() + network.resultBytes();
-        double link = network.linkBytesPerSecond();
-        double plane = network.dataPlaneBytesPerSecond();
+        long busiestMachineBytes = network.gradientBytes() + network.resultBytes();
+        double linkRate = network.linkBytesPerSecond();
+        double dataPlaneRate = network.dataPlaneBytesPerSecond();
         row(
                 out,
                 "network",
-                size(busiest) + " per step to and from the busiest of "
+                size(busiestMachineBytes) + " per step to and from the busiest of "
                         + network.machines()
                         + " machines: " + duration(network.stepSeconds()) + " at "
-                        + new LinkRate(Math.round(link * Byte.SIZE)));
+                        + new LinkRate(Math.round(linkRate * Byte.SIZE)));
         if (network.reduceDtype().equals("fp32")) {
             row(out, "", "train.reduce_dtype: bf16 would halve the bytes of the gradients.");
         }
         row(
                 out,
                 "data plane",
-                size((long) plane) + "/s per machine, encrypted (measured here)"
-                        + (plane < link ? "; this is slower than the link" : ""));
+                size((long) dataPlaneRate) + "/s per machine, encrypted (measured here)"
+                        + (dataPlaneRate < linkRate ? "; this is slower than the link" : ""));
     }
 
-    private static void printScaling(PrintWriter out, List<PlanReport.Scaling> scaling, int planned) {
+    private static void printScaling(PrintWriter out, List<PlanReport.Scaling> scaling, int plannedMachines) {
         List<String> steps = new ArrayList<>();
         PlanReport.Scaling best = scaling.get(0);
         for (PlanReport.Scaling each : scaling) {
             double seconds = each.stepSeconds();
             steps.add(each.machines() + ": " + duration(seconds));
-            best = seconds < best.stepSeconds() * WORTHWHILE ? each : best;
+            best = seconds < best.stepSeconds() * MAX_STEP_TIME_RATIO ? each : best;
         }
         row(out, "step by machines", String.join(", ", steps));
         int fastest = best.machines();
-        if (fastest <= planned) {
+        if (fastest <= plannedMachines) {
             row(
                     out,
                     "",
@@ -141,9 +141,9 @@ final class PlanText {
                 out, "  " + use.replace('_', ' '), size(bytes) + (use.equals("activations") ? " (estimated)" : "")));
     }
 
-    private static void printPace(PrintWriter out, PlanReport plan) {
-        PlanReport.Pace pace = plan.pace();
-        if (pace == null) {
+    private static void printThroughput(PrintWriter out, PlanReport plan) {
+        PlanReport.Pace throughput = plan.pace();
+        if (throughput == null) {
             row(out, "pace", "unknown here: " + plan.paceUnknown());
             return;
         }
@@ -153,14 +153,14 @@ final class PlanText {
                 String.format(
                         Locale.ROOT,
                         "about %,.0f tokens/s, %s per step (extrapolated from a few layers on this machine)",
-                        pace.tokensPerSecond(),
-                        duration(pace.stepSeconds())));
-        double overhead = pace.overheadSeconds();
-        double validation = pace.validationSeconds();
+                        throughput.tokensPerSecond(),
+                        duration(throughput.stepSeconds())));
+        double overhead = throughput.overheadSeconds();
+        double validation = throughput.validationSeconds();
         row(
                 out,
                 "duration",
-                "about " + duration(pace.totalSeconds() + overhead)
+                "about " + duration(throughput.totalSeconds() + overhead)
                         + (validation > 0 ? ", " + duration(validation) + " of it for validation" : "")
                         + ", " + duration(overhead) + " for the start and checkpoints");
     }
@@ -169,7 +169,7 @@ final class PlanText {
         if (seconds < 60) {
             return String.format(Locale.ROOT, "%.2f s", seconds);
         }
-        return seconds < DAY ? Eta.text(seconds) : String.format(Locale.ROOT, "%,.1f days", seconds / DAY);
+        return seconds < SECONDS_PER_DAY ? Eta.format(seconds) : String.format(Locale.ROOT, "%,.1f days", seconds / SECONDS_PER_DAY);
     }
 
     private static void row(PrintWriter out, String name, String value) {

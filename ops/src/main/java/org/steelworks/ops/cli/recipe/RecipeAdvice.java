@@ -37,30 +37,30 @@ public final class RecipeAdvice {
 
     /** Returns the warnings with the source location of their keys. Empty for recipes that read no shards. */
     public static List<RecipeProblem> of(Recipe recipe) {
-        return recipe.spec().kind() == RunKind.PRETRAIN ? new RecipeAdvice(recipe).all() : List.of();
+        return recipe.spec().kind() == RunKind.PRETRAIN ? new RecipeAdvice(recipe).warnings() : List.of();
     }
 
     /** Returns the number of epochs that a pretraining recipe runs over each of its datasets. */
-    static SourcePasses passes(Recipe recipe) {
-        RecipeAdvice shards = new RecipeAdvice(recipe);
+    static SourcePasses epochs(Recipe recipe) {
+        RecipeAdvice advice = new RecipeAdvice(recipe);
         RunSpec.Training run = recipe.training();
         return SourcePasses.of(
                 run.train().steps(),
                 run.train().globalBatch(),
                 run.data().train().stream()
                         .map(set ->
-                                new SourcePasses.Source(set.path(), set.weight(), shards.blocks(Path.of(set.path()))))
+                                new SourcePasses.Source(set.path(), set.weight(), advice.countBlocks(Path.of(set.path()))))
                         .toList());
     }
 
-    private List<RecipeProblem> all() {
+    private List<RecipeProblem> warnings() {
         List<RecipeProblem> advice = new ArrayList<>();
-        OptionalInt end = endToken();
-        if (end.isPresent()) {
-            EndTokenRule.ofRecipe(spec.train().ignoreIndex(), end.getAsInt())
+        OptionalInt eosId = eosTokenId();
+        if (eosId.isPresent()) {
+            EndTokenRule.ofRecipe(spec.train().ignoreIndex(), eosId.getAsInt())
                     .ifPresent(warning -> advice.add(problem("train.ignore_index", warning)));
         }
-        PassesRule.advice(spec.train().steps(), spec.train().globalBatch(), passes(recipe))
+        PassesRule.advice(spec.train().steps(), spec.train().globalBatch(), epochs(recipe))
                 .ifPresent(warning -> advice.add(problem("train.steps", warning)));
         return advice;
     }
@@ -71,7 +71,7 @@ public final class RecipeAdvice {
     }
 
     /** Returns the EOS token ID from the shard index, or else from the tokenizer. */
-    private OptionalInt endToken() {
+    private OptionalInt eosTokenId() {
         for (ShardSource source : spec.data().train()) {
             Optional<ShardIndex> index = index(Path.of(source.path()));
             if (index.isPresent()) {
@@ -83,7 +83,7 @@ public final class RecipeAdvice {
             return OptionalInt.empty();
         }
         try (Tokenizer loadedTokenizer = Tokenizer.open(Path.of(tokenizer))) {
-            return loadedTokenizer.special().eos();
+            return loadedTokenizer.specialTokens().eos();
         } catch (IOException e) {
             return OptionalInt.empty();
         }
@@ -100,7 +100,7 @@ public final class RecipeAdvice {
     }
 
     /** Returns the number of token blocks (training sequences) that hold text, or 0 if unknown. */
-    private long blocks(Path path) {
+    private long countBlocks(Path path) {
         Optional<ShardIndex> index = index(path);
         if (index.isPresent()) {
             int length = index.get().blockLength();
@@ -112,18 +112,18 @@ public final class RecipeAdvice {
             return 0;
         }
         try (Stream<Path> files = Files.walk(path, 2)) {
-            long elements = 0;
+            long tokenCount = 0;
             for (Path file :
                     files.filter(file -> file.toString().endsWith(".bin")).toList()) {
-                elements += elements(file);
+                tokenCount += tokenCount(file);
             }
-            return elements / blockLength;
+            return tokenCount / blockLength;
         } catch (IOException | java.io.UncheckedIOException e) {
             return 0;
         }
     }
 
-    private static long elements(Path file) throws IOException {
+    private static long tokenCount(Path file) throws IOException {
         try (InputStream in = Files.newInputStream(file)) {
             ByteBuffer header = ByteBuffer.wrap(in.readNBytes(ShardHeader.BYTES));
             return ShardHeader.decode(header, Files.size(file), file.toString()).elements();

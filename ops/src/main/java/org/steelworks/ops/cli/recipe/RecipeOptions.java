@@ -30,7 +30,7 @@ public final class RecipeOptions {
             paramLabel = "a.b=c",
             description = "Override a recipe key, such as the batch size (train.global_batch=64) or learning rate"
                     + " (train.optimizer.lr=3e-4); may be repeated.")
-    private List<String> sets = new ArrayList<>();
+    private List<String> overrideArguments = new ArrayList<>();
 
     public Path file() {
         return recipe;
@@ -42,7 +42,7 @@ public final class RecipeOptions {
 
     /** @param dir a run folder whose pinned hub commits are kept, or null */
     public Recipe read(Path dir) {
-        return read(command, recipe, sets, dir);
+        return read(command, recipe, overrideArguments, dir);
     }
 
     /**
@@ -66,13 +66,13 @@ public final class RecipeOptions {
      * Adapts a recipe and its stages to the run in a folder, if any. An unset {@code data.template} takes the run's
      * value.
      */
-    public static Recipe resuming(Recipe recipe, Path dir) throws IOException {
+    public static Recipe forResume(Recipe recipe, Path dir) throws IOException {
         PipelineStages folders = new PipelineStages(recipe, dir);
         List<Recipe> stages = new ArrayList<>();
         for (Recipe stage : recipe.stages()) {
-            stages.add(resuming(stage, folders.folder(stages.size())));
+            stages.add(forResume(stage, folders.folder(stages.size())));
         }
-        return FolderRecipe.resuming(new Recipe(recipe.spec(), recipe.settings(), stages), dir, RunRecipes.reader());
+        return FolderRecipe.inheritRunDefaults(new Recipe(recipe.spec(), recipe.settings(), stages), dir, RunRecipes.reader());
     }
 
     /**

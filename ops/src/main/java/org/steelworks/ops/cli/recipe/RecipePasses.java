@@ -18,12 +18,12 @@ public final class RecipePasses {
         if (recipe.spec() instanceof RunSpec.Training run) {
             // Tokenizing takes seconds, so do it only with packing, which makes the example count a poor estimate of
             // the sample count.
-            boolean encodes = run.kind().isFineTuning()
+            boolean needsTokenization = run.kind().isFineTuning()
                     && run.examples().packed()
                     && run.model().init() != null;
-            SourcePasses passes = of(recipe, encodes ? Workload.of(run) : Workload.full(run));
-            passes.lines().forEach(line -> lines.add(run.kind().isFineTuning() ? "about " + line : line));
-            lines.addAll(passes.warnings());
+            SourcePasses epochs = of(recipe, needsTokenization ? Workload.of(run) : Workload.full(run));
+            epochs.lines().forEach(line -> lines.add(run.kind().isFineTuning() ? "about " + line : line));
+            lines.addAll(epochs.warnings());
         }
         for (int i = 0; i < recipe.stages().size(); i++) {
             for (String line : ofJob(recipe.stages().get(i))) {
@@ -39,6 +39,6 @@ public final class RecipePasses {
         if (run.fork() != null) {
             return new SourcePasses(List.of());
         }
-        return run.kind().isFineTuning() ? TuningPasses.estimated(run, workload) : RecipeAdvice.passes(recipe);
+        return run.kind().isFineTuning() ? TuningPasses.estimated(run, workload) : RecipeAdvice.epochs(recipe);
     }
 }

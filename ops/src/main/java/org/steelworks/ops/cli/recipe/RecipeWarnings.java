@@ -50,7 +50,7 @@ public final class RecipeWarnings {
     public static void print(Recipe recipe, String job, JsonNode status, PrintWriter err) {
         if (recipe.spec().kind().trains()) {
             print(recipe, "", clusterCpus(recipe.training(), job, status), err);
-            printEndToken(recipe, err);
+            printEndTokenWarning(recipe, err);
         }
         for (int i = 0; i < recipe.stages().size(); i++) {
             Recipe stage = recipe.stages().get(i);
@@ -64,7 +64,7 @@ public final class RecipeWarnings {
      * Warns if the end-of-turn token is untrained and LoRA cannot learn it. A run logs this itself, so only commands
      * that do not show the run's log call this.
      */
-    public static void printEndToken(Recipe recipe, PrintWriter err) {
+    public static void printEndTokenWarning(Recipe recipe, PrintWriter err) {
         UntrainedEnd.warning(recipe.training()).ifPresent(warning -> print(recipe, "", warning, err));
     }
 
@@ -95,13 +95,13 @@ public final class RecipeWarnings {
         TrainSpec train = run.train();
         long parameters = ParameterTable.of(run.model().spec().base()).elements();
         Stream.of(
-                        warmup(run),
-                        SettingsRule.rate(
+                        warmupWarning(run),
+                        SettingsRule.checkLearningRate(
                                 run.kind(),
                                 train.optimizer().lr(),
                                 parameters,
                                 run.model().spec().hasLora()),
-                        SettingsRule.idleCores(train, cpus))
+                        SettingsRule.checkIdleCores(train, cpus))
                 .flatMap(Optional::stream)
                 .forEach(warning -> print(recipe, prefix, warning, err));
     }
@@ -112,11 +112,11 @@ public final class RecipeWarnings {
                         RecipeProblem.Code.CONTRADICTION,
                         recipe.location(warning.key()),
                         prefix + warning.key(),
-                        warning.what(),
+                        warning.problem(),
                         warning.hint()));
     }
 
-    private static Optional<Warning> warmup(RunSpec.Training run) {
+    private static Optional<Warning> warmupWarning(RunSpec.Training run) {
         try {
             OptionalLong steps =
                     ExampleCount.stepsBelow(run, run.train().schedule().warmupSteps());

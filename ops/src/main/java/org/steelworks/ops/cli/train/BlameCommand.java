@@ -43,9 +43,9 @@ import picocli.CommandLine.Spec;
 public final class BlameCommand implements Callable<Integer> {
 
     /** The minimum increase that counts as a spike, as a fraction of the baseline. */
-    private static final double LOSS_RISE = 0.02;
+    private static final double LOSS_SPIKE_THRESHOLD = 0.02;
 
-    private static final double NORM_RISE = 0.5;
+    private static final double GRAD_NORM_SPIKE_THRESHOLD = 0.5;
 
     @Spec
     private CommandSpec spec;
@@ -60,7 +60,7 @@ public final class BlameCommand implements Callable<Integer> {
             names = "--samples",
             paramLabel = "N",
             description = "Number of samples whose text is printed (default: ${DEFAULT-VALUE}).")
-    private int shown = 3;
+    private int samplesToPrint = 3;
 
     @Option(names = "--json", description = "Print JSON, with all samples.")
     private boolean json;
@@ -69,7 +69,7 @@ public final class BlameCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         PrintWriter out = spec.commandLine().getOut();
         if (step == null) {
-            spikes(out);
+            printSpikes(out);
             return 0;
         }
         Blame blame;
@@ -85,7 +85,7 @@ public final class BlameCommand implements Callable<Integer> {
         return 0;
     }
 
-    private void spikes(PrintWriter out) throws IOException {
+    private void printSpikes(PrintWriter out) throws IOException {
         Path metrics = dir.resolve("metrics.jsonl");
         if (!Files.isRegularFile(metrics)) {
             throw new NoSuchFileException(metrics + ": there is no such file; specify the folder of a training run");
@@ -94,8 +94,8 @@ public final class BlameCommand implements Callable<Integer> {
         double[] losses = series.losses();
         double[] norms = series.gradientNorms();
         SortedMap<Long, Map<String, Double>> baseline = new TreeMap<>();
-        SpikeRule.spikes(losses, LOSS_RISE).forEach(spike -> add(baseline, "loss", spike));
-        SpikeRule.spikes(norms, NORM_RISE).forEach(spike -> add(baseline, "gradient_norm", spike));
+        SpikeRule.spikes(losses, LOSS_SPIKE_THRESHOLD).forEach(spike -> add(baseline, "loss", spike));
+        SpikeRule.spikes(norms, GRAD_NORM_SPIKE_THRESHOLD).forEach(spike -> add(baseline, "gradient_norm", spike));
         ObjectNode result = JsonNodeFactory.instance.objectNode().put("steps", losses.length);
         ArrayNode list = result.putArray("spikes");
         baseline.forEach((spikeStep, levels) -> {
@@ -116,18 +116,18 @@ public final class BlameCommand implements Callable<Integer> {
                     spikeStep,
                     withBaseline(losses[(int) (spikeStep - 1)], levels.get("loss")),
                     withBaseline(norms[(int) (spikeStep - 1)], levels.get("gradient_norm"))));
-            long worst = Collections.max(
+            long worstStep = Collections.max(
                     baseline.keySet(),
                     Comparator.comparingDouble(spikeStep -> losses[(int) (spikeStep - 1)]
                             - baseline.get(spikeStep).getOrDefault("loss", losses[(int) (spikeStep - 1)])));
             out.println("\nTo rank the samples of a step:\n  steel blame " + shellQuote(dir.toString()) + " --step "
-                    + worst);
+                    + worstStep);
         }
     }
 
     private static void add(SortedMap<Long, Map<String, Double>> baseline, String name, SpikeRule.Spike spike) {
         baseline.computeIfAbsent(spike.step(), spikeStep -> new LinkedHashMap<>())
-                .put(name, spike.usual());
+                .put(name, spike.baseline());
     }
 
     private static String withBaseline(double value, Double baseline) {
@@ -149,10 +149,10 @@ public final class BlameCommand implements Callable<Integer> {
             put(sample, "loss", blamed.loss());
             put(sample, "gradient_norm", blamed.gradientNorm());
             sample.setAll(blamed.sample().json());
-            sample.put("marked_text", blamed.marked());
+            sample.put("marked_text", blamed.highlightedText());
         }
         blame.skip().forEach(result.putArray("skip")::add);
-        return result.put("fork_command", blame.skip().isEmpty() ? null : fork(blame));
+        return result.put("fork_command", blame.skip().isEmpty() ? null : forkCommand(blame));
     }
 
     private void print(PrintWriter out, Blame blame) {
@@ -168,17 +168,17 @@ public final class BlameCommand implements Callable<Integer> {
                     blamed.sample().number(),
                     blamed.loss(),
                     blamed.gradientNorm(),
-                    InputReport.visible(String.join(", ", blamed.sample().files())));
+                    InputReport.escapeControlCharacters(String.join(", ", blamed.sample().files())));
         }
-        blame.samples().stream().limit(Math.max(0, shown)).forEach(blamed -> {
+        blame.samples().stream().limit(Math.max(0, samplesToPrint)).forEach(blamed -> {
             out.println();
             SampleText.print(
-                    out, blamed.sample(), String.format(Locale.ROOT, ", loss %.4f", blamed.loss()), blamed.marked());
+                    out, blamed.sample(), String.format(Locale.ROOT, ", loss %.4f", blamed.loss()), blamed.highlightedText());
         });
-        out.println("\nTo train on without the worst samples:\n  " + fork(blame));
+        out.println("\nTo train on without the worst samples:\n  " + forkCommand(blame));
     }
 
-    private String fork(Blame blame) {
+    private String forkCommand(Blame blame) {
         Path run = dir.getFileName() == null
                         || Set.of("", ".", "..").contains(dir.getFileName().toString())
                 ? dir.toAbsolutePath().normalize()
@@ -192,6 +192,6 @@ public final class BlameCommand implements Callable<Integer> {
     private static String shellQuote(String text) {
         return text.matches("[\\w./@+-]+")
                 ? text
-                : "'" + InputReport.visible(text).replace("'", "'\\''") + "'";
+                : "'" + InputReport.escapeControlCharacters(text).replace("'", "'\\''") + "'";
     }
 }

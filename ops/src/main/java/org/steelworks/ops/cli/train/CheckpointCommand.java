@@ -156,7 +156,7 @@ public final class CheckpointCommand implements Runnable {
                             description = "The mirror (default: the run's checkpoint.mirror).")
                     String url)
             throws IOException {
-        new ConsoleMirror(spec).catchUp(dir.toAbsolutePath().normalize(), url);
+        new ConsoleMirror(spec).sync(dir.toAbsolutePath().normalize(), url);
         return 0;
     }
 
@@ -193,7 +193,7 @@ public final class CheckpointCommand implements Runnable {
 
     /** Finds a checkpoint, and verifies all its checksums. */
     private CheckpointFolder find(Path argument, Long step) throws IOException {
-        Path dir = StepArguments.local(spec, argument);
+        Path dir = StepArguments.resolveToLocal(spec, argument);
         mustExist(dir);
         Path folder = dir.toAbsolutePath().normalize();
         if (step != null && !Files.exists(folder.resolve(Manifest.FILE))) {

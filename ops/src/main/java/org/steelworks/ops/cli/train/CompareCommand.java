@@ -70,7 +70,7 @@ public final class CompareCommand implements Callable<Integer> {
         for (Path run : runs) {
             MetricsHistory history = new MetricsHistory(run.resolve("metrics.jsonl"));
             history.refresh();
-            curves.add(metric.curve(InputReport.visible(run.toString()), history.points()));
+            curves.add(metric.curve(InputReport.escapeControlCharacters(run.toString()), history.points()));
         }
         PrintWriter out = spec.commandLine().getOut();
         if (json) {
@@ -95,8 +95,8 @@ public final class CompareCommand implements Callable<Integer> {
             RunComparison.Ledgers ledger = comparison.ledgers().get(i - 1);
             ledgers.addObject()
                     .put("run", runs.get(i).toString())
-                    .put("equal_through", ledger.shared())
-                    .put("first_difference", ledger.parted() ? (Long) (ledger.shared() + 1) : null);
+                    .put("equal_through", ledger.lastCommonStep())
+                    .put("first_difference", ledger.diverged() ? (Long) (ledger.lastCommonStep() + 1) : null);
         }
         return result;
     }
@@ -122,15 +122,15 @@ public final class CompareCommand implements Callable<Integer> {
                         + " ".repeat(width - key.length())
                         + IntStream.range(0, values.size())
                                 .mapToObj(i -> "  " + TextChart.letter(i) + ": "
-                                        + InputReport.visible(Objects.requireNonNullElse(values.get(i), "–")))
+                                        + InputReport.escapeControlCharacters(Objects.requireNonNullElse(values.get(i), "–")))
                                 .collect(Collectors.joining())));
         out.println();
         for (int i = 1; i < runs.size(); i++) {
             RunComparison.Ledgers ledger = comparison.ledgers().get(i - 1);
             out.println("The ledgers of A and " + TextChart.letter(i)
-                    + (ledger.parted()
-                            ? " first differ at step " + (ledger.shared() + 1) + "."
-                            : " are equal in all " + ledger.shared() + " steps that both have."));
+                    + (ledger.diverged()
+                            ? " first differ at step " + (ledger.lastCommonStep() + 1) + "."
+                            : " are equal in all " + ledger.lastCommonStep() + " steps that both have."));
         }
         out.println();
         TextChart.lines(curves).forEach(out::println);

@@ -43,9 +43,9 @@ record ConsoleMirror(CommandSpec command) {
      * With {@code resume}, restores a run or a pipeline's stages into a new folder. Otherwise checks that their mirrors
      * are unused. Runs before the recipe is resolved, because its model and parent may exist only in the mirror.
      */
-    void beforeTraining(Path recipe, List<String> sets, Path folder, boolean resume) throws IOException {
-        Map<Path, CheckpointSpec> runs = RecipeReader.checkpoints(recipe, new Overrides(sets, System.getenv()), folder);
-        if (!resume && runs.keySet().stream().anyMatch(KeptInputs::hasBegun)) {
+    void beforeTraining(Path recipe, List<String> overrides, Path folder, boolean resume) throws IOException {
+        Map<Path, CheckpointSpec> runs = RecipeReader.checkpoints(recipe, new Overrides(overrides, System.getenv()), folder);
+        if (!resume && runs.keySet().stream().anyMatch(KeptInputs::hasStarted)) {
             return;
         }
         for (Path run : restoreOrder(runs.keySet())) {
@@ -62,7 +62,7 @@ record ConsoleMirror(CommandSpec command) {
      */
     static List<Path> restoreOrder(Collection<Path> stages) {
         List<Path> order = new ArrayList<>(
-                stages.stream().takeWhile(stage -> !KeptInputs.hasBegun(stage)).toList());
+                stages.stream().takeWhile(stage -> !KeptInputs.hasStarted(stage)).toList());
         Collections.reverse(order);
         return order;
     }
@@ -87,11 +87,11 @@ record ConsoleMirror(CommandSpec command) {
     }
 
     /** Downloads a run with its checkpoints into one folder. */
-    void restore(S3Url url, Path dir, boolean all) throws IOException {
+    void restore(S3Url url, Path dir, boolean allCheckpoints) throws IOException {
         Mirror mirror = new Mirror(url, dir, dir.resolve(CheckpointLocation.FOLDER));
         try (MirrorRestore restore = new MirrorRestore(mirror, S3Settings.ofEnvironment());
                 StatusLine status = Invocation.of(command).status()) {
-            Optional<Reason> restored = restore.restore(all, new MirrorRestore.Listener() {
+            Optional<Reason> restored = restore.restore(allCheckpoints, new MirrorRestore.Listener() {
                 @Override
                 public void progress(Reason progress) {
                     show(status, progress);
@@ -100,8 +100,8 @@ record ConsoleMirror(CommandSpec command) {
                 @Override
                 public void checkRecipe(Path staged) throws IOException {
                     String recorded = FolderRecipe.recorded(staged);
-                    String keys = recorded.substring(recorded.indexOf('\n') + 1);
-                    FolderRecipe.replace(staged, CHECKPOINT_DIR.matcher(keys).replaceFirst("$1null"));
+                    String recipeBody = recorded.substring(recorded.indexOf('\n') + 1);
+                    FolderRecipe.replace(staged, CHECKPOINT_DIR.matcher(recipeBody).replaceFirst("$1null"));
                 }
             });
             status.println(restored.orElseThrow(
@@ -118,14 +118,14 @@ record ConsoleMirror(CommandSpec command) {
      *
      * @param url overrides the mirror in the run's recipe, unless it is null
      */
-    void catchUp(Path dir, String url) throws IOException {
+    void sync(Path dir, String url) throws IOException {
         Path recipe = dir.resolve(RunFolder.RECIPE);
-        List<String> sets = url == null
+        List<String> overrides = url == null
                 ? List.of()
                 : List.of(
                         "checkpoint.mirror=" + TextNode.valueOf(S3Url.parse(url).toString()));
         CheckpointSpec spec = Files.isRegularFile(recipe)
-                ? RecipeReader.checkpoints(recipe, new Overrides(sets, Map.of()), dir)
+                ? RecipeReader.checkpoints(recipe, new Overrides(overrides, Map.of()), dir)
                         .get(dir)
                 : null;
         if (spec == null) {
@@ -141,14 +141,14 @@ record ConsoleMirror(CommandSpec command) {
                     "the run in " + dir + " is active, and updates its own mirror: wait for its end, or stop it first");
         }
         PrintWriter err = command.commandLine().getErr();
-        try (FolderLock lock = FolderLock.borrow(dir);
+        try (FolderLock lock = FolderLock.acquireUnfenced(dir);
                 MirrorWriter writer = new MirrorWriter(mirror, spec, S3Settings.ofEnvironment(), "", 0)) {
-            long newest = writer.catchUp(step -> err.println("  step " + step + " is mirrored"));
+            long newestStep = writer.sync(step -> err.println("  step " + step + " is mirrored"));
             writer.release();
             err.println(
-                    newest == 0
+                    newestStep == 0
                             ? dir + " has no checkpoint to mirror"
-                            : "The mirror " + mirror.url() + " is up to date at step " + newest);
+                            : "The mirror " + mirror.url() + " is up to date at step " + newestStep);
         }
     }
 
@@ -156,9 +156,9 @@ record ConsoleMirror(CommandSpec command) {
      * Updates the mirror of a finished job, which is not restarted and so cannot do this itself. Failures other than a
      * conflict only print a warning, so that later stages still run.
      */
-    void catchUpFinished(Path dir, String url) throws MirrorConflict {
+    void syncFinished(Path dir, String url) throws MirrorConflict {
         try {
-            catchUp(dir, url);
+            sync(dir, url);
         } catch (MirrorConflict e) {
             throw e;
         } catch (IOException e) {

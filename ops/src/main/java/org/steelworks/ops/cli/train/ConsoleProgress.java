@@ -50,7 +50,7 @@ final class ConsoleProgress implements JobFollower.Listener {
     private final List<Double> curve = new ArrayList<>();
 
     private final Eta eta = new Eta();
-    private long steps;
+    private long totalSteps;
     private JsonNode lastMetrics;
     private boolean started;
     private boolean hadEvents;
@@ -60,7 +60,7 @@ final class ConsoleProgress implements JobFollower.Listener {
     }
 
     @Override
-    public void earlier(JsonNode metrics) {
+    public void replayHistory(JsonNode metrics) {
         lastMetrics = metrics;
         curve.add(curveValue(metrics));
     }
@@ -81,7 +81,7 @@ final class ConsoleProgress implements JobFollower.Listener {
 
     /** A run with {@code train.epochs} reports its step count only after it has started. */
     private void show() {
-        if (started && steps > 0) {
+        if (started && totalSteps > 0) {
             status.show(this::line);
         }
     }
@@ -135,8 +135,8 @@ final class ConsoleProgress implements JobFollower.Listener {
 
     @Override
     public void state(JobView job) {
-        boolean stepCountArrived = steps == 0 && job.steps() > 0;
-        steps = job.steps();
+        boolean stepCountArrived = totalSteps == 0 && job.steps() > 0;
+        totalSteps = job.steps();
         if (job.state().ended() && lastMetrics != null) {
             status.showNow(line());
             status.keep();
@@ -149,7 +149,7 @@ final class ConsoleProgress implements JobFollower.Listener {
 
     private FittedLine line() {
         long step = lastMetrics.path("step").asLong();
-        return addObjectiveMetrics(new FittedLine().add("  step " + step + "/" + steps))
+        return addObjectiveMetrics(new FittedLine().add("  step " + step + "/" + totalSteps))
                 .add(
                         String.format(
                                 Locale.ROOT,
@@ -167,24 +167,24 @@ final class ConsoleProgress implements JobFollower.Listener {
                                 Math.round(lastMetrics.path("tokens_per_second").asDouble())),
                         1)
                 .add(lastMetrics.path("workers").asInt() + " workers", 3)
-                .add("left " + Eta.text(eta.secondsLeft(Math.max(0, steps - step))));
+                .add("left " + Eta.format(eta.secondsLeft(Math.max(0, totalSteps - step))));
     }
 
     /** Adds the metrics of the training objective: the reward or the loss. */
     private FittedLine addObjectiveMetrics(FittedLine line) {
         if (lastMetrics.has(REWARD)) {
-            return line.add(figure("reward %.3f", REWARD))
-                    .curve(curve, 2)
-                    .add(figure("kl %.4f", "kl"))
-                    .add(figure("length %.0f", "completion_tokens"));
+            return line.add(formatMetric("reward %.3f", REWARD))
+                    .addSparkline(curve, 2)
+                    .add(formatMetric("kl %.4f", "kl"))
+                    .add(formatMetric("length %.0f", "completion_tokens"));
         }
-        line.add(figure("loss %.3f", "loss")).curve(curve, 2);
+        line.add(formatMetric("loss %.3f", "loss")).addSparkline(curve, 2);
         return lastMetrics.has("reward_margin")
-                ? line.add(figure("margin %.3f", "reward_margin")).add(figure("accuracy %.2f", "reward_accuracy"))
+                ? line.add(formatMetric("margin %.3f", "reward_margin")).add(formatMetric("accuracy %.2f", "reward_accuracy"))
                 : line;
     }
 
-    private String figure(String format, String key) {
+    private String formatMetric(String format, String key) {
         return String.format(Locale.ROOT, format, lastMetrics.path(key).asDouble());
     }
 

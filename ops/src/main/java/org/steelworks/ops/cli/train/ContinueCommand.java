@@ -48,7 +48,7 @@ public final class ContinueCommand implements Callable<Integer> {
             names = "--rate-zero",
             description = "Run the additional steps even if their learning rate is 0, so that they do not change the"
                     + " weights.")
-    private boolean rateZero;
+    private boolean allowZeroLearningRate;
 
     @Mixin
     private LocalTraining training;
@@ -61,50 +61,50 @@ public final class ContinueCommand implements Callable<Integer> {
                     "--steps is '" + steps + "': write +N, where N is the number of additional steps");
         }
         Path folder = dir.toAbsolutePath().normalize();
-        Path recorded = folder.resolve(RunFolder.RECIPE);
-        if (!Files.isRegularFile(recorded)) {
+        Path recipeFile = folder.resolve(RunFolder.RECIPE);
+        if (!Files.isRegularFile(recipeFile)) {
             throw new CommandFailure(
                     CommandFailure.NOT_FOUND,
                     folder + " holds no run: there is no " + RunFolder.RECIPE + "; name the --dir of a training run");
         }
-        RunSpec.Training run = TuningRun.read(read(recorded, List.of()).training(), folder);
-        TrainSpec finished = run.train();
-        requireFinished(folder, recorded, finished.steps());
-        long last = Math.addExact(finished.steps(), Long.parseLong(steps.substring(1)));
-        List<String> overrides = new ArrayList<>(List.of("train.steps=" + last));
+        RunSpec.Training run = TuningRun.read(read(recipeFile, List.of()).training(), folder);
+        TrainSpec originalTrain = run.train();
+        requireFinished(folder, recipeFile, originalTrain.steps());
+        long newTotalSteps = Math.addExact(originalTrain.steps(), Long.parseLong(steps.substring(1)));
+        List<String> overrides = new ArrayList<>(List.of("train.steps=" + newTotalSteps));
         if (run.kind().isFineTuning()) {
             // Fine-tuning recipes derive the step count and the decay length, so set both explicitly.
             overrides.addAll(List.of(
                     "train.epochs=0",
-                    "train.schedule.decay_steps=" + finished.schedule().decaySteps()));
+                    "train.schedule.decay_steps=" + originalTrain.schedule().decaySteps()));
         }
-        Recipe longer = read(recorded, overrides);
-        String zeroRateMessage = IdleStepsRule.reason(longer.training().train(), finished.steps(), folder);
-        if (zeroRateMessage != null && !rateZero) {
+        Recipe extendedRecipe = read(recipeFile, overrides);
+        String zeroRateMessage = IdleStepsRule.reason(extendedRecipe.training().train(), originalTrain.steps(), folder);
+        if (zeroRateMessage != null && !allowZeroLearningRate) {
             throw new CommandFailure(CommandFailure.USAGE, zeroRateMessage);
         }
         overrides.addAll(training.overrides());
-        Recipe recipe = read(recorded, overrides);
+        Recipe recipe = read(recipeFile, overrides);
         HubRecipes.download(spec, recipe);
-        FolderRecipe.replace(folder, longer.resolvedYaml());
-        return training.run(spec, recipe, recorded.toString(), folder);
+        FolderRecipe.replace(folder, extendedRecipe.resolvedYaml());
+        return training.run(spec, recipe, recipeFile.toString(), folder);
     }
 
     /**
      * Reads the recorded recipe without environment overrides, because the current variables may differ from the run's.
      */
-    private Recipe read(Path recorded, List<String> overrides) {
+    private Recipe read(Path recipeFile, List<String> overrides) {
         return RecipeOptions.requireTraining(
-                HubRecipes.read(spec, recorded, new Overrides(overrides, Map.of()), null), recorded);
+                HubRecipes.read(spec, recipeFile, new Overrides(overrides, Map.of()), null), recipeFile);
     }
 
-    private static void requireFinished(Path folder, Path recorded, long steps) throws IOException {
-        long done = FolderRecipe.steps(folder);
-        if (done < steps) {
+    private static void requireFinished(Path folder, Path recipeFile, long steps) throws IOException {
+        long completedSteps = FolderRecipe.steps(folder);
+        if (completedSteps < steps) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
-                    "the run in " + folder + " has done " + done + " of its " + steps
-                            + " steps: finish it first with steel train " + recorded + " --dir " + folder
+                    "the run in " + folder + " has done " + completedSteps + " of its " + steps
+                            + " steps: finish it first with steel train " + recipeFile + " --dir " + folder
                             + " --resume");
         }
     }

@@ -41,10 +41,10 @@ final class DeviceCheck {
             return;
         }
         Workload workload = Workload.of(run);
-        TrainingFit fit = WorkerNeeds.onGpu(run, workload.longest());
-        fit.refusal(gpu, workload.samples().isEmpty() ? 0 : workload.length()).ifPresent(reason -> {
+        TrainingFit fit = WorkerNeeds.onGpu(run, workload.maxLength());
+        fit.rejectionReason(gpu, workload.samples().isEmpty() ? 0 : workload.length()).ifPresent(reason -> {
             throw new DeviceMissingException(reason);
         });
-        fit.shortage(gpu).ifPresent(reason -> err.println("warning: " + reason));
+        fit.shortageMessage(gpu).ifPresent(reason -> err.println("warning: " + reason));
     }
 }

@@ -96,8 +96,8 @@ public final class DeviceChoice {
 
     /** Describes the chosen GPUs in one line for the user. */
     public static String describe(int gpus, GpuBudget first, TrainSpec.Precision precision) {
-        return "Device: " + gpus + (gpus == 1 ? " GPU" : " GPUs") + " with " + GpuBudget.size(first.freeBytes())
-                + " free of " + GpuBudget.size(first.totalBytes()) + ", in " + precision.key()
+        return "Device: " + gpus + (gpus == 1 ? " GPU" : " GPUs") + " with " + GpuBudget.formatSize(first.freeBytes())
+                + " free of " + GpuBudget.formatSize(first.totalBytes()) + ", in " + precision.key()
                 + (first.hasBf16() ? "" : " because the card has no bf16");
     }
 

@@ -70,7 +70,7 @@ public final class ForkCommand implements Callable<Integer> {
             paramLabel = "a.b=c",
             description =
                     "Change a recipe key, such as train.optimizer.lr=1e-4 or data.train.0.weight=2; may be repeated.")
-    private List<String> sets = new ArrayList<>();
+    private List<String> overrides = new ArrayList<>();
 
     @Option(
             names = "--skip",
@@ -100,7 +100,7 @@ public final class ForkCommand implements Callable<Integer> {
         if (cooldown != null && cooldown < 1) {
             throw new CommandFailure(CommandFailure.USAGE, "--cooldown " + cooldown + ": give 1 or more steps");
         }
-        ForkRequest request = new ForkRequest(step, sets, skip, cooldown == null ? 0 : cooldown);
+        ForkRequest request = new ForkRequest(step, overrides, skip, cooldown == null ? 0 : cooldown);
         // Resuming a fork does not require its parent.
         if (!resume && VerifyFollower.isJob(parent.toString()) && !Files.exists(parent)) {
             return submit(request);
@@ -109,14 +109,14 @@ public final class ForkCommand implements Callable<Integer> {
             throw new ParameterException(spec.commandLine(), "Missing required option: '--dir=D'");
         }
         Path folder = dir.toAbsolutePath().normalize();
-        Path recorded = folder.resolve(RunFolder.RECIPE);
+        Path recipeFile = folder.resolve(RunFolder.RECIPE);
         if (Files.exists(folder.resolve(StepLedgerFile.FILE))) {
-            requireResumable(folder, recorded);
+            requireResumable(folder, recipeFile);
         } else {
             createFork(request, folder);
         }
-        Recipe recipe = HubRecipes.read(spec, recorded, new Overrides(training.overrides(), Map.of()), null);
-        return training.run(spec, recipe, recorded.toString(), folder);
+        Recipe recipe = HubRecipes.read(spec, recipeFile, new Overrides(training.overrides(), Map.of()), null);
+        return training.run(spec, recipe, recipeFile.toString(), folder);
     }
 
     private void createFork(ForkRequest request, Path folder) throws IOException {
@@ -130,7 +130,7 @@ public final class ForkCommand implements Callable<Integer> {
                             "the fork's recipe",
                             folder,
                             new Overrides(training.overrides(), Map.of()));
-            String zeroRateMessage = IdleStepsRule.idle(run.prepared(recipe).train(), step);
+            String zeroRateMessage = IdleStepsRule.describeZeroRateSteps(run.prepared(recipe).train(), step);
             if (zeroRateMessage != null) {
                 spec.commandLine()
                         .getErr()
@@ -143,19 +143,19 @@ public final class ForkCommand implements Callable<Integer> {
         }
     }
 
-    private void requireResumable(Path folder, Path recorded) throws IOException {
-        ForkSpec fork = RecipeReader.fork(FolderRecipe.recorded(folder), recorded.toString(), folder);
-        boolean same = fork != null
+    private void requireResumable(Path folder, Path recipeFile) throws IOException {
+        ForkSpec fork = RecipeReader.fork(FolderRecipe.recorded(folder), recipeFile.toString(), folder);
+        boolean isSameFork = fork != null
                 && fork.step() == step
                 && Path.of(fork.run()).equals(parent.toAbsolutePath().normalize());
-        if (!same || !resume) {
+        if (!isSameFork || !resume) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
                     folder + " already holds "
-                            + (same ? "this fork: add --resume to continue it, or name" : "another run: name")
+                            + (isSameFork ? "this fork: add --resume to continue it, or name" : "another run: name")
                             + " another folder with --dir");
         }
-        spec.commandLine().getErr().println("Resuming with the settings in " + recorded);
+        spec.commandLine().getErr().println("Resuming with the settings in " + recipeFile);
     }
 
     private int submit(ForkRequest request) throws IOException {

@@ -17,15 +17,15 @@ public final class IdleStepsRule {
      * @return an explanation with a remedy, or null if all new steps have a positive learning rate
      */
     public static String reason(TrainSpec train, long completedSteps, Path run) {
-        String problem = idle(train, completedSteps);
+        String problem = describeZeroRateSteps(train, completedSteps);
         if (problem == null) {
             return null;
         }
-        long useful = firstIdle(train, completedSteps) - completedSteps;
+        long usefulSteps = firstZeroRateStep(train, completedSteps) - completedSteps;
         return problem + ": the " + train.schedule().name().key() + " schedule ends at step "
                 + train.schedule().decaySteps()
                 + " (train.schedule.decay_steps) with a learning rate of 0 (train.schedule.min_lr), and a run keeps its"
-                + " schedule. " + (useful == 0 ? "" : "Give --steps +" + useful + ". ")
+                + " schedule. " + (usefulSteps == 0 ? "" : "Give --steps +" + usefulSteps + ". ")
                 + "To train these weights further, start a new run from them: steel export " + run
                 + " --out W, then set model.init: W in a recipe with a new schedule. A recipe whose min_lr is"
                 + " above 0, or whose schedule is constant, can always be continued. --rate-zero runs the steps"
@@ -33,22 +33,22 @@ public final class IdleStepsRule {
     }
 
     /** Describes the steps after {@code completedSteps} whose learning rate is 0. Returns null if there are none. */
-    static String idle(TrainSpec train, long completedSteps) {
-        long first = firstIdle(train, completedSteps);
-        long idle = train.steps() - first;
-        if (idle == 0 || LearningRateSchedule.of(train).rate(train.steps() - 1) > 0) {
+    static String describeZeroRateSteps(TrainSpec train, long completedSteps) {
+        long first = firstZeroRateStep(train, completedSteps);
+        long zeroRateSteps = train.steps() - first;
+        if (zeroRateSteps == 0 || LearningRateSchedule.of(train).rate(train.steps() - 1) > 0) {
             return null;
         }
         return first == completedSteps
-                ? "The learning rate of all " + idle + " new steps is 0, they would change nothing"
-                : "The learning rate is 0 from step " + (first + 1) + " on, so the last " + idle
+                ? "The learning rate of all " + zeroRateSteps + " new steps is 0, they would change nothing"
+                : "The learning rate is 0 from step " + (first + 1) + " on, so the last " + zeroRateSteps
                         + " new steps would change nothing";
     }
 
     /**
      * Finds the first new step (0-based) whose learning rate is 0. Binary search works because the rate then stays 0.
      */
-    private static long firstIdle(TrainSpec train, long completedSteps) {
+    private static long firstZeroRateStep(TrainSpec train, long completedSteps) {
         LearningRateSchedule schedule = LearningRateSchedule.of(train);
         long low = completedSteps;
         long high = train.steps();

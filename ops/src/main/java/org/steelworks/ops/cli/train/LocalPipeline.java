@@ -46,7 +46,7 @@ record LocalPipeline(CommandSpec command, LocalTraining training, PipelineStages
     private void evaluate(Recipe recipe, Path folder) throws IOException {
         EvalSpec evalSpec = EvalMain.spec(recipe, folder);
         ScoreReport report =
-                EvalCommand.score(command, evalSpec.withModel(StepArguments.local(command, evalSpec.model())));
+                EvalCommand.score(command, evalSpec.withModel(StepArguments.resolveToLocal(command, evalSpec.model())));
         PrintWriter out = command.commandLine().getOut();
         ScoreText.print(out, report, false);
         out.flush();

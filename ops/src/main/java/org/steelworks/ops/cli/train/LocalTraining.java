@@ -76,7 +76,7 @@ public final class LocalTraining {
     }
 
     /** Whether a folder contains the metrics or ledger of a run. */
-    static boolean holdsRun(Path folder) {
+    static boolean containsRun(Path folder) {
         return Files.exists(folder.resolve("metrics.jsonl")) || Files.exists(folder.resolve("ledger.jsonl"));
     }
 
@@ -106,32 +106,32 @@ public final class LocalTraining {
         }
         RunThreads existingThreads = RunThreads.of(folder, RunRecipes.reader());
         int kernelThreads = kernelThreads(recipe, existingThreads);
-        String refusal = FolderRecipe.refusal(
-                folder, existingThreads, resolved(recipe, existingThreads, kernelThreads), RunRecipes.reader());
-        if (refusal != null) {
-            throw new CommandFailure(CommandFailure.USAGE, refusal);
+        String mismatchError = FolderRecipe.mismatchError(
+                folder, existingThreads, recipeTextForComparison(recipe, existingThreads, kernelThreads), RunRecipes.reader());
+        if (mismatchError != null) {
+            throw new CommandFailure(CommandFailure.USAGE, mismatchError);
         }
         // the recorded recipe keeps the initial thread count; the chapters record the current one
-        String text = existingThreads == null
+        String recipeText = existingThreads == null
                 ? recipe.resolvedYaml()
                 : RunThreads.withThreads(recipe.resolvedYaml(), existingThreads.recorded());
 
-        int slots = workers != null ? workers : Math.min(recipe.spec().cluster().maxWorkers(), devices(recipe));
+        int slots = workers != null ? workers : Math.min(recipe.spec().cluster().maxWorkers(), maxLocalWorkers(recipe));
         if (recipe.training().train().device() == TrainSpec.Device.CUDA) {
-            GpuBudget first = DeviceCheck.requireGpu(recipe.training());
-            if (!holdsRun(folder)) {
+            GpuBudget firstGpu = DeviceCheck.requireGpu(recipe.training());
+            if (!containsRun(folder)) {
                 // Other GPUs may have more free memory than the first, and each worker checks its own GPU.
                 DeviceCheck.requireMemory(
                         recipe.training(),
-                        slots > 1 ? first.idle() : first,
+                        slots > 1 ? firstGpu.idle() : firstGpu,
                         command.commandLine().getErr());
             }
         }
-        if (holdsRun(folder)) {
+        if (containsRun(folder)) {
             RepeatedSteps.of(
                             folder,
                             RunFolder.checkpoints(folder, recipe.training().checkpoint()))
-                    .sentence()
+                    .message()
                     .ifPresent(command.commandLine().getErr()::println);
         } else {
             RecipeAdvice.of(recipe)
@@ -156,12 +156,12 @@ public final class LocalTraining {
         try (LocalNode node = LocalNode.start(options);
                 StatusLine status = Invocation.of(command).status()) {
             command.commandLine().getErr().println("Dashboard " + node.url() + ", token in " + node.tokenFile());
-            TrainJob job = new TrainJob(node, text, recipe.training().train().steps(), name, folder, slots);
+            TrainJob job = new TrainJob(node, recipeText, recipe.training().train().steps(), name, folder, slots);
             ConsoleProgress progress = new ConsoleProgress(status);
             JobView finalStatus = job.runUntilSignal(progress, status::println);
             String mirror = recipe.training().checkpoint().mirror();
             if (mirror != null && finalStatus.state() == JobState.SUCCEEDED && !progress.hadEvents()) {
-                new ConsoleMirror(command).catchUpFinished(folder, mirror);
+                new ConsoleMirror(command).syncFinished(folder, mirror);
             }
             return exitCode(command, finalStatus);
         } catch (ShutdownSignals.ShutdownRequested interruption) {
@@ -182,7 +182,7 @@ public final class LocalTraining {
         // GPU runs started by earlier releases used a different default thread count.
         boolean usesGpuDefault = isDefault && recipe.training().train().device() == TrainSpec.Device.CUDA;
         return threads == null && existingThreads != null && (usesGpuDefault || requested == existingThreads.recorded())
-                ? existingThreads.present()
+                ? existingThreads.current()
                 : requested;
     }
 
@@ -190,14 +190,14 @@ public final class LocalTraining {
      * Returns the resolved recipe text to compare with the existing run's. A changed thread count is ignored if a new
      * chapter was requested.
      */
-    private String resolved(Recipe recipe, RunThreads existingThreads, int kernelThreads) {
+    private String recipeTextForComparison(Recipe recipe, RunThreads existingThreads, int kernelThreads) {
         boolean mayChangeThreads = chapter.requested() && existingThreads != null;
         return RunThreads.withThreads(
-                recipe.resolvedYaml(), mayChangeThreads ? existingThreads.present() : kernelThreads);
+                recipe.resolvedYaml(), mayChangeThreads ? existingThreads.current() : kernelThreads);
     }
 
     /** Returns the number of workers that this machine supports: one per GPU, or one per core on CPUs. */
-    private static int devices(Recipe recipe) {
+    private static int maxLocalWorkers(Recipe recipe) {
         return recipe.training().train().device() == TrainSpec.Device.CUDA
                 ? Math.max(1, CudaDevices.detect().names().size())
                 : Runtime.getRuntime().availableProcessors();

@@ -11,25 +11,25 @@ import org.steelworks.ops.run.files.FolderRecipe;
 /**
  * The steps after the newest checkpoint, which a run recomputes when it resumes.
  *
- * @param saved the step of that checkpoint, or 0 if there is none
- * @param done the number of steps that the run has completed
+ * @param checkpointStep the step of that checkpoint, or 0 if there is none
+ * @param completedSteps the number of steps that the run has completed
  */
-public record RepeatedSteps(long saved, long done) {
+public record RepeatedSteps(long checkpointStep, long completedSteps) {
     /** Reads the step counts from a run's folder. Changes nothing on disk. */
     static RepeatedSteps of(Path run, Path checkpoints) throws IOException {
-        long saved = Files.isDirectory(checkpoints)
+        long checkpointStep = Files.isDirectory(checkpoints)
                 ? new CheckpointCatalog(new DirectoryStore(checkpoints)).newestStep()
                 : 0;
-        return new RepeatedSteps(saved, FolderRecipe.steps(run));
+        return new RepeatedSteps(checkpointStep, FolderRecipe.steps(run));
     }
 
     /** Returns a message for the user, or empty if no step is repeated. */
-    public Optional<String> sentence() {
-        if (done <= saved) {
+    public Optional<String> message() {
+        if (completedSteps <= checkpointStep) {
             return Optional.empty();
         }
-        String from = saved == 0 ? "No checkpoint was saved yet" : "The newest checkpoint is that of step " + saved;
-        String steps = done == saved + 1 ? "step " + done + " is" : "steps " + (saved + 1) + " to " + done + " are";
+        String from = checkpointStep == 0 ? "No checkpoint was saved yet" : "The newest checkpoint is that of step " + checkpointStep;
+        String steps = completedSteps == checkpointStep + 1 ? "step " + completedSteps + " is" : "steps " + (checkpointStep + 1) + " to " + completedSteps + " are";
         return Optional.of(from + ": " + steps + " computed again (checkpoint.every_steps limits how many)");
     }
 }

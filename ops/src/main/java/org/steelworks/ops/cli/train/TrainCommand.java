@@ -42,7 +42,7 @@ public final class TrainCommand implements Callable<Integer> {
             paramLabel = "a.b=c",
             description = "Override a recipe key, such as the batch size (train.global_batch=64) or learning rate"
                     + " (train.optimizer.lr=3e-4); may be repeated.")
-    private List<String> sets = new ArrayList<>();
+    private List<String> setOverrides = new ArrayList<>();
 
     @Option(
             names = "--resume",
@@ -58,26 +58,26 @@ public final class TrainCommand implements Callable<Integer> {
     public Integer call() throws Exception {
         Path folder = dir.toAbsolutePath().normalize();
         if (Files.isRegularFile(recipe)) {
-            new ConsoleMirror(spec).beforeTraining(recipe, sets, folder, resume);
+            new ConsoleMirror(spec).beforeTraining(recipe, setOverrides, folder, resume);
         }
-        Recipe parsed = RecipeOptions.read(spec, recipe, sets, folder);
+        Recipe parsed = RecipeOptions.read(spec, recipe, setOverrides, folder);
         if (parsed.spec().kind() == RunKind.PIPELINE) {
-            PipelineStages stages = new PipelineStages(RecipeOptions.resuming(parsed, folder), folder);
-            requireNew(stages.folder(0));
+            PipelineStages stages = new PipelineStages(RecipeOptions.forResume(parsed, folder), folder);
+            requireNewOrResume(stages.folder(0));
             HubRecipes.download(spec, parsed);
             return new LocalPipeline(spec, training, stages).run(recipe.toString());
         }
-        List<String> overrides = new ArrayList<>(sets);
+        List<String> overrides = new ArrayList<>(setOverrides);
         overrides.addAll(training.overrides());
         Recipe trainingRecipe =
                 RecipeOptions.requireTraining(RecipeOptions.read(spec, recipe, overrides, folder), recipe);
-        requireNew(folder);
+        requireNewOrResume(folder);
         HubRecipes.download(spec, trainingRecipe);
-        return training.run(spec, RecipeOptions.resuming(trainingRecipe, folder), recipe.toString(), folder);
+        return training.run(spec, RecipeOptions.forResume(trainingRecipe, folder), recipe.toString(), folder);
     }
 
-    private void requireNew(Path folder) {
-        if (LocalTraining.holdsRun(folder) && !resume) {
+    private void requireNewOrResume(Path folder) {
+        if (LocalTraining.containsRun(folder) && !resume) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
                     folder + " already holds a run: add --resume to continue it, or name another folder with --dir");

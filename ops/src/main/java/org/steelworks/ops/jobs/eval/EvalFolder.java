@@ -30,16 +30,16 @@ final class EvalFolder {
      * The subfolder for a {@code RUN@STEP} model that is rebuilt by replaying training steps. It is deleted after
      * scoring.
      */
-    private static final String REPLAYED = "replayed";
+    private static final String REPLAYED_MODEL_DIR = "replayed";
 
     private final Path dir;
     private final Recipe recipe;
-    private final HeldCheckpoint held;
+    private final HeldCheckpoint heldCheckpoint;
 
-    private EvalFolder(Path dir, Recipe recipe, HeldCheckpoint held) {
+    private EvalFolder(Path dir, Recipe recipe, HeldCheckpoint heldCheckpoint) {
         this.dir = dir;
         this.recipe = recipe;
-        this.held = held;
+        this.heldCheckpoint = heldCheckpoint;
     }
 
     /** Opens the folder for the pinned model, or for the recipe's model if none is pinned yet. */
@@ -54,7 +54,7 @@ final class EvalFolder {
      * Returns the task that chooses the job's checkpoint, or empty if none is needed or an earlier choice is still
      * valid.
      */
-    static Optional<FindCheckpoint> search(RunRequest request) throws IOException {
+    static Optional<FindCheckpoint> checkpointSearch(RunRequest request) throws IOException {
         EvaluationSpec evaluation = request.recipe().evaluation();
         if (evaluation.checkpoints().equals(EvaluationSpec.ALL)) {
             return Optional.empty();
@@ -62,11 +62,11 @@ final class EvalFolder {
         Path model = Path.of(evaluation.model());
         Optional<EvalFolder> existing = existing(request);
         boolean needed = StepName.of(model).isPresent()
-                ? existing.filter(folder -> Files.exists(folder.held.path())).isEmpty()
-                : existing.isEmpty() && FindCheckpoint.holdsCheckpoints(model);
+                ? existing.filter(folder -> Files.exists(folder.heldCheckpoint.path())).isEmpty()
+                : existing.isEmpty() && FindCheckpoint.isCheckpointLocation(model);
         return needed
                 ? Optional.of(
-                        new FindCheckpoint(request.job(), model, request.dir().resolve(REPLAYED), request.confined()))
+                        new FindCheckpoint(request.job(), model, request.dir().resolve(REPLAYED_MODEL_DIR), request.confined()))
                 : Optional.empty();
     }
 
@@ -77,15 +77,15 @@ final class EvalFolder {
             return Optional.empty();
         }
         Recipe recipe = read(Files.readString(pinned), request.dir(), Overrides.none());
-        HeldCheckpoint held = HeldCheckpoint.of(Path.of(recipe.evaluation().model()), request.job());
-        held.hold();
-        return Optional.of(new EvalFolder(request.dir(), recipe, held));
+        HeldCheckpoint heldCheckpoint = HeldCheckpoint.of(Path.of(recipe.evaluation().model()), request.job());
+        heldCheckpoint.pin();
+        return Optional.of(new EvalFolder(request.dir(), recipe, heldCheckpoint));
     }
 
     /** Opens the folder to score this model. */
     static EvalFolder open(RunRequest request, Path model) throws IOException {
         Path dir = request.dir();
-        HeldCheckpoint.of(model, request.job()).hold();
+        HeldCheckpoint.of(model, request.job()).pin();
         Disk.replace(dir.resolve(RunFolder.RECIPE), request.recipe().resolvedYaml());
         Disk.replace(dir.resolve(PINNED_RECIPE_FILE), withModel(request.recipe(), dir, model));
         return existing(request).orElseThrow();
@@ -103,14 +103,14 @@ final class EvalFolder {
 
     /** Returns the resolved recipe, with the current path of the pinned model. */
     String recipe() {
-        Path path = held.path();
+        Path path = heldCheckpoint.path();
         return path.toString().equals(model()) ? recipe.resolvedYaml() : withModel(recipe, dir, path);
     }
 
     /** Releases the held checkpoint and deletes the replayed model, if any. */
     void release() throws IOException {
-        held.release();
-        Disk.delete(dir.resolve(REPLAYED));
+        heldCheckpoint.release();
+        Disk.delete(dir.resolve(REPLAYED_MODEL_DIR));
     }
 
     /** Unpins the model, so that another can be scored next. */
@@ -149,7 +149,7 @@ final class EvalFolder {
     }
 
     void saveMetadata(EvalMetadata metadata) throws IOException {
-        Disk.replace(dir.resolve(METADATA_FILE), metadata.write());
+        Disk.replace(dir.resolve(METADATA_FILE), metadata.toJson());
     }
 
     /** Whether the results are complete. The sample journal is deleted after they are written. */

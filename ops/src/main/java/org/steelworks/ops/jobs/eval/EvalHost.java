@@ -47,18 +47,18 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
     /** The state of a requested process, kept until its requester terminates. */
     private static final class ProcessState {
         private final ActorRef<EvalProtocol.Report> requester;
-        private final Map<Long, String> answers = new TreeMap<>();
+        private final Map<Long, String> results = new TreeMap<>();
         /** Null while its model is being copied. */
         private EvalProcess process;
 
-        private Order order;
+        private Order assignment;
         private String metadata = "";
         private String failure = "";
-        private Ended end;
+        private Ended exitReport;
 
         ProcessState(Order first) {
             this.requester = first.replyTo();
-            this.order = first;
+            this.assignment = first;
         }
 
         void kill() {
@@ -72,13 +72,13 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
     private final Path log;
     private final RunCopies copies;
     /** For each slot, the run whose model was copied to this node for it. */
-    private final Map<Integer, RunId> copied = new HashMap<>();
+    private final Map<Integer, RunId> copiedModelBySlot = new HashMap<>();
 
     private final Map<String, ProcessState> processes = new HashMap<>();
     /** Slots whose process has not exited yet. This includes killed processes, which still hold memory. */
-    private final BitSet alive = new BitSet();
+    private final BitSet occupiedSlots = new BitSet();
     /** Slots whose GPU a training run uses. DPO reference model scoring avoids them. */
-    private final BitSet training = new BitSet();
+    private final BitSet trainingSlots = new BitSet();
 
     /**
      * Creates the host.
@@ -109,9 +109,9 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
         return newReceiveBuilder()
                 .onMessage(Request.class, this::onRequest)
                 .onMessage(OutputLine.class, this::onOutputLine)
-                .onMessage(Copied.class, this::onCopied)
+                .onMessage(Copied.class, this::onModelCopied)
                 .onMessage(SlotUse.class, use -> {
-                    training.set(use.slot(), use.trains());
+                    trainingSlots.set(use.slot(), use.trains());
                     return this;
                 })
                 .onMessage(Exited.class, this::onExited)
@@ -121,57 +121,57 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
     }
 
     private Behavior<Command> onRequest(Request request) {
-        Order order = request.order();
-        ProcessState state = processes.get(order.process());
+        Order assignment = request.order();
+        ProcessState state = processes.get(assignment.process());
         if (state == null) {
-            begin(order);
-        } else if (state.end != null) {
-            state.requester.tell(state.end);
-        } else if (order.task().isEmpty()) {
+            begin(assignment);
+        } else if (state.exitReport != null) {
+            state.requester.tell(state.exitReport);
+        } else if (assignment.task().isEmpty()) {
             if (!state.metadata.isEmpty()) {
-                state.requester.tell(new EvalProtocol.Ready(order.process(), state.metadata));
+                state.requester.tell(new EvalProtocol.Ready(assignment.process(), state.metadata));
             }
-        } else if (order.task().equals(state.order.task()) && order.to() == state.order.to()) {
-            state.answers.forEach((sample, line) -> {
-                if (sample >= order.from()) {
-                    state.requester.tell(new EvalProtocol.Answered(order.process(), sample, line));
+        } else if (assignment.task().equals(state.assignment.task()) && assignment.to() == state.assignment.to()) {
+            state.results.forEach((sample, line) -> {
+                if (sample >= assignment.from()) {
+                    state.requester.tell(new EvalProtocol.Answered(assignment.process(), sample, line));
                 }
             });
         } else {
-            state.order = order;
-            state.answers.clear();
-            state.process.send(EvalMain.line(new EvalMain.Ask(order.task(), order.from(), order.to())));
+            state.assignment = assignment;
+            state.results.clear();
+            state.process.send(EvalMain.line(new EvalMain.Ask(assignment.task(), assignment.from(), assignment.to())));
         }
         return this;
     }
 
-    private void begin(Order order) {
-        String name = order.process();
-        if (order.recipe().isEmpty()) {
-            order.replyTo().tell(new Ended(name, Why.LOST, "its node restarted"));
+    private void begin(Order assignment) {
+        String name = assignment.process();
+        if (assignment.recipe().isEmpty()) {
+            assignment.replyTo().tell(new Ended(name, Why.LOST, "its node restarted"));
             return;
         }
         Optional<ReferenceWork> reference;
         try {
-            reference = ReferenceWork.read(order.recipe());
+            reference = ReferenceWork.parse(assignment.recipe());
         } catch (IOException e) {
-            order.replyTo().tell(new Ended(name, Why.UNFIT, "its order cannot be read: " + e.getMessage()));
+            assignment.replyTo().tell(new Ended(name, Why.UNFIT, "its order cannot be read: " + e.getMessage()));
             return;
         }
-        int slot = alive.nextClearBit(0);
-        while (reference.isPresent() && training.get(slot)) {
-            slot = alive.nextClearBit(slot + 1);
+        int slot = occupiedSlots.nextClearBit(0);
+        while (reference.isPresent() && trainingSlots.get(slot)) {
+            slot = occupiedSlots.nextClearBit(slot + 1);
         }
         if (slot >= maxProcesses) {
-            order.replyTo()
+            assignment.replyTo()
                     .tell(new Ended(name, Why.BUSY, "the node has " + maxProcesses + " evaluation processes already"));
             return;
         }
-        alive.set(slot);
-        processes.put(name, new ProcessState(order));
-        getContext().watchWith(order.replyTo(), new RequesterTerminated(name));
-        if (reference.isEmpty() || order.replyTo().path().address().hasLocalScope()) {
-            start(name, slot, order.recipe());
+        occupiedSlots.set(slot);
+        processes.put(name, new ProcessState(assignment));
+        getContext().watchWith(assignment.replyTo(), new RequesterTerminated(name));
+        if (reference.isEmpty() || assignment.replyTo().path().address().hasLocalScope()) {
+            start(name, slot, assignment.recipe());
         } else {
             copyModel(name, slot, reference.get());
         }
@@ -179,20 +179,20 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
 
     private void copyModel(String name, int slot, ReferenceWork work) {
         RunId source = new RunId(work.source());
-        copied.put(slot, source);
-        copies.retain(source, user(slot));
+        copiedModelBySlot.put(slot, source);
+        copies.retain(source, copyOwner(slot));
         getContext()
                 .pipeToSelf(
                         copies.fetchModel(source)
-                                .thenApply(copy -> work.withModel(copy).write()),
+                                .thenApply(copy -> work.withModel(copy).serialize()),
                         (recipe, failure) -> new Copied(name, slot, recipe, failure));
     }
 
-    private static WorkerId user(int slot) {
+    private static WorkerId copyOwner(int slot) {
         return new WorkerId("scorer", slot);
     }
 
-    private Behavior<Command> onCopied(Copied copy) {
+    private Behavior<Command> onModelCopied(Copied copy) {
         if (copy.failure() != null) {
             return onExited(new Exited(
                     copy.process(),
@@ -203,7 +203,7 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
         if (processes.containsKey(copy.process())) {
             start(copy.process(), copy.slot(), copy.recipe());
         } else {
-            free(copy.slot());
+            freeSlot(copy.slot());
         }
         return this;
     }
@@ -215,7 +215,7 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
             state.process = EvalProcess.start(
                     new EvalMain.Begin(recipe, log.getParent().toString(), 0),
                     slot,
-                    state.order.confined(),
+                    state.assignment.confined(),
                     log,
                     line -> self.tell(new OutputLine(name, line)),
                     exitReason -> self.tell(new Exited(name, slot, exitReason)));
@@ -225,11 +225,11 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
         }
     }
 
-    private void free(int slot) {
-        alive.clear(slot);
-        RunId source = copied.remove(slot);
+    private void freeSlot(int slot) {
+        occupiedSlots.clear(slot);
+        RunId source = copiedModelBySlot.remove(slot);
         if (source != null) {
-            copies.release(source, user(slot));
+            copies.release(source, copyOwner(slot));
         }
     }
 
@@ -239,30 +239,30 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
             return this;
         }
         String line = output.line();
-        if (line.startsWith(EvalMain.ABOUT)) {
-            state.metadata = line.substring(EvalMain.ABOUT.length());
+        if (line.startsWith(EvalMain.METADATA_PREFIX)) {
+            state.metadata = line.substring(EvalMain.METADATA_PREFIX.length());
             state.requester.tell(new EvalProtocol.Ready(output.process(), state.metadata));
-        } else if (line.startsWith(EvalMain.FAILURE)) {
-            state.failure = line.substring(EvalMain.FAILURE.length());
-        } else if (line.startsWith(EvalMain.SAMPLE)) {
-            int numberStart = EvalMain.SAMPLE.length();
+        } else if (line.startsWith(EvalMain.FAILURE_PREFIX)) {
+            state.failure = line.substring(EvalMain.FAILURE_PREFIX.length());
+        } else if (line.startsWith(EvalMain.SAMPLE_PREFIX)) {
+            int numberStart = EvalMain.SAMPLE_PREFIX.length();
             int separator = line.indexOf(' ', numberStart);
             long sample = Long.parseLong(line.substring(numberStart, separator));
-            state.answers.put(sample, line.substring(separator + 1));
-            state.requester.tell(new EvalProtocol.Answered(output.process(), sample, state.answers.get(sample)));
+            state.results.put(sample, line.substring(separator + 1));
+            state.requester.tell(new EvalProtocol.Answered(output.process(), sample, state.results.get(sample)));
         }
         return this;
     }
 
     private Behavior<Command> onExited(Exited exited) {
-        free(exited.slot());
+        freeSlot(exited.slot());
         ProcessState state = processes.get(exited.process());
         if (state != null) {
-            state.end = state.failure.isEmpty()
+            state.exitReport = state.failure.isEmpty()
                     ? new Ended(exited.process(), Why.LOST, exited.exitReason())
                     : new Ended(exited.process(), Why.UNFIT, state.failure);
-            state.answers.clear();
-            state.requester.tell(state.end);
+            state.results.clear();
+            state.requester.tell(state.exitReport);
         }
         return this;
     }

@@ -54,9 +54,9 @@ public final class EvalJob extends ProcessPoolJob {
     private EvalMetadata metadata;
     private SampleTracker tracker;
     private SampleJournal journal;
-    private EvalProcess publisher;
-    private String publishedRecipe = "";
-    private String published = "";
+    private EvalProcess resultsWriter;
+    private String resultsRecipe = "";
+    private String resultsPath = "";
     private String failure = "";
     /** The number of samples scored for earlier checkpoints. */
     private long earlierSamples;
@@ -66,15 +66,15 @@ public final class EvalJob extends ProcessPoolJob {
     /**
      * Starts the job.
      *
-     * @param watcher receives the job's events
+     * @param eventListener receives the job's events
      */
-    public static Behavior<RunCommand> launch(RunRequest request, Consumer<RunNews> watcher, Clock clock) {
+    public static Behavior<RunCommand> launch(RunRequest request, Consumer<RunNews> eventListener, Clock clock) {
         return Behaviors.setup(context -> {
             try {
-                return EvalFolder.search(request)
+                return EvalFolder.checkpointSearch(request)
                         .map(task -> PreparedJob.launch(
-                                request, task, checkpoint -> scoring(request, checkpoint, watcher, clock)))
-                        .orElseGet(() -> scoring(request, null, watcher, clock));
+                                request, task, checkpoint -> scoring(request, checkpoint, eventListener, clock)))
+                        .orElseGet(() -> scoring(request, null, eventListener, clock));
             } catch (IOException | RecipeException e) {
                 request.replyTo().tell(new RunUpdate.Failed(0, Futures.message(e)));
                 return Behaviors.empty();
@@ -84,8 +84,8 @@ public final class EvalJob extends ProcessPoolJob {
 
     /** @param checkpoint the checkpoint that was just chosen, or null */
     private static Behavior<RunCommand> scoring(
-            RunRequest request, Path checkpoint, Consumer<RunNews> watcher, Clock clock) {
-        return ProcessPoolJob.launch(request, watcher, clock, setup -> {
+            RunRequest request, Path checkpoint, Consumer<RunNews> eventListener, Clock clock) {
+        return ProcessPoolJob.launch(request, eventListener, clock, setup -> {
             if (checkpoint != null) {
                 EvalFolder.open(request, checkpoint);
             }
@@ -101,8 +101,8 @@ public final class EvalJob extends ProcessPoolJob {
         Reason startReason =
                 targets.isSeries() ? ReasonCode.EVAL_STARTS_ALL.of(model) : ReasonCode.EVAL_STARTS.of(targets.name());
         emit("started", "", request.resume() ? ReasonCode.WORK_RESUMES.of() : startReason);
-        findHosts();
-        guarded(() -> advance(first));
+        subscribeToHosts();
+        failOnIoError(() -> advance(first));
     }
 
     /** Starts scoring the next checkpoint, waits for one, or ends the job. */
@@ -110,8 +110,8 @@ public final class EvalJob extends ProcessPoolJob {
         metadata = null;
         tracker = null;
         journal = null;
-        publisher = null;
-        published = "";
+        resultsWriter = null;
+        resultsPath = "";
         if (next instanceof NextCheckpoint.End end) {
             emit("ended", "", ReasonCode.EVAL_ALL_DONE.of(end.reason()));
             end(new RunUpdate.Finished(earlierSamples));
@@ -144,8 +144,8 @@ public final class EvalJob extends ProcessPoolJob {
     }
 
     @Override
-    boolean closing() {
-        return publisher != null;
+    boolean isClosing() {
+        return resultsWriter != null;
     }
 
     @Override
@@ -154,9 +154,9 @@ public final class EvalJob extends ProcessPoolJob {
     }
 
     @Override
-    void idle() {
+    void onIdle() {
         if (System.nanoTime() - lastPollNs >= CHECKPOINT_POLL_NS) {
-            guarded(() -> advance(targets.next()));
+            failOnIoError(() -> advance(targets.next()));
         }
     }
 
@@ -174,7 +174,7 @@ public final class EvalJob extends ProcessPoolJob {
         journal = SampleJournal.openForAppend(folder.results(), first.identity());
         int workers = request.recipe().spec().cluster().maxWorkers();
         tracker = new SampleTracker(first.samples(), first.batches(), workers, journal::containedAtOpen);
-        publishIfComplete();
+        writeResultsIfComplete();
     }
 
     @Override
@@ -186,22 +186,22 @@ public final class EvalJob extends ProcessPoolJob {
         }
         Optional<String> difference = metadata.difference(reported);
         if (difference.isPresent()) {
-            refused(process, difference.get());
+            rejectProcess(process, difference.get());
             return;
         }
-        joined(process, ReasonCode.EVALUATOR_READY.of());
+        onProcessJoined(process, ReasonCode.EVALUATOR_READY.of());
     }
 
     @Override
     void onAnswered(RemoteProcess process, Answered answer) throws IOException {
-        Optional<String> task = tracker == null ? Optional.empty() : tracker.answered(process.name(), answer.sample());
+        Optional<String> task = tracker == null ? Optional.empty() : tracker.recordAnswer(process.name(), answer.sample());
         if (task.isEmpty()) {
             return;
         }
         journal.add(task.get(), sample(answer.line()));
-        progressed();
+        resetLossCount();
         assignWork(process);
-        publishIfComplete();
+        writeResultsIfComplete();
     }
 
     private static ObjectNode sample(String line) throws IOException {
@@ -225,13 +225,13 @@ public final class EvalJob extends ProcessPoolJob {
 
     @Override
     int unassignedCount() {
-        return tracker == null ? 1 : tracker.waiting();
+        return tracker == null ? 1 : tracker.unassigned();
     }
 
     @Override
     void lost(RemoteProcess process) {
         if (tracker != null) {
-            tracker.lost(process.name());
+            tracker.requeue(process.name());
         }
     }
 
@@ -245,7 +245,7 @@ public final class EvalJob extends ProcessPoolJob {
 
     // ---- writing results
 
-    private void publishIfComplete() throws IOException {
+    private void writeResultsIfComplete() throws IOException {
         if (tracker.done() < tracker.total()) {
             return;
         }
@@ -253,15 +253,15 @@ public final class EvalJob extends ProcessPoolJob {
         reportWaiting(Reason.NONE);
         journal.close();
         stopProcesses();
-        publish();
+        writeResults();
     }
 
-    private void publish() throws IOException {
+    private void writeResults() throws IOException {
         ActorRef<Message> self = getContext().getSelf();
         failure = "";
-        publishedRecipe = folder.recipe();
-        publisher = EvalProcess.start(
-                new EvalMain.Begin(publishedRecipe, folder.results().toString(), folder.startedMs()),
+        resultsRecipe = folder.recipe();
+        resultsWriter = EvalProcess.start(
+                new EvalMain.Begin(resultsRecipe, folder.results().toString(), folder.startedMs()),
                 0,
                 request.confined(),
                 request.dir().resolve("evaluation.log"),
@@ -270,10 +270,10 @@ public final class EvalJob extends ProcessPoolJob {
     }
 
     private Behavior<Message> onOutputLine(OutputLine output) {
-        if (output.line().startsWith(EvalMain.PUBLISHED)) {
-            published = output.line().substring(EvalMain.PUBLISHED.length());
-        } else if (output.line().startsWith(EvalMain.FAILURE)) {
-            failure = output.line().substring(EvalMain.FAILURE.length());
+        if (output.line().startsWith(EvalMain.RESULTS_PREFIX)) {
+            resultsPath = output.line().substring(EvalMain.RESULTS_PREFIX.length());
+        } else if (output.line().startsWith(EvalMain.FAILURE_PREFIX)) {
+            failure = output.line().substring(EvalMain.FAILURE_PREFIX.length());
         }
         return this;
     }
@@ -282,14 +282,14 @@ public final class EvalJob extends ProcessPoolJob {
         if (ended()) {
             return this;
         }
-        if (!published.isEmpty()) {
-            guarded(this::finish);
-        } else if (!failure.isEmpty() && publishedRecipe.equals(folder.recipe())) {
+        if (!resultsPath.isEmpty()) {
+            failOnIoError(this::finish);
+        } else if (!failure.isEmpty() && resultsRecipe.equals(folder.recipe())) {
             onNoUsableNode(failure);
-        } else if (tooManyLost()) {
+        } else if (recordLossAndCheckLimit()) {
             fail("the results cannot be written: " + exited.exitReason());
         } else {
-            guarded(this::publish);
+            failOnIoError(this::writeResults);
         }
         return this;
     }
@@ -314,7 +314,7 @@ public final class EvalJob extends ProcessPoolJob {
     /** Skips a damaged or deleted checkpoint, so that later ones are still scored. Otherwise fails the job. */
     @Override
     void onNoUsableNode(String reason) {
-        guarded(() -> {
+        failOnIoError(() -> {
             Optional<String> skipReason = targets.skipReason();
             if (skipReason.isEmpty()) {
                 fail(reason);
@@ -344,15 +344,15 @@ public final class EvalJob extends ProcessPoolJob {
 
     @Override
     void onEnd(RunUpdate result, boolean suspended) {
-        if (publisher != null) {
-            publisher.kill();
+        if (resultsWriter != null) {
+            resultsWriter.kill();
         }
     }
 
     @Override
     void close() throws IOException {
-        if (publisher != null) {
-            publisher.kill();
+        if (resultsWriter != null) {
+            resultsWriter.kill();
         }
         if (journal != null) {
             journal.close();

@@ -44,11 +44,11 @@ import org.steelworks.ops.run.scores.RunScores;
  */
 public final class EvalMain {
     /** The prefixes that identify the type of each line on standard output. */
-    static final String ABOUT = "about ";
+    static final String METADATA_PREFIX = "about ";
 
-    static final String SAMPLE = "sample ";
-    static final String FAILURE = "failure ";
-    static final String PUBLISHED = "published ";
+    static final String SAMPLE_PREFIX = "sample ";
+    static final String FAILURE_PREFIX = "failure ";
+    static final String RESULTS_PREFIX = "published ";
 
     private static final Logger LOG = LoggerFactory.getLogger(EvalMain.class);
 
@@ -62,7 +62,7 @@ public final class EvalMain {
      */
     record Begin(String recipe, String out, long publish) {
         int threads() throws IOException {
-            return ReferenceWork.read(recipe)
+            return ReferenceWork.parse(recipe)
                     .map(work -> work.settings().threads())
                     .orElseGet(() -> run().spec().cluster().threadsPerWorker());
         }
@@ -91,29 +91,29 @@ public final class EvalMain {
     }
 
     private int run() {
-        Daemons.start("steel-orders", this::listen);
+        Daemons.start("steel-orders", this::readStdin);
         try {
             Begin begin = JSON.readValue(lines.take(), Begin.class);
-            Optional<ReferenceWork> reference = ReferenceWork.read(begin.recipe());
+            Optional<ReferenceWork> reference = ReferenceWork.parse(begin.recipe());
             if (reference.isPresent()) {
-                reference.get().answer(() -> JSON.readValue(lines.take(), Ask.class), this::send);
+                reference.get().serve(() -> JSON.readValue(lines.take(), Ask.class), this::send);
                 return 0;
             }
             Recipe run = begin.run();
             if (run.spec().kind() == RunKind.VERIFY) {
-                VerifyWork.answer(run.verification(), () -> JSON.readValue(lines.take(), Ask.class), this::send);
+                VerifyWork.serve(run.verification(), () -> JSON.readValue(lines.take(), Ask.class), this::send);
             } else if (begin.publish() != 0) {
                 EvalSpec spec = spec(run, Path.of(begin.out()));
                 ScoreReport report = EvalRun.finish(spec, begin.publish());
                 RunScores.add(spec, report, Clock.systemUTC()).ifPresent(LOG::warn);
-                send(PUBLISHED + report.results());
+                send(RESULTS_PREFIX + report.results());
             } else {
-                EvalRun.open(spec(run, Path.of(begin.out())), this::answer);
+                EvalRun.open(spec(run, Path.of(begin.out())), this::serveRequests);
             }
             return 0;
         } catch (IOException | RuntimeException e) {
             LOG.error("the evaluation process failed", e);
-            send(FAILURE + Futures.message(e).replaceAll("\\s*\n\\s*", " | "));
+            send(FAILURE_PREFIX + Futures.message(e).replaceAll("\\s*\n\\s*", " | "));
             return 1;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -121,7 +121,7 @@ public final class EvalMain {
         }
     }
 
-    private void listen() {
+    private void readStdin() {
         try (BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))) {
             for (String line = in.readLine(); line != null; line = in.readLine()) {
                 lines.add(line);
@@ -132,14 +132,14 @@ public final class EvalMain {
         Runtime.getRuntime().halt(0);
     }
 
-    private void answer(OpenEvaluation evaluation) throws IOException {
-        send(ABOUT
+    private void serveRequests(OpenEvaluation evaluation) throws IOException {
+        send(METADATA_PREFIX
                 + new EvalMetadata(
                                 evaluation.identity(),
-                                evaluation.deviceFacts(),
-                                evaluation.samples(),
+                                evaluation.deviceProperties(),
+                                evaluation.sampleCounts(),
                                 evaluation.batchSizes())
-                        .write());
+                        .toJson());
         try {
             while (true) {
                 Ask request = JSON.readValue(lines.take(), Ask.class);
@@ -147,7 +147,7 @@ public final class EvalMain {
                         request.task(),
                         request.from(),
                         request.to(),
-                        (line, sample) -> send(SAMPLE + sample + " " + line));
+                        (line, sample) -> send(SAMPLE_PREFIX + sample + " " + line));
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

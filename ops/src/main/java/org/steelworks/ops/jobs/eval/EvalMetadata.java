@@ -36,10 +36,10 @@ record EvalMetadata(
             return Optional.of("the model, tokenizer or data on that node differ from those that the evaluation"
                     + " started with: restore them, or submit the recipe again");
         }
-        return new Fingerprint(device).difference(new Fingerprint(other.device));
+        return new Fingerprint(device).describeFirstDifference(new Fingerprint(other.device));
     }
 
-    String write() {
+    String toJson() {
         try {
             return JSON.writeValueAsString(this);
         } catch (JsonProcessingException e) {
@@ -48,10 +48,10 @@ record EvalMetadata(
     }
 
     static EvalMetadata read(String json) throws JsonProcessingException {
-        EvalMetadata about = JSON.readValue(json, EvalMetadata.class);
-        if (about == null || about.identity == null || about.device == null) {
+        EvalMetadata metadata = JSON.readValue(json, EvalMetadata.class);
+        if (metadata == null || metadata.identity == null || metadata.device == null) {
             throw new JsonMappingException(null, "the fields identity and device are required");
         }
-        return about;
+        return metadata;
     }
 }

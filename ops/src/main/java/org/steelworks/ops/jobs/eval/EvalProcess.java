@@ -30,7 +30,7 @@ final class EvalProcess {
      * Starts the process. Both callbacks run on a dedicated thread.
      *
      * @param slot the worker slot whose GPU it uses
-     * @param confined whether to remove the node's access tokens from its environment, so that a reward command run
+     * @param withoutAccessTokens whether to remove the node's access tokens from its environment, so that a reward command run
      *     during verification cannot inherit them
      * @param log the file for its standard error
      * @param onLine receives each output line
@@ -39,7 +39,7 @@ final class EvalProcess {
     static EvalProcess start(
             EvalMain.Begin begin,
             int slot,
-            boolean confined,
+            boolean withoutAccessTokens,
             Path log,
             Consumer<String> onLine,
             Consumer<String> onExit)
@@ -53,17 +53,17 @@ final class EvalProcess {
         ProcessBuilder builder = new ProcessBuilder(command);
         builder.environment().putAll(WorkerJvm.environment(begin.threads()));
         builder.environment().putAll(CudaDevices.detect().environment(slot));
-        if (confined) {
+        if (withoutAccessTokens) {
             NodeTokens.removeFrom(builder.environment());
         }
         builder.redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()));
         EvalProcess started = new EvalProcess(ChildProcess.start(builder));
-        Daemons.start("steel-evaluation", () -> started.listen(log, onLine, onExit));
+        Daemons.start("steel-evaluation", () -> started.readStdout(log, onLine, onExit));
         started.send(EvalMain.line(begin));
         return started;
     }
 
-    private void listen(Path log, Consumer<String> onLine, Consumer<String> onExit) {
+    private void readStdout(Path log, Consumer<String> onLine, Consumer<String> onExit) {
         try (BufferedReader lines =
                 new BufferedReader(new InputStreamReader(process.stdout(), StandardCharsets.UTF_8))) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {

@@ -18,18 +18,18 @@ public final class EvalScores {
     /** Folder of results in a job's folder. */
     static final String FOLDER = "results";
 
-    private static final String FILTER = ",none";
+    private static final String METRIC_SUFFIX = ",none";
 
     private EvalScores() {}
 
     /**
      * Returns the scores by task and metric, or an empty map if there are no results yet.
      *
-     * @param job the job's folder
+     * @param jobDir the job's folder
      */
-    public static Map<String, Map<String, Double>> read(Path job) throws IOException {
+    public static Map<String, Map<String, Double>> read(Path jobDir) throws IOException {
         Map<String, Map<String, Double>> scores = new LinkedHashMap<>();
-        Optional<Path> file = file(job);
+        Optional<Path> file = file(jobDir);
         if (file.isPresent()) {
             JSON.readTree(file.get().toFile())
                     .path("results")
@@ -40,18 +40,18 @@ public final class EvalScores {
     }
 
     /** Returns a job's newest results file with its samples files, or empty if there are no results yet. */
-    public static Optional<ResultFiles> files(Path job) throws IOException {
-        return file(job).map(ResultFiles::new);
+    public static Optional<ResultFiles> files(Path jobDir) throws IOException {
+        return file(jobDir).map(ResultFiles::new);
     }
 
     private static Map<String, Double> metrics(JsonNode task) {
         Map<String, Double> metrics = new LinkedHashMap<>();
         task.fields().forEachRemaining(field -> {
-            if (field.getKey().endsWith(FILTER)
+            if (field.getKey().endsWith(METRIC_SUFFIX)
                     && !field.getKey().contains("_stderr")
                     && field.getValue().isNumber()) {
                 metrics.put(
-                        field.getKey().substring(0, field.getKey().length() - FILTER.length()),
+                        field.getKey().substring(0, field.getKey().length() - METRIC_SUFFIX.length()),
                         field.getValue().doubleValue());
             }
         });
@@ -59,8 +59,8 @@ public final class EvalScores {
     }
 
     /** The newest file of results. */
-    static Optional<Path> file(Path job) throws IOException {
-        Path folder = job.resolve(FOLDER);
+    static Optional<Path> file(Path jobDir) throws IOException {
+        Path folder = jobDir.resolve(FOLDER);
         if (!Files.isDirectory(folder)) {
             return Optional.empty();
         }

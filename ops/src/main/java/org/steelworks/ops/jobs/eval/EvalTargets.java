@@ -28,9 +28,9 @@ final class EvalTargets {
     }
 
     static EvalTargets of(RunRequest request, Clock clock) throws IOException {
-        boolean all = request.recipe().evaluation().checkpoints().equals(EvaluationSpec.ALL);
+        boolean allCheckpoints = request.recipe().evaluation().checkpoints().equals(EvaluationSpec.ALL);
         return new EvalTargets(
-                request, all ? CheckpointSeries.of(EvalMain.spec(request.recipe(), request.dir()), clock) : null);
+                request, allCheckpoints ? CheckpointSeries.of(EvalMain.spec(request.recipe(), request.dir()), clock) : null);
     }
 
     /** Whether the job scores a series of checkpoints. */

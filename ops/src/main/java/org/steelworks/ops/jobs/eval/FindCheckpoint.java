@@ -32,21 +32,21 @@ record FindCheckpoint(JobId job, Path model, Path replayed, boolean confined) im
 
     @Override
     public Path run(TaskProgress progress) throws IOException {
-        Path found = model;
+        Path resolvedModel = model;
         Optional<StepName> step = StepName.of(model);
         if (step.isPresent()) {
             Disk.delete(replayed);
             Files.createDirectories(replayed.getParent());
-            Path named = replayed.resolve(Path.of(step.get().toString()).getFileName());
-            found = StepFiles.model(
-                    step.get(), confined, () -> Files.createDirectories(named), new JobReplay(job, progress));
+            Path stepDir = replayed.resolve(Path.of(step.get().toString()).getFileName());
+            resolvedModel = StepFiles.model(
+                    step.get(), confined, () -> Files.createDirectories(stepDir), new JobReplay(job, progress));
         }
-        return holdsCheckpoints(found)
-                ? Path.of(CheckpointLocation.find(found).checkpoint().name())
-                : found;
+        return isCheckpointLocation(resolvedModel)
+                ? Path.of(CheckpointLocation.find(resolvedModel).checkpoint().name())
+                : resolvedModel;
     }
 
-    static boolean holdsCheckpoints(Path model) {
+    static boolean isCheckpointLocation(Path model) {
         return Files.isDirectory(model)
                 && !Files.isRegularFile(model.resolve("config.json"))
                 && !PeftConfig.isIn(model);

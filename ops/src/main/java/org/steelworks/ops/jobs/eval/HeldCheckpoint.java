@@ -34,26 +34,26 @@ final class HeldCheckpoint {
     /** Creates a handle without writing anything. Only a run's checkpoint can be pinned. */
     static HeldCheckpoint of(Path model, JobId job) {
         Path parent = model.getParent();
-        boolean checkpoint = parent != null
+        boolean isCheckpoint = parent != null
                 && parent.getParent() != null
                 && parent.endsWith(CheckpointLocation.FOLDER)
                 && model.getFileName().toString().startsWith("step-");
-        return new HeldCheckpoint(job, model, checkpoint ? parent.resolveSibling("scoring-" + job) : null);
+        return new HeldCheckpoint(job, model, isCheckpoint ? parent.resolveSibling("scoring-" + job) : null);
     }
 
     /** Creates the hard links. If that fails, it logs a warning and the job continues without them. */
-    void hold() {
-        if (folder == null || Files.exists(copy()) || !Files.isDirectory(model)) {
+    void pin() {
+        if (folder == null || Files.exists(linkedCopy()) || !Files.isDirectory(model)) {
             return;
         }
-        Path part = folder.resolve("part");
+        Path tempDir = folder.resolve("part");
         try {
-            Disk.delete(part);
-            Files.createDirectories(part);
+            Disk.delete(tempDir);
+            Files.createDirectories(tempDir);
             for (Path file : Disk.list(model)) {
-                Files.createLink(part.resolve(file.getFileName()), file);
+                Files.createLink(tempDir.resolve(file.getFileName()), file);
             }
-            Disk.rename(part, copy());
+            Disk.rename(tempDir, linkedCopy());
         } catch (IOException | UnsupportedOperationException e) {
             LOG.warn(
                     "{} cannot be retained for job {}, so the run may delete it while it is in use: {}",
@@ -63,13 +63,13 @@ final class HeldCheckpoint {
         }
     }
 
-    private Path copy() {
+    private Path linkedCopy() {
         return folder.resolve(model.getFileName());
     }
 
     /** The checkpoint's path, or the linked copy's path if the run has deleted it. */
     Path path() {
-        return folder == null || Files.exists(model) || !Files.exists(copy()) ? model : copy();
+        return folder == null || Files.exists(model) || !Files.exists(linkedCopy()) ? model : linkedCopy();
     }
 
     /** Returns the folder of the job's pinned checkpoints, or empty if there are none. */

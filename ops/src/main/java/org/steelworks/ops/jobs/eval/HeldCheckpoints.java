@@ -23,13 +23,13 @@ final class HeldCheckpoints {
      *
      * @param checkpoints the checkpoint folder, which need not exist
      */
-    static HeldCheckpoints hold(Path checkpoints, long beforeStep, JobId job) throws IOException {
+    static HeldCheckpoints pin(Path checkpoints, long beforeStep, JobId job) throws IOException {
         HeldCheckpoint handle = HeldCheckpoint.of(checkpoints.resolve(CheckpointFacts.folder(0)), job);
         if (Files.isDirectory(checkpoints)) {
             for (CheckpointCatalog.Listing listing : new CheckpointCatalog(new DirectoryStore(checkpoints)).list()) {
                 if (listing.complete() && listing.step() < beforeStep) {
                     HeldCheckpoint.of(checkpoints.resolve(CheckpointFacts.folder(listing.step())), job)
-                            .hold();
+                            .pin();
                 }
             }
         }

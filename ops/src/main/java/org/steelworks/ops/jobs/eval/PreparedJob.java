@@ -69,7 +69,7 @@ final class PreparedJob extends AbstractBehavior<PreparedJob.Message> {
     private Behavior<Message> onRequest(Request message) {
         if (job != null) {
             job.tell(message.command());
-        } else if (RunCommand.isEnd(message.command())) {
+        } else if (RunCommand.isStopOrSuspend(message.command())) {
             pendingStop = message.command();
             tasks.cancel();
         }

@@ -63,7 +63,7 @@ final class ProcessPool {
         }
     }
 
-    private final String names;
+    private final String namePrefix;
     private final Supplier<String> recipe;
     private final int maxProcesses;
     private final boolean confined;
@@ -72,7 +72,7 @@ final class ProcessPool {
     private final Map<ActorRef<Order>, String> refusals = new HashMap<>();
     private final Map<ActorRef<Order>, Long> backoffUntilNs = new HashMap<>();
     private Set<ActorRef<Order>> hosts = Set.of();
-    private int started;
+    private int startedCount;
 
     /**
      * @param namePrefix the prefix of process names
@@ -88,7 +88,7 @@ final class ProcessPool {
             Supplier<ActorRef<Report>> listenerFactory,
             boolean confined) {
         this.confined = confined;
-        this.names = namePrefix;
+        this.namePrefix = namePrefix;
         this.recipe = recipe;
         this.maxProcesses = maxProcesses;
         this.listenerFactory = listenerFactory;
@@ -123,7 +123,7 @@ final class ProcessPool {
     }
 
     /** Assigns a slice to a process. */
-    void order(RemoteProcess process, SampleTracker.Slice slice) {
+    void sendSlice(RemoteProcess process, SampleTracker.Slice slice) {
         process.lastSentNs = System.nanoTime();
         process.host.tell(
                 new Order(process.name, "", slice.task(), slice.from(), slice.to(), process.listener, confined));
@@ -134,7 +134,7 @@ final class ProcessPool {
         for (RemoteProcess process : processes.values()) {
             if (nowNs - process.lastSentNs >= RESEND_INTERVAL_NS) {
                 if (process.ready) {
-                    outstanding.apply(process).ifPresent(slice -> order(process, slice));
+                    outstanding.apply(process).ifPresent(slice -> sendSlice(process, slice));
                 } else {
                     start(process);
                 }
@@ -149,25 +149,25 @@ final class ProcessPool {
     }
 
     /** Whether the recipe has changed since the process started, because a path in it has moved. */
-    boolean outdated(RemoteProcess process) {
+    boolean hasStaleRecipe(RemoteProcess process) {
         return !process.recipe.equals(recipe.get());
     }
 
     /**
      * Starts more processes while there is capacity and work.
      *
-     * @param slices the number of unassigned slices
+     * @param unassignedSlices the number of unassigned slices
      * @return the hosts of the new processes
      */
-    List<ActorRef<Order>> grow(long nowNs, int slices) {
+    List<ActorRef<Order>> grow(long nowNs, int unassignedSlices) {
         List<ActorRef<Order>> usedHosts = new ArrayList<>();
         long loading =
                 processes.values().stream().filter(process -> !process.ready).count();
         for (ActorRef<Order> host : hosts) {
             boolean available = nowNs - backoffUntilNs.getOrDefault(host, nowNs) >= 0
                     && processes.values().stream().noneMatch(process -> !process.ready && process.host.equals(host));
-            if (available && processes.size() < maxProcesses && loading < slices) {
-                RemoteProcess process = new RemoteProcess(names + "-" + ++started, host, listenerFactory.get());
+            if (available && processes.size() < maxProcesses && loading < unassignedSlices) {
+                RemoteProcess process = new RemoteProcess(namePrefix + "-" + ++startedCount, host, listenerFactory.get());
                 processes.put(process.name, process);
                 start(process);
                 loading++;
@@ -177,19 +177,19 @@ final class ProcessPool {
         return usedHosts;
     }
 
-    void drop(RemoteProcess process) {
+    void remove(RemoteProcess process) {
         processes.remove(process.name);
     }
 
     /** Removes a process whose node has no free slot, and backs off from that node. */
-    void busy(RemoteProcess process) {
-        drop(process);
+    void onBusy(RemoteProcess process) {
+        remove(process);
         backoffUntilNs.put(process.host, System.nanoTime() + BUSY_BACKOFF_NS);
     }
 
     /** Removes a process that its node cannot run, and backs off. Returns whether the reason is new for that node. */
-    boolean refused(RemoteProcess process, String reason) {
-        drop(process);
+    boolean onRefused(RemoteProcess process, String reason) {
+        remove(process);
         backoffUntilNs.put(process.host, System.nanoTime() + UNFIT_BACKOFF_NS);
         return !reason.equals(refusals.put(process.host, reason));
     }
@@ -200,7 +200,7 @@ final class ProcessPool {
     }
 
     /** Whether every reachable node has refused for a reason other than being busy. */
-    boolean allRefuse() {
+    boolean allHostsRefused() {
         return processes.isEmpty() && refusals.keySet().containsAll(hosts);
     }
 

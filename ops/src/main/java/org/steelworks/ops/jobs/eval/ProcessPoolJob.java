@@ -70,7 +70,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
             TimerScheduler<Message> timers,
             RunRequest request,
             JobEventWriter events,
-            Consumer<RunNews> watcher,
+            Consumer<RunNews> eventListener,
             Clock clock) {}
 
     /** Creates the job, or throws if it cannot start. */
@@ -94,19 +94,19 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
     private ProcessPool pool;
 
     private int poolCount;
-    private Reason waiting = Reason.NONE;
+    private Reason waitReason = Reason.NONE;
     private int lost;
     private long reportedDone = -1;
-    private long loggedNs = System.nanoTime();
+    private long lastLogNs = System.nanoTime();
     private boolean ended;
 
     /** Locks the job's folder and creates the job. Reports a failure to the scheduler. */
-    static Behavior<RunCommand> launch(RunRequest request, Consumer<RunNews> watcher, Clock clock, Factory factory) {
+    static Behavior<RunCommand> launch(RunRequest request, Consumer<RunNews> eventListener, Clock clock, Factory factory) {
         Behavior<Message> behavior = Behaviors.setup(context -> Behaviors.withTimers(timers -> {
             JobEventWriter events = null;
             try {
                 events = JobEventWriter.open(request.dir(), request.fence());
-                return factory.create(new Setup(context, timers, request, events, watcher, clock));
+                return factory.create(new Setup(context, timers, request, events, eventListener, clock));
             } catch (IOException | RuntimeException e) {
                 context.getLog().debug("job {} cannot start", request.job(), e);
                 if (events != null) {
@@ -128,7 +128,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
         this.eventPrefix = eventPrefix;
         this.clock = setup.clock();
         this.events = setup.events();
-        this.eventSink = new RunLog(request.dir(), clock).andThen(events).andThen(setup.watcher());
+        this.eventSink = new RunLog(request.dir(), clock).andThen(events).andThen(setup.eventListener());
         this.listenerFactory = () -> context.spawnAnonymous(Behaviors.receiveMessage(report -> {
             context.getSelf().tell(new ProcessReport(report));
             return Behaviors.same();
@@ -137,7 +137,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
     }
 
     /** Subscribes to the list of nodes that can host processes. */
-    final void findHosts() {
+    final void subscribeToHosts() {
         getContext()
                 .getSystem()
                 .receptionist()
@@ -185,10 +185,10 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
     }
 
     /** Called periodically while there is no pool. */
-    void idle() {}
+    void onIdle() {}
 
     /** Whether the job is finishing and no longer needs its pool. */
-    boolean closing() {
+    boolean isClosing() {
         return false;
     }
 
@@ -224,38 +224,38 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
         pool = null;
     }
 
-    final void joined(RemoteProcess process, Reason sentence) {
+    final void onProcessJoined(RemoteProcess process, Reason message) {
         pool.ready(process);
-        emit(eventPrefix + "_joined", process.node(), sentence);
+        emit(eventPrefix + "_joined", process.node(), message);
         assignWork(process);
     }
 
     final void assign(RemoteProcess process, SampleTracker.Slice slice) {
-        pool.order(process, slice);
+        pool.sendSlice(process, slice);
     }
 
     /** Resets the count of consecutively lost processes. */
-    final void progressed() {
+    final void resetLossCount() {
         lost = 0;
     }
 
     /** Counts a process that exited without an answer, and returns whether the limit is exceeded. */
-    final boolean tooManyLost() {
+    final boolean recordLossAndCheckLimit() {
         return ++lost > MAX_CONSECUTIVE_LOSSES;
     }
 
-    final void refused(RemoteProcess process, String reason) {
+    final void rejectProcess(RemoteProcess process, String reason) {
         getContext().stop(process.listener());
         boolean hadWork = outstanding(process).isPresent();
         lost(process);
-        if (hadWork && tooManyLost()) {
+        if (hadWork && recordLossAndCheckLimit()) {
             fail(lost + " processes in a row failed without a result, the last because " + reason);
             return;
         }
-        if (pool.refused(process, reason)) {
+        if (pool.onRefused(process, reason)) {
             emit(eventPrefix + "_refused", process.node(), reason);
         }
-        if (pool.allRefuse()) {
+        if (pool.allHostsRefused()) {
             onNoUsableNode(reason);
         }
     }
@@ -266,7 +266,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
     }
 
     private void drop(RemoteProcess process, String reason) {
-        pool.drop(process);
+        pool.remove(process);
         getContext().stop(process.listener());
         lost(process);
         emit(eventPrefix + "_lost", process.node(), reason);
@@ -291,7 +291,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
     }
 
     private Behavior<Message> onRequest(Request message) {
-        if (RunCommand.isEnd(message.command()) && !ended) {
+        if (RunCommand.isStopOrSuspend(message.command()) && !ended) {
             emit("stopped", "", ReasonCode.WORK_STOPPED.of());
             end(new RunUpdate.Stopped(done()), message.command() instanceof RunCommand.Suspend);
         }
@@ -316,15 +316,15 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
     private Behavior<Message> onReport(ProcessReport message) {
         Report report = message.report();
         RemoteProcess process = pool == null ? null : pool.find(report.process());
-        if (process == null || ended || closing()) {
+        if (process == null || ended || isClosing()) {
             return this;
         }
         if (report instanceof Ready ready) {
             if (!process.ready()) {
-                guarded(() -> onReady(process, ready.about()));
+                failOnIoError(() -> onReady(process, ready.about()));
             }
         } else if (report instanceof Answered answer) {
-            guarded(() -> onAnswered(process, answer));
+            failOnIoError(() -> onAnswered(process, answer));
         } else if (report instanceof Ended end) {
             onEnded(process, end);
         }
@@ -332,14 +332,14 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
     }
 
     private void onEnded(RemoteProcess process, Ended end) {
-        if (end.why() == Why.BUSY || (end.why() == Why.UNFIT && pool.outdated(process))) {
-            pool.busy(process);
+        if (end.why() == Why.BUSY || (end.why() == Why.UNFIT && pool.hasStaleRecipe(process))) {
+            pool.onBusy(process);
             getContext().stop(process.listener());
             lost(process);
         } else if (end.why() == Why.UNFIT) {
-            refused(process, end.reason());
+            rejectProcess(process, end.reason());
         } else {
-            boolean tooMany = tooManyLost();
+            boolean tooMany = recordLossAndCheckLimit();
             drop(process, end.reason());
             if (tooMany) {
                 fail(lost + " processes in a row exited without a result, the last because " + end.reason());
@@ -352,13 +352,13 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
             return this;
         }
         if (pool == null) {
-            idle();
+            onIdle();
             return this;
         }
-        if (!closing()) {
+        if (!isClosing()) {
             pool.all().stream().filter(RemoteProcess::ready).forEach(this::assignWork);
         }
-        if (!closing() && !ended && pool != null) {
+        if (!isClosing() && !ended && pool != null) {
             long nowNs = System.nanoTime();
             pool.resendOrders(nowNs, this::outstanding);
             pool.grow(nowNs, unassignedCount()).forEach(host -> getContext().watchWith(host, new HostGone(host)));
@@ -373,20 +373,20 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
     // ---- reporting
 
     final void reportWaiting(Reason reason) {
-        if (!reason.equals(waiting)) {
-            waiting = reason;
+        if (!reason.equals(waitReason)) {
+            waitReason = reason;
             request.replyTo().tell(new RunUpdate.Waiting(reason));
         }
     }
 
     /** Reports progress to the scheduler, and at intervals to the log. */
-    final void reportProgress(long done, long total, String sentence) {
+    final void reportProgress(long done, long total, String message) {
         if (done != reportedDone) {
             reportedDone = done;
             request.replyTo().tell(new RunUpdate.UnitProgress(done, total, null, Reason.NONE));
-            if (System.nanoTime() - loggedNs >= LOG_INTERVAL_NS) {
-                loggedNs = System.nanoTime();
-                emit(RunNews.JobNotice.PROGRESS, "", sentence);
+            if (System.nanoTime() - lastLogNs >= LOG_INTERVAL_NS) {
+                lastLogNs = System.nanoTime();
+                emit(RunNews.JobNotice.PROGRESS, "", message);
             }
         }
     }
@@ -395,14 +395,14 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
         emit(type, node, Reason.plain(text));
     }
 
-    final void emit(String type, String node, Reason sentence) {
+    final void emit(String type, String node, Reason message) {
         eventSink.accept(
-                new RunNews.JobNotice(new RunId(request.job().value()), clock.instant(), type, node, sentence));
+                new RunNews.JobNotice(new RunId(request.job().value()), clock.instant(), type, node, message));
     }
 
     // ---- shutdown
 
-    final void guarded(Work work) {
+    final void failOnIoError(Work work) {
         try {
             work.run();
         } catch (IOException | FormatException e) {

@@ -48,10 +48,10 @@ public final class ReferenceJob extends ProcessPoolJob {
     private final int pairBytes;
     private final ScoreFile scores;
     /** The Base64-encoded tokens of the slice assigned to each process. */
-    private final Map<String, String> tokens = new HashMap<>();
+    private final Map<String, String> tokensByProcess = new HashMap<>();
 
     // null until the first process is ready
-    private Digest128 key;
+    private Digest128 scoreCacheKey;
     private SampleTracker tracker;
 
     /** Starts the pass, and reports its progress as the reason why the run waits. Stopping the actor cancels {@code result}. */
@@ -116,8 +116,8 @@ public final class ReferenceJob extends ProcessPoolJob {
                 source.value(),
                 model,
                 ReferenceScorer.Settings.of(request.recipe().training()),
-                pairBytes)::write);
-        findHosts();
+                pairBytes)::serialize);
+        subscribeToHosts();
     }
 
     @Override
@@ -127,22 +127,22 @@ public final class ReferenceJob extends ProcessPoolJob {
 
     @Override
     void onReady(RemoteProcess process, String metadata) throws IOException {
-        Digest128 offered =
+        Digest128 processKey =
                 Digest128.combine(List.of(pairs.digest(), Digest128.of(StandardCharsets.UTF_8.encode(metadata))));
-        if (key == null) {
-            key = offered;
-            BitSet saved = new BitSet();
+        if (scoreCacheKey == null) {
+            scoreCacheKey = processKey;
+            BitSet cachedPairs = new BitSet();
             for (int pair = 0; pair < Math.toIntExact(pairs.count()); pair++) {
-                saved.set(pair, scores.get(pair, key).isPresent());
+                cachedPairs.set(pair, scores.get(pair, scoreCacheKey).isPresent());
             }
             tracker = new SampleTracker(
-                    Map.of(TASK, pairs.count()), Map.of(), maxProcesses(), (task, pair) -> saved.get(pair.intValue()));
+                    Map.of(TASK, pairs.count()), Map.of(), maxProcesses(), (task, pair) -> cachedPairs.get(pair.intValue()));
         }
-        if (key.equals(offered)) {
-            joined(process, ReasonCode.SCORING_PAIRS.of(done(), pairs.count()));
+        if (scoreCacheKey.equals(processKey)) {
+            onProcessJoined(process, ReasonCode.SCORING_PAIRS.of(done(), pairs.count()));
             endIfDone();
         } else {
-            refused(
+            rejectProcess(
                     process,
                     "the node's fingerprint or reference model differs from that of the scores so far;"
                             + " to start again with it, stop and resume the run");
@@ -151,9 +151,9 @@ public final class ReferenceJob extends ProcessPoolJob {
 
     @Override
     void onAnswered(RemoteProcess process, EvalProtocol.Answered answer) throws IOException {
-        if (tracker.answered(process.name(), answer.sample()).isPresent()) {
-            scores.put(answer.sample(), key, ReferenceWork.scores(answer.line()));
-            progressed();
+        if (tracker.recordAnswer(process.name(), answer.sample()).isPresent()) {
+            scores.put(answer.sample(), scoreCacheKey, ReferenceWork.scores(answer.line()));
+            resetLossCount();
             assignWork(process);
             endIfDone();
         }
@@ -168,15 +168,15 @@ public final class ReferenceJob extends ProcessPoolJob {
     @Override
     void onEnd(RunUpdate update, boolean suspended) {
         if (update instanceof RunUpdate.Finished) {
-            result.complete(new ReferencePass.Scored(pairs, key));
+            result.complete(new ReferencePass.Scored(pairs, scoreCacheKey));
         }
     }
 
     @Override
     void assignWork(RemoteProcess process) {
         tracker.assign(process.name())
-                .ifPresent(slice -> guarded(() -> {
-                    tokens.put(process.name(), read(slice));
+                .ifPresent(slice -> failOnIoError(() -> {
+                    tokensByProcess.put(process.name(), read(slice));
                     assign(process, outstanding(process).orElseThrow());
                 }));
     }
@@ -193,19 +193,19 @@ public final class ReferenceJob extends ProcessPoolJob {
 
     @Override
     Optional<SampleTracker.Slice> outstanding(RemoteProcess process) {
-        return Optional.ofNullable(tokens.get(process.name())).flatMap(text -> tracker.outstanding(process.name())
+        return Optional.ofNullable(tokensByProcess.get(process.name())).flatMap(text -> tracker.outstanding(process.name())
                 .map(slice -> new SampleTracker.Slice(text, slice.from(), slice.to())));
     }
 
     @Override
     int unassignedCount() {
-        return tracker == null ? maxProcesses() : tracker.waiting();
+        return tracker == null ? maxProcesses() : tracker.unassigned();
     }
 
     @Override
     void lost(RemoteProcess process) {
-        if (tokens.remove(process.name()) != null) {
-            tracker.lost(process.name());
+        if (tokensByProcess.remove(process.name()) != null) {
+            tracker.requeue(process.name());
         }
     }
 
@@ -240,7 +240,7 @@ public final class ReferenceJob extends ProcessPoolJob {
         return refusals().stream()
                 .sorted()
                 .findFirst()
-                .map(reason -> ReasonCode.SCORING_WAITS.of().with(Reason.plain(reason)))
+                .map(reason -> ReasonCode.SCORING_WAITS.of().withDetail(Reason.plain(reason)))
                 .orElse(ReasonCode.SCORING_WAITS.of());
     }
 

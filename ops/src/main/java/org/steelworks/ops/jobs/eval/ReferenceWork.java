@@ -24,13 +24,13 @@ record ReferenceWork(String source, String model, ReferenceScorer.Settings setti
     private static final String PREFIX = "reference ";
 
     /** Parses a request's recipe field. Returns empty if it holds an ordinary evaluation or verification recipe. */
-    static Optional<ReferenceWork> read(String recipe) throws IOException {
+    static Optional<ReferenceWork> parse(String recipe) throws IOException {
         return recipe.startsWith(PREFIX)
                 ? Optional.of(JSON.readValue(recipe.substring(PREFIX.length()), ReferenceWork.class))
                 : Optional.empty();
     }
 
-    String write() {
+    String serialize() {
         return PREFIX + EvalMain.line(this);
     }
 
@@ -44,18 +44,18 @@ record ReferenceWork(String source, String model, ReferenceScorer.Settings setti
     }
 
     /** Loads the model, then serves requests until interrupted. */
-    void answer(VerifyWork.RequestSource requests, Consumer<String> replies) throws IOException, InterruptedException {
+    void serve(VerifyWork.RequestSource requests, Consumer<String> replies) throws IOException, InterruptedException {
         try (ReferenceScorer scorer = new ReferenceScorer(settings, Path.of(model))) {
-            replies.accept(EvalMain.ABOUT + scorer.identity());
+            replies.accept(EvalMain.METADATA_PREFIX + scorer.identity());
             int[] pair = new int[pairBytes / Integer.BYTES];
             while (true) {
                 EvalMain.Ask request = requests.next();
                 IntBuffer tokens = ByteBuffer.wrap(Base64.getDecoder().decode(request.task()))
                         .asIntBuffer();
-                for (long number = request.from(); number < request.to(); number++) {
-                    tokens.get(tokens.limit() - (int) (request.to() - number) * pair.length, pair);
+                for (long pairIndex = request.from(); pairIndex < request.to(); pairIndex++) {
+                    tokens.get(tokens.limit() - (int) (request.to() - pairIndex) * pair.length, pair);
                     double[] scores = scorer.score(pair, 2);
-                    replies.accept(EvalMain.SAMPLE + number + " " + Double.toHexString(scores[0]) + " "
+                    replies.accept(EvalMain.SAMPLE_PREFIX + pairIndex + " " + Double.toHexString(scores[0]) + " "
                             + Double.toHexString(scores[1]));
                 }
             }

@@ -26,34 +26,34 @@ final class SampleTracker {
     /** A range [from, to) of a task's unanswered samples. */
     record Slice(String task, long from, long to) {}
 
-    private final Deque<Slice> waiting = new ArrayDeque<>();
+    private final Deque<Slice> unassigned = new ArrayDeque<>();
     private final Map<String, Slice> assigned = new HashMap<>();
     private final long total;
     private long done;
 
     /**
-     * @param samples the sample count of each task
-     * @param batches the batch size of each task that has one
+     * @param sampleCounts the sample count of each task
+     * @param batchSizes the batch size of each task that has one
      * @param workers the job's maximum number of processes
      * @param isAnswered tests whether a sample is already answered
      */
     SampleTracker(
-            Map<String, Long> samples,
-            Map<String, Integer> batches,
+            Map<String, Long> sampleCounts,
+            Map<String, Integer> batchSizes,
             int workers,
             BiPredicate<String, Long> isAnswered) {
-        total = samples.values().stream().mapToLong(Long::longValue).sum();
-        long share = (total - 1) / (workers < 1 ? TARGET_PROCESSES : Math.min(workers, TARGET_PROCESSES)) + 1;
-        samples.forEach((task, count) -> {
-            long size =
-                    Math.max(MIN_SLICE_SIZE, Math.min(share, MAX_BATCHES_PER_SLICE * batches.getOrDefault(task, 1)));
+        total = sampleCounts.values().stream().mapToLong(Long::longValue).sum();
+        long samplesPerProcess = (total - 1) / (workers < 1 ? TARGET_PROCESSES : Math.min(workers, TARGET_PROCESSES)) + 1;
+        sampleCounts.forEach((task, count) -> {
+            long sliceSize =
+                    Math.max(MIN_SLICE_SIZE, Math.min(samplesPerProcess, MAX_BATCHES_PER_SLICE * batchSizes.getOrDefault(task, 1)));
             long from = 0;
             for (long index = 0; index < count; index++) {
                 if (isAnswered.test(task, index)) {
                     done++;
                     from = index + 1;
-                } else if (index + 1 == count || (index + 1) % size == 0 || isAnswered.test(task, index + 1)) {
-                    waiting.add(new Slice(task, from, index + 1));
+                } else if (index + 1 == count || (index + 1) % sliceSize == 0 || isAnswered.test(task, index + 1)) {
+                    unassigned.add(new Slice(task, from, index + 1));
                     from = index + 1;
                 }
             }
@@ -62,10 +62,10 @@ final class SampleTracker {
 
     /** Assigns the next slice to a process. Returns empty if the process is busy or no slice is left. */
     Optional<Slice> assign(String process) {
-        if (assigned.containsKey(process) || waiting.isEmpty()) {
+        if (assigned.containsKey(process) || unassigned.isEmpty()) {
             return Optional.empty();
         }
-        assigned.put(process, waiting.poll());
+        assigned.put(process, unassigned.poll());
         return outstanding(process);
     }
 
@@ -75,7 +75,7 @@ final class SampleTracker {
     }
 
     /** Records an answer and returns its task. Ignores a duplicate or out-of-order answer, and returns empty. */
-    Optional<String> answered(String process, long sample) {
+    Optional<String> recordAnswer(String process, long sample) {
         Slice slice = assigned.get(process);
         if (slice == null || slice.from() != sample) {
             return Optional.empty();
@@ -90,16 +90,16 @@ final class SampleTracker {
     }
 
     /** Requeues the unanswered samples of a lost process. */
-    void lost(String process) {
+    void requeue(String process) {
         Slice slice = assigned.remove(process);
         if (slice != null) {
-            waiting.addFirst(slice);
+            unassigned.addFirst(slice);
         }
     }
 
     /** The number of unassigned slices. */
-    int waiting() {
-        return waiting.size();
+    int unassigned() {
+        return unassigned.size();
     }
 
     long done() {

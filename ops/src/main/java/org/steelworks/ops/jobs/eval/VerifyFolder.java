@@ -34,13 +34,13 @@ public final class VerifyFolder {
     private final Path dir;
     private final Recipe recipe;
     private final String identity;
-    private final HeldCheckpoints held;
+    private final HeldCheckpoints pinnedCheckpoints;
 
-    private VerifyFolder(Path dir, Recipe recipe, String identity, HeldCheckpoints held) {
+    private VerifyFolder(Path dir, Recipe recipe, String identity, HeldCheckpoints pinnedCheckpoints) {
         this.dir = dir;
         this.recipe = recipe;
         this.identity = identity;
-        this.held = held;
+        this.pinnedCheckpoints = pinnedCheckpoints;
     }
 
     /** Opens the folder. If the recipe sets no last step, the first call uses the ledger's newest step. */
@@ -56,17 +56,17 @@ public final class VerifyFolder {
         String identity = LedgerReplay.identity(run, requested.from(), to);
         Path checkpoints =
                 requested.checkpoints() == null ? LedgerReplay.checkpoints(run) : Path.of(requested.checkpoints());
-        HeldCheckpoints held = HeldCheckpoints.hold(checkpoints, to, job);
-        String checkpointsValue = held.path() == null
+        HeldCheckpoints pinnedCheckpoints = HeldCheckpoints.pin(checkpoints, to, job);
+        String checkpointsValue = pinnedCheckpoints.path() == null
                 ? "null"
-                : TextNode.valueOf(held.path().toString()).toString();
+                : TextNode.valueOf(pinnedCheckpoints.path().toString()).toString();
         List<String> overrides = List.of("verify.to=" + to, "verify.checkpoints=" + checkpointsValue);
         Recipe recipe = read(submitted.resolvedYaml(), dir, new Overrides(overrides, Map.of()));
-        return new VerifyFolder(dir, recipe, identity, held);
+        return new VerifyFolder(dir, recipe, identity, pinnedCheckpoints);
     }
 
     /** Writes the submitted recipe and the recipe with the last step fixed. The caller must hold the folder's lock. */
-    void record(Recipe submitted) throws IOException {
+    void writeRecipes(Recipe submitted) throws IOException {
         Disk.replace(dir.resolve(RunFolder.RECIPE), submitted.resolvedYaml());
         Disk.replace(dir.resolve(PINNED), recipe.resolvedYaml());
     }
@@ -96,7 +96,7 @@ public final class VerifyFolder {
     }
 
     /** The stored verdicts, or none if the ledger has changed since. */
-    List<VerifiedPart> verified() throws IOException {
+    List<VerifiedPart> storedVerdicts() throws IOException {
         Verdicts stored = verdicts(dir);
         return stored.identity().equals(identity) ? stored.parts() : List.of();
     }
@@ -107,7 +107,7 @@ public final class VerifyFolder {
 
     /** Releases the pinned checkpoints. */
     void release() throws IOException {
-        held.release();
+        pinnedCheckpoints.release();
     }
 
     /**

@@ -52,8 +52,8 @@ public final class VerifyJob extends ProcessPoolJob {
                 task,
                 planned -> ProcessPoolJob.launch(request, watcher, clock, setup -> {
                     VerifyFolder folder = planned.folder();
-                    folder.record(request.recipe());
-                    return new VerifyJob(setup, folder, new VerifyTracker(planned.parts(), folder.verified()));
+                    folder.writeRecipes(request.recipe());
+                    return new VerifyJob(setup, folder, new VerifyTracker(planned.parts(), folder.storedVerdicts()));
                 }));
     }
 
@@ -68,15 +68,15 @@ public final class VerifyJob extends ProcessPoolJob {
                 "",
                 "verifies " + steps + " in " + (tracker.waiting() == 1 ? "1 part" : tracker.waiting() + " parts"));
         startPool(folder::recipe);
-        findHosts();
-        guarded(this::finishIfDecided);
+        subscribeToHosts();
+        failOnIoError(this::finishIfDecided);
     }
 
     @Override
     void onReady(RemoteProcess process, String metadata) throws IOException {
         EvalMetadata reported = EvalMetadata.read(metadata);
         if (!reported.identity().equals(folder.identity())) {
-            refused(
+            rejectProcess(
                     process,
                     "ledger.jsonl or recipe.resolved.yaml in " + folder.spec().run()
                             + " differs between that node and the control node: both must see the same folder");
@@ -84,7 +84,7 @@ public final class VerifyJob extends ProcessPoolJob {
         }
         fingerprints.put(process.name(), new Fingerprint(reported.device()));
         if (!rejectIfIncompatible(process)) {
-            joined(process, ReasonCode.EVALUATOR_READY.of());
+            onProcessJoined(process, ReasonCode.EVALUATOR_READY.of());
         }
     }
 
@@ -93,14 +93,14 @@ public final class VerifyJob extends ProcessPoolJob {
         Optional<String> mismatch = tracker.incompatibility(fingerprints.get(process.name()));
         mismatch.ifPresent(reason -> {
             fingerprintMismatches.add(reason);
-            refused(process, reason);
+            rejectProcess(process, reason);
         });
         return mismatch.isPresent();
     }
 
     @Override
     void onAnswered(RemoteProcess process, Answered answer) throws IOException {
-        Optional<Part> part = tracker.outstanding(process.name());
+        Optional<Part> part = tracker.assignedPart(process.name());
         if (part.isEmpty()) {
             return;
         }
@@ -111,8 +111,8 @@ public final class VerifyJob extends ProcessPoolJob {
         VerifiedPart verdict = JSON.readValue(answer.line(), VerifiedPart.class);
         if (tracker.verified(process.name(), verdict)) {
             folder.saveVerdicts(tracker.verdicts());
-            progressed();
-            emit(verdict.difference() == null ? "verified" : "step_differs", process.node(), verdict.sentence());
+            resetLossCount();
+            emit(verdict.difference() == null ? "verified" : "step_differs", process.node(), verdict.summary());
             assignWork(process);
             finishIfDecided();
         }
@@ -122,14 +122,14 @@ public final class VerifyJob extends ProcessPoolJob {
     void assignWork(RemoteProcess process) {
         tracker.assign(process.name(), fingerprints.get(process.name()))
                 .ifPresent(part -> assign(process, slice(part)));
-        if (tracker.outstanding(process.name()).isEmpty()) {
+        if (tracker.assignedPart(process.name()).isEmpty()) {
             rejectIfIncompatible(process);
         }
     }
 
     @Override
     Optional<SampleTracker.Slice> outstanding(RemoteProcess process) {
-        return tracker.outstanding(process.name()).map(VerifyJob::slice);
+        return tracker.assignedPart(process.name()).map(VerifyJob::slice);
     }
 
     private static SampleTracker.Slice slice(Part part) {
@@ -143,7 +143,7 @@ public final class VerifyJob extends ProcessPoolJob {
 
     @Override
     void lost(RemoteProcess process) {
-        tracker.lost(process.name());
+        tracker.onProcessLost(process.name());
         fingerprints.remove(process.name());
     }
 
@@ -153,7 +153,7 @@ public final class VerifyJob extends ProcessPoolJob {
             fail(ReasonCode.VERIFY_IMPOSSIBLE.of(folder.spec().run(), reason));
         } else if (fingerprintMismatches.containsAll(refusals())) {
             tracker.skipUnmatchedChapters(reason);
-            guarded(() -> {
+            failOnIoError(() -> {
                 folder.saveVerdicts(tracker.verdicts());
                 finishIfDecided();
             });
@@ -161,13 +161,13 @@ public final class VerifyJob extends ProcessPoolJob {
     }
 
     private void finishIfDecided() {
-        if (ended() || !tracker.decided()) {
+        if (ended() || !tracker.isComplete()) {
             return;
         }
         reportProgress();
         Optional<VerifiedPart> difference = tracker.firstDifference();
         if (difference.isPresent()) {
-            fail(difference.get().sentence());
+            fail(difference.get().summary());
         } else if (!tracker.anyReplayed()) {
             fail("none of these steps could be recomputed: "
                     + tracker.verdicts().get(0).notes());
@@ -179,12 +179,12 @@ public final class VerifyJob extends ProcessPoolJob {
 
     @Override
     long done() {
-        return tracker.done();
+        return tracker.completedSteps();
     }
 
     @Override
     void reportProgress() {
-        reportProgress(done(), tracker.total(), done() + " of " + tracker.total() + " steps");
+        reportProgress(done(), tracker.totalSteps(), done() + " of " + tracker.totalSteps() + " steps");
     }
 
     @Override

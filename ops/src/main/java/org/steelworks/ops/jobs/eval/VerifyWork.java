@@ -16,7 +16,7 @@ import org.steelworks.ops.run.replay.Replay;
 import org.steelworks.ops.run.replay.VerifiedPart;
 
 /** The work of an {@link EvalMain} in a verification: it recomputes parts of a run, one at a time. */
-record VerifyWork(VerificationSpec spec, Consumer<String> answers) {
+record VerifyWork(VerificationSpec spec, Consumer<String> replies) {
     private static final long REPORT_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
     /** Blocks until the next request arrives. */
@@ -25,15 +25,15 @@ record VerifyWork(VerificationSpec spec, Consumer<String> answers) {
     }
 
     /** Reports the run's identity and this machine's fingerprint, then serves requests until interrupted. */
-    static void answer(VerificationSpec spec, RequestSource requests, Consumer<String> answers)
+    static void serve(VerificationSpec spec, RequestSource requests, Consumer<String> replies)
             throws IOException, InterruptedException {
-        VerifyWork work = new VerifyWork(spec, answers);
+        VerifyWork work = new VerifyWork(spec, replies);
         LedgerReplay.Inspection inspection =
                 LedgerReplay.inspect(work.run(), work.checkpoints(), spec.from(), spec.to());
-        answers.accept(EvalMain.ABOUT
+        replies.accept(EvalMain.METADATA_PREFIX
                 + new EvalMetadata(
                                 inspection.identity(), inspection.fingerprint().items(), Map.of(), Map.of())
-                        .write());
+                        .toJson());
         while (true) {
             work.verify(requests.next());
         }
@@ -59,16 +59,16 @@ record VerifyWork(VerificationSpec spec, Consumer<String> answers) {
                     private long reportedNs = System.nanoTime();
 
                     @Override
-                    public void note(String sentence) {
-                        notes.add(sentence);
+                    public void note(String message) {
+                        notes.add(message);
                     }
 
                     @Override
-                    public void computed(long done, long total) {
+                    public void onProgress(long done, long total) {
                         long steps = done - total + part.to() - part.from();
                         if (steps > 0 && System.nanoTime() - reportedNs >= REPORT_INTERVAL_NS) {
                             reportedNs = System.nanoTime();
-                            answers.accept(EvalMain.SAMPLE + part.from() + " " + steps);
+                            replies.accept(EvalMain.SAMPLE_PREFIX + part.from() + " " + steps);
                         }
                     }
                 });
@@ -76,6 +76,6 @@ record VerifyWork(VerificationSpec spec, Consumer<String> answers) {
         Long base = verdict == null ? null : (Long) verdict.base();
         Reason cause = verdict == null ? null : verdict.difference();
         VerifiedPart verified = new VerifiedPart(part.from(), last, base, Objects.toString(cause, null), notes, cause);
-        answers.accept(EvalMain.SAMPLE + part.to() + " " + EvalMain.line(verified));
+        replies.accept(EvalMain.SAMPLE_PREFIX + part.to() + " " + EvalMain.line(verified));
     }
 }

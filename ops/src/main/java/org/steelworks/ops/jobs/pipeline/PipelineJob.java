@@ -61,11 +61,11 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
     private final PipelineStages stages;
     private int stage;
     /** The latest view of the current stage's job; null until it is found or submitted. */
-    private JobView job;
+    private JobView stageJob;
     /** The view of the pipeline job itself. */
     private JobView pipelineJob;
 
-    private boolean searched;
+    private boolean stageJobLookedUp;
     private boolean seenActive;
     private boolean requestPending;
     private boolean stopping;
@@ -137,13 +137,13 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
         if (requestPending || ended) {
             return this;
         }
-        if (!searched) {
+        if (!stageJobLookedUp) {
             pipelineJob = null;
             list(null);
-        } else if (job == null) {
-            act();
+        } else if (stageJob == null) {
+            applyStageRule();
         } else {
-            JobId id = job.id();
+            JobId id = stageJob.id();
             ask(replyTo -> new JobScheduler.Get(id, replyTo));
         }
         return this;
@@ -158,7 +158,7 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
         getContext()
                 .ask(
                         JobAnswer.class,
-                        request.jobs(),
+                        request.scheduler(),
                         ASK_TIMEOUT,
                         requestFactory::apply,
                         (answer, failure) -> new Answered(answer));
@@ -177,8 +177,8 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
         if (answered.answer() instanceof JobAnswer.Listed listed) {
             onListed(listed);
         } else if (answered.answer() instanceof JobAnswer.Found found) {
-            job = found.job();
-            act();
+            stageJob = found.job();
+            applyStageRule();
         } else if (answered.answer() instanceof JobAnswer.Accepted accepted) {
             if (accepted.created()) {
                 emit(
@@ -186,7 +186,7 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
                         "stage " + stageLabel() + " begins as job "
                                 + accepted.job().id());
             }
-            job = accepted.job();
+            stageJob = accepted.job();
             seenActive = true;
             reportProgress();
         }
@@ -199,15 +199,15 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
             if (candidate.id().equals(request.job())) {
                 pipelineJob = candidate;
             } else if (candidate.dir().equals(folder)) {
-                job = candidate;
+                stageJob = candidate;
             }
         }
         if (listed.next() != null) {
             list(new JobId(listed.next()));
             return;
         }
-        searched = true;
-        act();
+        stageJobLookedUp = true;
+        applyStageRule();
     }
 
     /** Retries after a transient refusal, and fails after any other. */
@@ -215,18 +215,18 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
         switch (refused.cause()) {
             case QUEUE_FULL -> reportWaiting("stage " + stageLabel() + " cannot be submitted yet: " + refused.reason());
             case NOT_FOUND, WRONG_STATE -> {
-                job = null;
-                searched = false;
+                stageJob = null;
+                stageJobLookedUp = false;
             }
             default -> fail("stage " + stageLabel() + " is refused: " + refused.reason() + ". " + refused.hint());
         }
     }
 
-    private void act() {
-        switch (StageRule.decide(job, seenActive, stopping)) {
+    private void applyStageRule() {
+        switch (StageRule.decide(stageJob, seenActive, stopping)) {
             case SUBMIT -> submit();
             case RESUME -> {
-                JobId id = job.id();
+                JobId id = stageJob.id();
                 ask(replyTo -> new JobScheduler.Resume(id, replyTo));
             }
             case WATCH -> {
@@ -234,16 +234,16 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
                 reportProgress();
             }
             case STOP -> {
-                JobId id = job.id();
+                JobId id = stageJob.id();
                 ask(replyTo -> new JobScheduler.Stop(id, replyTo));
             }
-            case NEXT -> next();
+            case NEXT -> advanceStage();
             case STOPPED -> {
-                emit("stopped", job == null ? "stopped on request" : "stopped with its stage, job " + job.id());
+                emit("stopped", stageJob == null ? "stopped on request" : "stopped with its stage, job " + stageJob.id());
                 end(new RunUpdate.Stopped(stage));
             }
             case FAILED ->
-                fail("stage " + stageLabel() + ", job " + job.id() + ", failed: " + job.reason()
+                fail("stage " + stageLabel() + ", job " + stageJob.id() + ", failed: " + stageJob.reason()
                         + "; fix the cause, then resume this job");
         }
     }
@@ -280,16 +280,16 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
                 priority,
                 pipelineJob == null || pipelineJob.owner() == null
                         ? null
-                        : pipelineJob.owner().ofStages(),
+                        : pipelineJob.owner().forPipelineStages(),
                 request.inputs() == null ? null : request.inputs().with(request.dir()),
                 replyTo));
     }
 
-    private void next() {
-        emit("stage_ended", "stage " + stageLabel() + ", job " + job.id() + ", is done");
+    private void advanceStage() {
+        emit("stage_ended", "stage " + stageLabel() + ", job " + stageJob.id() + ", is done");
         stage++;
-        job = null;
-        searched = false;
+        stageJob = null;
+        stageJobLookedUp = false;
         seenActive = false;
         if (stage == stages.count()) {
             emit("ended", "all " + stages.count() + " stages are done");
@@ -305,15 +305,15 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
     }
 
     private void reportProgress() {
-        String done = job.state() == JobState.RUNNING
-                ? ", " + RunKind.ofJob(job.kind()).progressUnit() + " " + job.step()
-                        + (job.steps() == 0 ? "" : " of " + job.steps())
-                : job.reason().isEmpty() ? "" : ": " + job.reason();
-        Reason sentence = ReasonCode.STAGE_PROGRESS.of(
-                stageLabel(), job.id(), job.state().name().toLowerCase(Locale.ROOT) + done);
-        if (!sentence.equals(reportedProgress)) {
-            reportedProgress = sentence;
-            request.replyTo().tell(new RunUpdate.UnitProgress(stage, stages.count(), null, sentence));
+        String progressSuffix = stageJob.state() == JobState.RUNNING
+                ? ", " + RunKind.ofJob(stageJob.kind()).progressUnit() + " " + stageJob.step()
+                        + (stageJob.steps() == 0 ? "" : " of " + stageJob.steps())
+                : stageJob.reason().isEmpty() ? "" : ": " + stageJob.reason();
+        Reason message = ReasonCode.STAGE_PROGRESS.of(
+                stageLabel(), stageJob.id(), stageJob.state().name().toLowerCase(Locale.ROOT) + progressSuffix);
+        if (!message.equals(reportedProgress)) {
+            reportedProgress = message;
+            request.replyTo().tell(new RunUpdate.UnitProgress(stage, stages.count(), null, message));
         }
     }
 
@@ -343,8 +343,8 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
         return this;
     }
 
-    private void emit(String type, String sentence) {
+    private void emit(String type, String message) {
         eventSink.accept(new RunNews.JobNotice(
-                new RunId(request.job().value()), clock.instant(), type, "", Reason.plain(sentence)));
+                new RunId(request.job().value()), clock.instant(), type, "", Reason.plain(message)));
     }
 }

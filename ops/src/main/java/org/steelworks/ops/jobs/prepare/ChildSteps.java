@@ -53,8 +53,8 @@ record ChildSteps(JobTasks tasks, PreparePlan planned, RecipeText recipe) implem
     }
 
     @Override
-    public Optional<PrepareReport> complete(Path out, String planDigest) throws IOException {
-        return Files.exists(ReportFile.in(out))
+    public Optional<PrepareReport> readCompletedReport(Path out, String planDigest) throws IOException {
+        return Files.exists(ReportFile.pathIn(out))
                 ? Optional.ofNullable(run(new ReadReport(out, planDigest), part -> {}))
                 : Optional.empty();
     }
@@ -117,7 +117,7 @@ record ChildSteps(JobTasks tasks, PreparePlan planned, RecipeText recipe) implem
 
         @Override
         public String activity() {
-            return "reading " + ReportFile.in(out);
+            return "reading " + ReportFile.pathIn(out);
         }
 
         @Override
@@ -142,7 +142,7 @@ record ChildSteps(JobTasks tasks, PreparePlan planned, RecipeText recipe) implem
         @Override
         public PrepareReport run(TaskProgress progress) throws IOException {
             Publication publication = new Publication(withOperators(plan, recipe), folder, new DurableStore());
-            return totals(publication.publish(Runtime.getRuntime().availableProcessors(), progress::part));
+            return totals(publication.publish(Runtime.getRuntime().availableProcessors(), progress::sendPartialResult));
         }
     }
 }

@@ -30,7 +30,7 @@ public final class ChildUnits implements UnitProcesses {
     }
 
     @Override
-    public int parallel() {
+    public int parallelism() {
         return parallel;
     }
 
@@ -38,7 +38,7 @@ public final class ChildUnits implements UnitProcesses {
     public CompletionStage<UnitWork.Result> start(UnitWork work, LongConsumer bytesRead, BooleanSupplier cancelled) {
         return tasks.start(new Clean(work), new TaskListener() {
             @Override
-            public void part(Object bytes) {
+            public void onPartialResult(Object bytes) {
                 bytesRead.accept((Long) bytes);
             }
 
@@ -70,7 +70,7 @@ public final class ChildUnits implements UnitProcesses {
 
         @Override
         public UnitWork.Result run(TaskProgress progress) throws IOException {
-            return work.run(Streams.SYSTEM, progress::part);
+            return work.run(Streams.SYSTEM, progress::sendPartialResult);
         }
     }
 }

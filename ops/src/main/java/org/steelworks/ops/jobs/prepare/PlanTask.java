@@ -25,7 +25,7 @@ import org.steelworks.ops.remote.s3.S3Input;
  * @param dir the job's folder
  * @param maxUnits the maximum number of units that fit in the node's heap
  */
-record PlanTask(org.steelworks.core.spec.PrepareSpec wanted, Path dir, long maxUnits)
+record PlanTask(org.steelworks.core.spec.PrepareSpec settings, Path dir, long maxUnits)
         implements ChildTask<PlanTask.Result> {
     /** The default is one document per paragraph, because queued and partly finished jobs rely on it. */
     private static final TextFiles PARAGRAPHS = new TextFiles(TextFiles.Document.PARAGRAPH, null);
@@ -42,22 +42,22 @@ record PlanTask(org.steelworks.core.spec.PrepareSpec wanted, Path dir, long maxU
 
     @Override
     public String activity() {
-        return "reading the recipe " + wanted.operators() + " and its model files";
+        return "reading the recipe " + settings.operators() + " and its model files";
     }
 
     @Override
     public Result run(TaskProgress progress) throws IOException {
-        CleaningRecipe recipe = CleaningRecipe.of(wanted.operators()).without(wanted.skippedOperators());
+        CleaningRecipe recipe = CleaningRecipe.of(settings.operators()).without(settings.skippedOperators());
         if (recipe.text().yaml().length() > RecipeReader.MAX_BYTES) {
-            throw new IOException("recipe " + wanted.operators() + " is longer than " + RecipeReader.MAX_BYTES
+            throw new IOException("recipe " + settings.operators() + " is longer than " + RecipeReader.MAX_BYTES
                     + " characters, too long for a message between nodes: put long lists into files of their own");
         }
-        new FetchInputs(S3Input.among(wanted.inputs().stream(), S3Input.Part.ALL)).run(progress);
-        AtomicLong opened = new AtomicLong();
+        new FetchInputs(S3Input.fromPaths(settings.inputs().stream(), S3Input.Part.ALL)).run(progress);
+        AtomicLong scannedPaths = new AtomicLong();
         PreparePlan plan = PreparePlan.of(spec(recipe), path -> {
             progress.activity("reading " + path);
-            if (opened.incrementAndGet() % REPORT_EVERY == 0) {
-                progress.report(ReasonCode.PREPARE_SCANNING.of(opened.get()));
+            if (scannedPaths.incrementAndGet() % REPORT_EVERY == 0) {
+                progress.report(ReasonCode.PREPARE_SCANNING.of(scannedPaths.get()));
             }
         });
         if (plan.units().size() > maxUnits) {
@@ -65,18 +65,18 @@ record PlanTask(org.steelworks.core.spec.PrepareSpec wanted, Path dir, long maxU
                     "the inputs make " + plan.units().size() + " units, above the limit of " + maxUnits
                             + " for the control node's heap: combine small files, split the job, or raise -Xmx in STEEL_JVM_FLAGS");
         }
-        plan.units().forEach(progress::part);
+        plan.units().forEach(progress::sendPartialResult);
         return new Result(plan.withOperators(List.of()).withUnits(List.of()), recipe.text());
     }
 
     private PrepareSpec spec(CleaningRecipe recipe) {
-        List<Path> inputs = wanted.inputs().stream().map(Path::of).toList();
-        TextFiles textFiles = PARAGRAPHS.withOverrides(wanted.document(), wanted.encoding());
-        Path out = wanted.out() == null ? dir : Path.of(wanted.out());
+        List<Path> inputs = settings.inputs().stream().map(Path::of).toList();
+        TextFiles textFiles = PARAGRAPHS.withOverrides(settings.document(), settings.encoding());
+        Path out = settings.out() == null ? dir : Path.of(settings.out());
         return PrepareSpec.of(
                         InputNames.sets(inputs, RawFormat.AUTO, TextField.TEXT, textFiles, recipe),
                         out.toAbsolutePath().normalize(),
                         1)
-                .withTraceOf(PrepareSpec.documents(wanted.trace(), wanted.traceSample()));
+                .withTraceSample(PrepareSpec.documents(settings.trace(), settings.traceSample()));
     }
 }

@@ -16,7 +16,7 @@ final class PrepareEta {
     private long firstBytes = -1;
 
     /** Returns the progress and the estimate at {@code nowNs} of a monotonic clock. */
-    JobView.Cleaning at(PrepareProgress progress, long nowNs) {
+    JobView.Cleaning estimate(PrepareProgress progress, long nowNs) {
         if (firstBytes < 0) {
             firstBytes = progress.bytesDone();
             firstNs = nowNs;
@@ -35,19 +35,19 @@ final class PrepareEta {
     }
 
     /** Formats the progress for display. */
-    static Reason sentence(JobView.Cleaning stats) {
+    static Reason progressMessage(JobView.Cleaning stats) {
         return ReasonCode.PREPARE_PROGRESS.of(
                 String.format(Locale.ROOT, "%.1f", stats.bytesDone() / 1e6),
                 String.format(Locale.ROOT, "%.1f", stats.bytesTotal() / 1e6),
-                count(stats.documents()),
-                count(stats.kept()),
+                formatCount(stats.documents()),
+                formatCount(stats.kept()),
                 stats.nodes(),
                 stats.secondsLeft() == null
                         ? ReasonCode.TIME_UNKNOWN.of()
-                        : ReasonCode.TIME_LEFT.of(Eta.text(stats.secondsLeft())));
+                        : ReasonCode.TIME_LEFT.of(Eta.format(stats.secondsLeft())));
     }
 
-    static String count(long number) {
+    static String formatCount(long number) {
         return String.format(Locale.ROOT, "%,d", number);
     }
 }

@@ -71,29 +71,29 @@ public final class PrepareJob extends AbstractBehavior<PrepareJob.Message> {
     private final JobTasks tasks;
     private final JobEventWriter events;
     private final Consumer<RunNews> news;
-    private final PrepareEta pace = new PrepareEta();
+    private final PrepareEta etaEstimator = new PrepareEta();
     /** The latest unreported progress. Updates are frequent, so only the newest is kept between polls. */
-    private final AtomicReference<PrepareProgress> newest = new AtomicReference<>();
+    private final AtomicReference<PrepareProgress> latestProgress = new AtomicReference<>();
 
     private PrepareRun run;
     private boolean stopRequested;
-    private long units;
+    private long unitsDone;
     private Reason waitReason = Reason.NONE;
     /** The last logged waiting reason, so that a busy cluster does not flood the log. */
     private Reason loggedWaitReason = Reason.NONE;
 
-    private long loggedNs = System.nanoTime() - LOG_INTERVAL_NS;
+    private long lastLogNs = System.nanoTime() - LOG_INTERVAL_NS;
 
     /**
      * Starts the job. The actor blocks while it writes its log and events.
      *
-     * @param watcher receives the job's events
+     * @param listener receives the job's events
      */
-    public static Behavior<RunCommand> launch(RunRequest request, Consumer<RunNews> watcher, Clock clock) {
+    public static Behavior<RunCommand> launch(RunRequest request, Consumer<RunNews> listener, Clock clock) {
         Behavior<Message> behavior = Behaviors.setup(context -> {
             try {
                 JobEventWriter events = JobEventWriter.open(request.dir(), request.fence());
-                return Behaviors.withTimers(timers -> new PrepareJob(context, timers, request, events, watcher, clock));
+                return Behaviors.withTimers(timers -> new PrepareJob(context, timers, request, events, listener, clock));
             } catch (IOException | RuntimeException e) {
                 context.getLog().debug("job {} cannot start", request.job(), e);
                 request.replyTo()
@@ -111,7 +111,7 @@ public final class PrepareJob extends AbstractBehavior<PrepareJob.Message> {
             TimerScheduler<Message> timers,
             RunRequest request,
             JobEventWriter events,
-            Consumer<RunNews> watcher,
+            Consumer<RunNews> listener,
             Clock clock) {
         super(context);
         this.request = request;
@@ -119,17 +119,17 @@ public final class PrepareJob extends AbstractBehavior<PrepareJob.Message> {
         this.clock = clock;
         this.tasks = new JobTasks(context.getSystem(), request);
         this.events = events;
-        this.news = new RunLog(request.dir(), clock).andThen(events).andThen(watcher);
+        this.news = new RunLog(request.dir(), clock).andThen(events).andThen(listener);
         timers.startTimerWithFixedDelay(new Poll(), POLL_INTERVAL);
         emit("started", "", request.resume() ? ReasonCode.WORK_RESUMES.of() : ReasonCode.PREPARE_STARTS.of());
         plan();
     }
 
     private void plan() {
-        getContext().pipeToSelf(Futures.supply(work -> Daemons.start("prepare-plan", work), this::read), Planned::new);
+        getContext().pipeToSelf(Futures.supply(work -> Daemons.start("prepare-plan", work), this::planSteps), Planned::new);
     }
 
-    private ChildSteps read() throws IOException {
+    private ChildSteps planSteps() throws IOException {
         Files.writeString(request.dir().resolve(RECIPE), request.recipe().resolvedYaml());
         return ChildSteps.of(tasks, request.recipe().prepare(), request.dir());
     }
@@ -149,12 +149,12 @@ public final class PrepareJob extends AbstractBehavior<PrepareJob.Message> {
     }
 
     private Behavior<Message> onRequest(Request message) {
-        if (RunCommand.isEnd(message.command())) {
+        if (RunCommand.isStopOrSuspend(message.command())) {
             stopRequested = true;
             if (run == null) {
                 // planning writes no output, so the job need not wait for its end
                 tasks.cancel();
-                stopped();
+                reportStopped();
             } else {
                 stopRun();
             }
@@ -184,7 +184,7 @@ public final class PrepareJob extends AbstractBehavior<PrepareJob.Message> {
             return this;
         }
         if (planned.failure() != null) {
-            failed(planned.failure());
+            reportFailed(planned.failure());
             return this;
         }
         ChildSteps steps = planned.steps();
@@ -198,7 +198,7 @@ public final class PrepareJob extends AbstractBehavior<PrepareJob.Message> {
         run = PrepareRun.onDataNodes(spec, steps.recipe(), steps, getContext().getSystem(), new ProgressListener() {
             @Override
             public void progress(PrepareProgress progress) {
-                newest.set(progress);
+                latestProgress.set(progress);
             }
 
             @Override
@@ -216,7 +216,7 @@ public final class PrepareJob extends AbstractBehavior<PrepareJob.Message> {
     }
 
     private Behavior<Message> onPoll(Poll poll) {
-        PrepareProgress progress = newest.getAndSet(null);
+        PrepareProgress progress = latestProgress.getAndSet(null);
         if (progress != null) {
             reportProgress(progress);
         }
@@ -224,23 +224,23 @@ public final class PrepareJob extends AbstractBehavior<PrepareJob.Message> {
     }
 
     private void reportProgress(PrepareProgress progress) {
-        units = progress.unitsDone();
+        unitsDone = progress.unitsDone();
         long nowNs = System.nanoTime();
-        JobView.Cleaning stats = pace.at(progress, nowNs);
-        Reason sentence = PrepareEta.sentence(stats).and(progress.finishing());
+        JobView.Cleaning stats = etaEstimator.estimate(progress, nowNs);
+        Reason description = PrepareEta.progressMessage(stats).and(progress.finalizationStatus());
         request.replyTo()
-                .tell(new RunUpdate.UnitProgress(progress.unitsDone(), progress.unitsTotal(), stats, sentence));
-        if (!progress.heldUp().equals(waitReason)) {
-            waitReason = progress.heldUp();
+                .tell(new RunUpdate.UnitProgress(progress.unitsDone(), progress.unitsTotal(), stats, description));
+        if (!progress.blockedReason().equals(waitReason)) {
+            waitReason = progress.blockedReason();
             request.replyTo().tell(new RunUpdate.Waiting(waitReason));
             if (!waitReason.isEmpty() && !waitReason.equals(loggedWaitReason)) {
                 loggedWaitReason = waitReason;
                 emit("waiting", "", waitReason);
             }
         }
-        if (nowNs - loggedNs >= LOG_INTERVAL_NS) {
-            loggedNs = nowNs;
-            emit(RunNews.JobNotice.PROGRESS, "", sentence);
+        if (nowNs - lastLogNs >= LOG_INTERVAL_NS) {
+            lastLogNs = nowNs;
+            emit(RunNews.JobNotice.PROGRESS, "", description);
         }
     }
 
@@ -272,23 +272,23 @@ public final class PrepareJob extends AbstractBehavior<PrepareJob.Message> {
                     "ended",
                     "",
                     ReasonCode.PREPARE_DONE.of(
-                            PrepareEta.count(report.total().documents()),
-                            PrepareEta.count(report.total().kept()),
-                            PrepareEta.count(report.total().quarantined())));
-            request.replyTo().tell(new RunUpdate.Finished(units));
+                            PrepareEta.formatCount(report.total().documents()),
+                            PrepareEta.formatCount(report.total().kept()),
+                            PrepareEta.formatCount(report.total().quarantined())));
+            request.replyTo().tell(new RunUpdate.Finished(unitsDone));
         } else if (stopRequested) {
-            stopped();
+            reportStopped();
         } else if (FailureText.cause(ended.failure()) instanceof OutputInUse inUse) {
             request.replyTo().tell(new RunUpdate.Waiting(inUse.getMessage()));
             timers.startSingleTimer(new Retry(), RETRY_DELAY);
         } else {
-            failed(ended.failure());
+            reportFailed(ended.failure());
         }
         return this;
     }
 
     private void warnOfDroppedText(DroppedText text) {
-        for (DroppedText.Cause cause : text.heavyCauses()) {
+        for (DroppedText.Cause cause : text.majorCauses()) {
             emit(
                     "text_dropped",
                     "",
@@ -310,19 +310,19 @@ public final class PrepareJob extends AbstractBehavior<PrepareJob.Message> {
         return this;
     }
 
-    private void stopped() {
+    private void reportStopped() {
         emit("stopped", "", ReasonCode.WORK_STOPPED.of());
-        request.replyTo().tell(new RunUpdate.Stopped(units));
+        request.replyTo().tell(new RunUpdate.Stopped(unitsDone));
     }
 
-    private void failed(Throwable failure) {
+    private void reportFailed(Throwable failure) {
         getContext().getLog().debug("job {} failed", request.job(), FailureText.cause(failure));
         Reason reason = Reason.plain(FailureText.of(failure));
         emit("failed", "", reason);
-        request.replyTo().tell(new RunUpdate.Failed(units, reason));
+        request.replyTo().tell(new RunUpdate.Failed(unitsDone, reason));
     }
 
-    private void emit(String type, String node, Reason sentence) {
-        news.accept(new RunNews.JobNotice(new RunId(request.job().value()), clock.instant(), type, node, sentence));
+    private void emit(String type, String node, Reason description) {
+        news.accept(new RunNews.JobNotice(new RunId(request.job().value()), clock.instant(), type, node, description));
     }
 }

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
  * {@code LANGUAGE/CATEGORY/FILE}, or unpacked as {@code LANGUAGE_CATEGORY_FILE}, as Steel-LLM names them.
  */
 public final class WanjuanLanguages {
-    private static final Map<String, String> SETS = Map.of("CN", "_zh", "EN", "_en");
+    private static final Map<String, String> SUFFIX_BY_LANGUAGE = Map.of("CN", "_zh", "EN", "_en");
 
     private WanjuanLanguages() {}
 
@@ -28,7 +28,7 @@ public final class WanjuanLanguages {
         for (Path root : roots) {
             for (Path file : files(root)) {
                 Path inputRoot = inputRoot(file);
-                List<Path> paths = sets.computeIfAbsent(name + language(file), set -> new ArrayList<>());
+                List<Path> paths = sets.computeIfAbsent(name + languageSuffix(file), set -> new ArrayList<>());
                 if (!paths.contains(inputRoot)) {
                     paths.add(inputRoot);
                 }
@@ -58,10 +58,10 @@ public final class WanjuanLanguages {
         return folder == null ? file : folder;
     }
 
-    private static String language(Path file) {
+    private static String languageSuffix(Path file) {
         Path folder = languageFolder(file);
         String name = folder == null ? name(file) : name(folder) + "_";
-        return SETS.entrySet().stream()
+        return SUFFIX_BY_LANGUAGE.entrySet().stream()
                 .filter(set -> name.startsWith(set.getKey() + "_"))
                 .map(Map.Entry::getValue)
                 .findFirst()
@@ -71,7 +71,7 @@ public final class WanjuanLanguages {
     private static Path languageFolder(Path file) {
         Path category = file.toAbsolutePath().normalize().getParent();
         Path folder = category == null ? null : category.getParent();
-        return folder != null && SETS.containsKey(name(folder)) ? folder : null;
+        return folder != null && SUFFIX_BY_LANGUAGE.containsKey(name(folder)) ? folder : null;
     }
 
     private static String name(Path path) {

@@ -9,11 +9,11 @@ import org.steelworks.ops.run.finetune.TuningRun;
 
 /** Reports the progress of tokenizing a job's examples once per second. */
 final class EncodingProgress implements RowsProgress {
-    private static final long REPORT_NS = 1_000_000_000L;
+    private static final long REPORT_INTERVAL_NS = 1_000_000_000L;
 
     private final RunSpec.Training spec;
     private final TaskProgress progress;
-    private long reportedNs = System.nanoTime();
+    private long lastReportNs = System.nanoTime();
     private long rows;
 
     EncodingProgress(RunSpec.Training spec, TaskProgress progress) {
@@ -22,15 +22,15 @@ final class EncodingProgress implements RowsProgress {
     }
 
     @Override
-    public void opening(Path file) {
+    public void onFileStart(Path file) {
         progress.activity("encoding " + file + " for the model " + spec.model().init());
     }
 
     @Override
-    public void rowDone() {
+    public void onRowDone() {
         rows++;
-        if (System.nanoTime() - reportedNs >= REPORT_NS) {
-            reportedNs = System.nanoTime();
+        if (System.nanoTime() - lastReportNs >= REPORT_INTERVAL_NS) {
+            lastReportNs = System.nanoTime();
             progress.report(
                     (TuningRun.precomputesReference(spec) ? ReasonCode.SCORING_REFERENCE : ReasonCode.ENCODING_EXAMPLES)
                             .of(rows));

@@ -28,31 +28,31 @@ final class ForkReplay extends AbstractBehavior<Object> {
     }
 
     private final Deque<ReplayStage> remainingStages;
-    private final Stages stages;
+    private final Stages coordinatorFactory;
     private final Behavior<RunCoordinator.Command> mainCoordinator;
-    private final long steps;
+    private final long totalSteps;
     private final ActorRef<RunUpdate> scheduler;
     private ActorRef<RunCoordinator.Command> current;
     /** The latest scaling request, which is repeated to each new coordinator, or null. */
-    private RunCoordinator.Asked scale;
+    private RunCoordinator.Asked latestScaleRequest;
 
     private boolean stopRequested;
     private Reason waitReason = Reason.NONE;
 
     /**
      * @param mainCoordinator the coordinator for the steps after the replay
-     * @param steps the run's total number of steps
+     * @param totalSteps the run's total number of steps
      */
-    static Behavior<RunCoordinator.Command> before(
+    static Behavior<RunCoordinator.Command> wrap(
             Behavior<RunCoordinator.Command> mainCoordinator,
             List<ReplayStage> replay,
-            Stages stages,
-            long steps,
+            Stages coordinatorFactory,
+            long totalSteps,
             ActorRef<RunUpdate> scheduler) {
         return replay.isEmpty()
                 ? mainCoordinator
                 : Behaviors.<Object>setup(
-                                context -> new ForkReplay(context, mainCoordinator, replay, stages, steps, scheduler))
+                                context -> new ForkReplay(context, mainCoordinator, replay, coordinatorFactory, totalSteps, scheduler))
                         .narrow();
     }
 
@@ -60,14 +60,14 @@ final class ForkReplay extends AbstractBehavior<Object> {
             ActorContext<Object> context,
             Behavior<RunCoordinator.Command> mainCoordinator,
             List<ReplayStage> replay,
-            Stages stages,
-            long steps,
+            Stages coordinatorFactory,
+            long totalSteps,
             ActorRef<RunUpdate> scheduler) {
         super(context);
         this.mainCoordinator = mainCoordinator;
         this.remainingStages = new ArrayDeque<>(replay);
-        this.stages = stages;
-        this.steps = steps;
+        this.coordinatorFactory = coordinatorFactory;
+        this.totalSteps = totalSteps;
         this.scheduler = scheduler;
         startNext();
     }
@@ -77,13 +77,13 @@ final class ForkReplay extends AbstractBehavior<Object> {
                 .spawnAnonymous(
                         remainingStages.isEmpty()
                                 ? mainCoordinator
-                                : stages.coordinator(
+                                : coordinatorFactory.coordinator(
                                         remainingStages.getFirst(),
                                         getContext().getSelf().narrow()),
                         ActorHealth.props());
         getContext().watch(current);
-        if (scale != null) {
-            current.tell(scale);
+        if (latestScaleRequest != null) {
+            current.tell(latestScaleRequest);
         }
     }
 
@@ -98,8 +98,8 @@ final class ForkReplay extends AbstractBehavior<Object> {
 
     private Behavior<Object> onCommand(RunCoordinator.Command command) {
         if (command instanceof RunCoordinator.Asked request) {
-            stopRequested |= RunCommand.isEnd(request.command());
-            scale = request.command() instanceof RunCommand.Scale ? request : scale;
+            stopRequested |= RunCommand.isStopOrSuspend(request.command());
+            latestScaleRequest = request.command() instanceof RunCommand.Scale ? request : latestScaleRequest;
         }
         current.tell(command);
         return this;
@@ -132,7 +132,7 @@ final class ForkReplay extends AbstractBehavior<Object> {
         if (update instanceof RunUpdate.Progress progress) {
             scheduler.tell(new RunUpdate.Progress(
                     progress.step(),
-                    steps,
+                    totalSteps,
                     progress.loss(),
                     progress.tokensPerSecond(),
                     progress.generation(),
@@ -142,7 +142,7 @@ final class ForkReplay extends AbstractBehavior<Object> {
                         progress.step(), remainingStages.getLast().lastStep())));
             }
         } else if (update instanceof RunUpdate.Failed failed) {
-            scheduler.tell(new RunUpdate.Failed(failed.step(), failed.cause().with(ReasonCode.REPLAY_FAILED.of())));
+            scheduler.tell(new RunUpdate.Failed(failed.step(), failed.cause().withDetail(ReasonCode.REPLAY_FAILED.of())));
         } else {
             waitReason = update instanceof RunUpdate.Waiting waiting ? waiting.cause() : waitReason;
             scheduler.tell(update);

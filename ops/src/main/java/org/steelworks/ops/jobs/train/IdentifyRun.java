@@ -22,10 +22,10 @@ import org.steelworks.ops.run.history.RunOrigin;
  * Hashes a run's starting model and tokenizer, and checks that its folder belongs to the same recipe.
  *
  * @param spec the prepared run
- * @param known its data record; null for a new run
+ * @param storedRecord its data record; null for a new run
  */
 record IdentifyRun(
-        RunId id, Recipe recipe, RunSpec.Training spec, Path dir, long fence, DataRecord known, ShardListing listing)
+        RunId id, Recipe recipe, RunSpec.Training spec, Path dir, long fence, DataRecord storedRecord, ShardListing listing)
         implements ChildTask<RunDataState.Digests> {
     @Override
     public ChildTask.Kind kind() {
@@ -43,9 +43,9 @@ record IdentifyRun(
 
     @Override
     public RunDataState.Digests run(TaskProgress progress) throws IOException {
-        RunDataState state = RunDataState.of(spec, dir, known, listing);
+        RunDataState state = RunDataState.of(spec, dir, storedRecord, listing);
         RunFolder folder = state.folder(id, dir, recipe, fence);
-        RunOrigin.adopt(folder);
+        RunOrigin.rewriteInheritedManifests(folder);
         FolderRecipe.requireSame(folder, RunRecipes.reader());
         return state.digests();
     }

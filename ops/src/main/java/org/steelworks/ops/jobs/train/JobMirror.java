@@ -29,7 +29,7 @@ final class JobMirror implements Consumer<RunNews> {
     private final RunRequest request;
     private final Optional<Mirror> location;
     private final Optional<RunMirror> mirror;
-    private volatile Reason restored = Reason.NONE;
+    private volatile Reason restoreNotice = Reason.NONE;
 
     JobMirror(RunRequest request, String node) {
         CheckpointSpec spec = request.recipe().training().checkpoint();
@@ -45,35 +45,35 @@ final class JobMirror implements Consumer<RunNews> {
      * @param access supplies {@link RestoreRun#access}
      */
     CompletionStage<Void> restore(JobTasks tasks, Supplier<InputCheck> access) {
-        if (location.isEmpty() || KeptInputs.hasBegun(request.dir())) {
+        if (location.isEmpty() || KeptInputs.hasStarted(request.dir())) {
             return CompletableFuture.completedFuture(null);
         }
         return tasks.start(new RestoreRun(location.get(), request.recipe().resolvedYaml(), access.get()))
-                .thenAccept(result -> restored = result);
+                .thenAccept(result -> restoreNotice = result);
     }
 
     /**
      * Uploads the run's files to the mirror for as long as they are open. Returns the actor to which the coordinator
      * must send its updates.
      */
-    ActorRef<RunUpdate> follow(RunFiles files, ActorContext<?> context, Runnable stopRun) {
+    ActorRef<RunUpdate> startMirroring(RunFiles files, ActorContext<?> context, Runnable stopRun) {
         if (mirror.isEmpty()) {
             return request.replyTo();
         }
-        RunMirror running = mirror.get();
-        if (!restored.isEmpty()) {
-            files.event(RunNotice.of(RunNotice.Type.RESTORED, 0, "", -1, restored));
+        RunMirror runMirror = mirror.get();
+        if (!restoreNotice.isEmpty()) {
+            files.event(RunNotice.of(RunNotice.Type.RESTORED, 0, "", -1, restoreNotice));
         }
-        files.whileOpen(() -> running.start(files::event, stopRun), running::finish);
+        files.whileOpen(() -> runMirror.start(files::event, stopRun), runMirror::finish);
         return context.spawnAnonymous(Behaviors.receiveMessage(update -> {
-            request.replyTo().tell(running.outcome(update));
+            request.replyTo().tell(runMirror.outcome(update));
             return Behaviors.same();
         }));
     }
 
     @Override
     public void accept(RunNews news) {
-        mirror.ifPresent(running -> running.accept(news));
+        mirror.ifPresent(runMirror -> runMirror.accept(news));
     }
 
     void close() {

@@ -31,7 +31,7 @@ final class MovingFeed implements RunFeed {
     }
 
     /** Switches to another node, starting with the next generation. */
-    void moved(RunFeeder.Source newSource) {
+    void switchSource(RunFeeder.Source newSource) {
         source = newSource;
     }
 
@@ -54,7 +54,7 @@ final class MovingFeed implements RunFeed {
     }
 
     @Override
-    public Reason reason() {
+    public Reason placementReason() {
         return source.own() ? Reason.NONE : source.reason();
     }
 

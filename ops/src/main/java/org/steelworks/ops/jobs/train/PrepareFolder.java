@@ -21,16 +21,16 @@ import org.steelworks.ops.run.history.RunOrigin;
 /**
  * Writes the initial model and the tokenized examples into a run's folder. Safe to retry after an interruption.
  *
- * @param scored the reference log-probabilities requested by an earlier {@link ReferencePass.ScoresMissing}, or null
+ * @param referenceScores the reference log-probabilities requested by an earlier {@link ReferencePass.ScoresMissing}, or null
  */
-record PrepareFolder(JobId job, Recipe recipe, Path dir, boolean confined, ReferencePass.Scored scored)
+record PrepareFolder(JobId job, Recipe recipe, Path dir, boolean confined, ReferencePass.Scored referenceScores)
         implements ChildTask<PrepareFolder.Prepared> {
     /**
      * The prepared run.
      *
-     * @param examples a summary of the examples if they were just tokenized, otherwise empty
+     * @param examplesSummary a summary of the examples if they were just tokenized, otherwise empty
      */
-    record Prepared(RunSpec.Training spec, Arithmetic arithmetic, String examples) {}
+    record Prepared(RunSpec.Training spec, Arithmetic arithmetic, String examplesSummary) {}
 
     @Override
     public ChildTask.Kind kind() {
@@ -49,18 +49,18 @@ record PrepareFolder(JobId job, Recipe recipe, Path dir, boolean confined, Refer
 
     @Override
     public Prepared run(TaskProgress progress) throws IOException {
-        String refusal = FolderRecipe.refusal(dir, recipe.resolvedYaml(), RunRecipes.reader());
-        if (refusal != null) {
-            throw new IOException(refusal);
+        String error = FolderRecipe.mismatchError(dir, recipe.resolvedYaml(), RunRecipes.reader());
+        if (error != null) {
+            throw new IOException(error);
         }
-        new FetchInputs(S3Input.ofStart(recipe.training(), TuningRun.isPrepared(dir))).run(progress);
+        new FetchInputs(S3Input.neededAtStart(recipe.training(), TuningRun.isPrepared(dir))).run(progress);
         RunOrigin.prepare(recipe, dir, confined, new JobReplay(job, progress));
         boolean wasEncoded = TuningRun.isPrepared(dir);
-        RunSpec.Training spec = TuningRun.prepared(
+        RunSpec.Training spec = TuningRun.prepare(
                 confined ? recipe.training().asConfined() : recipe.training(),
                 dir,
                 new EncodingProgress(recipe.training(), progress),
-                scored);
+                referenceScores);
         return new Prepared(
                 spec, TuningRun.firstArithmetic(spec, dir), wasEncoded ? "" : TuningRun.examples(spec, dir));
     }

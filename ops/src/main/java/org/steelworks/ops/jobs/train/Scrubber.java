@@ -39,7 +39,7 @@ final class Scrubber {
                     if (scrub[0] == null && Files.isDirectory(checkpoints)) {
                         scrub[0] = new CheckpointScrub(checkpoints);
                     }
-                    Optional<CheckpointScrub.Fault> fault = scrub[0] == null ? Optional.empty() : scrub[0].next();
+                    Optional<CheckpointScrub.Fault> fault = scrub[0] == null ? Optional.empty() : scrub[0].checkNext();
                     fault.ifPresent(onFault);
                 } catch (IOException e) {
                     context.getLog().warn("the checkpoints in {} cannot be checked: {}", checkpoints, e.toString());

@@ -42,7 +42,7 @@ final class ShardScrubber extends AbstractBehavior<ShardScrubber.Command> {
     private final TimerScheduler<Command> timers;
     private final RunFiles files;
     private final ActorRef<RunFeeder.Command> feeder;
-    private final ActorRef<RunFeeder.Intact> answers;
+    private final ActorRef<RunFeeder.Intact> replyAdapter;
     private final long bytesPerSecond;
     private final long pauseSeconds;
     private ShardTrust.Check check;
@@ -70,7 +70,7 @@ final class ShardScrubber extends AbstractBehavior<ShardScrubber.Command> {
         this.timers = timers;
         this.files = files;
         this.feeder = feeder;
-        this.answers = context.messageAdapter(RunFeeder.Intact.class, intact -> new Intact());
+        this.replyAdapter = context.messageAdapter(RunFeeder.Intact.class, intact -> new Intact());
         this.bytesPerSecond = bytesPerSecond;
         this.pauseSeconds = Math.max(MIN_PAUSE_S, PAUSE_FACTOR * bytes / bytesPerSecond);
         pause(MAX_FIRST_PAUSE_S);
@@ -79,8 +79,8 @@ final class ShardScrubber extends AbstractBehavior<ShardScrubber.Command> {
     @Override
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
-                .onMessage(Due.class, due -> ask(trust -> new Chosen(trust.next())))
-                .onMessage(Chosen.class, this::onChosen)
+                .onMessage(Due.class, due -> withShardState(trust -> new Chosen(trust.nextCheck())))
+                .onMessage(Chosen.class, this::onShardSelected)
                 .onMessage(Intact.class, intact -> onIntact(check))
                 .onMessage(PassEnded.class, ended -> pause(MAX_PAUSE_S))
                 .onMessage(FilesFailed.class, this::onFilesFailed)
@@ -92,17 +92,17 @@ final class ShardScrubber extends AbstractBehavior<ShardScrubber.Command> {
         return this;
     }
 
-    private Behavior<Command> onChosen(Chosen chosen) {
-        check = chosen.check();
-        feeder.tell(new RunFeeder.Check(check.sha256(), check.nodes(), bytesPerSecond, answers));
+    private Behavior<Command> onShardSelected(Chosen selected) {
+        check = selected.check();
+        feeder.tell(new RunFeeder.Check(check.sha256(), check.nodes(), bytesPerSecond, replyAdapter));
         return this;
     }
 
     private Behavior<Command> onIntact(ShardTrust.Check finishedCheck) {
-        return ask(trust -> trust.passed(finishedCheck) ? new PassEnded() : new Chosen(trust.next()));
+        return withShardState(trust -> trust.markVerified(finishedCheck) ? new PassEnded() : new Chosen(trust.nextCheck()));
     }
 
-    private Behavior<Command> ask(RunFiles.ShardWork<Command> work) {
+    private Behavior<Command> withShardState(RunFiles.ShardWork<Command> work) {
         getContext()
                 .pipeToSelf(
                         files.withShards(work), (next, failure) -> failure == null ? next : new FilesFailed(failure));

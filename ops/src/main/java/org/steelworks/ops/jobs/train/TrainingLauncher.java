@@ -103,7 +103,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
      * @param catchUp fetches a run folder from nodes with a newer copy; blocks
      */
     public record NodeServices(
-            RunFeeder.OwnNode feeds,
+            RunFeeder.OwnNode localFeedNode,
             Consumer<RunNews> watcher,
             Clock clock,
             StepListener meters,
@@ -115,14 +115,14 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     private final RunRequest request;
     private final NodeServices node;
     private final StashBuffer<Message> stash;
-    private final Executor blocking;
+    private final Executor blockingExecutor;
     private final JobTasks tasks;
     private final JobMirror mirror;
     private final boolean newChapter;
     private ActorRef<RunCoordinator.Command> coordinator;
     private ActorRef<RunFeeder.Command> feeder;
     /** DPO's reference pass on the GPU nodes, or null. */
-    private ActorRef<RunUpdate> reference;
+    private ActorRef<RunUpdate> referenceJob;
     /** The prepared run spec. For fine-tuning, it points to the tokenized rows. */
     private RunSpec.Training spec;
 
@@ -136,7 +136,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     /** The shards being opened if that change is an addition, otherwise null. */
     private ShardRequest.Added pendingAddition;
     /** A summary of newly tokenized examples, which is logged once. */
-    private String examples = "";
+    private String examplesSummary = "";
     /** Why the run cannot begin, or null. */
     private Throwable failure;
     /** Whether no node can feed the run at present. */
@@ -171,35 +171,35 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         this.newChapter = request.newChapter()
                 || TrainingSettings.newChapter(context.getSystem().settings().config());
         this.tasks = new JobTasks(context.getSystem(), request);
-        this.mirror = new JobMirror(request, node.feeds().name());
-        this.blocking = context.getSystem().dispatchers().lookup(DispatcherSelector.blocking());
+        this.mirror = new JobMirror(request, node.localFeedNode().name());
+        this.blockingExecutor = context.getSystem().dispatchers().lookup(DispatcherSelector.blocking());
         context.pipeToSelf(
-                CompletableFuture.runAsync(() -> node.catchUp().accept(request.dir()), blocking)
-                        .thenComposeAsync(caughtUp -> mirror.restore(tasks, restoreCheck), blocking)
-                        .thenCompose(filled -> prepare(null)),
+                CompletableFuture.runAsync(() -> node.catchUp().accept(request.dir()), blockingExecutor)
+                        .thenComposeAsync(caughtUp -> mirror.restore(tasks, restoreCheck), blockingExecutor)
+                        .thenCompose(restored -> prepare(null)),
                 TrainingLauncher::preparedOrFailed);
     }
 
     /** May be called on any thread. */
-    private CompletionStage<FolderPrepared> prepare(ReferencePass.Scored scored) {
+    private CompletionStage<FolderPrepared> prepare(ReferencePass.Scored referenceScores) {
         return tasks.start(
-                        new PrepareFolder(request.job(), request.recipe(), request.dir(), request.confined(), scored))
-                .thenCompose(prepared -> Futures.supply(blocking, () -> requestShards(prepared)));
+                        new PrepareFolder(request.job(), request.recipe(), request.dir(), request.confined(), referenceScores))
+                .thenCompose(prepared -> Futures.supply(blockingExecutor, () -> requestShards(prepared)));
     }
 
     private static FolderPrepared preparedOrFailed(FolderPrepared prepared, Throwable error) {
         return error == null ? prepared : new FolderPrepared(null, null, null, error);
     }
 
-    private Behavior<Message> score(ReferencePass.Pairs pairs) {
+    private Behavior<Message> startReferencePass(ReferencePass.Pairs pairs) {
         if (stopRequested) {
-            endUnstarted();
+            stopBeforeStart();
             return this;
         }
-        CompletableFuture<ReferencePass.Scored> scored = new CompletableFuture<>();
-        reference = getContext()
-                .spawn(ReferenceJob.launch(request, pairs, node.watcher(), node.clock(), scored), "reference");
-        getContext().pipeToSelf(scored.thenCompose(this::prepare), TrainingLauncher::preparedOrFailed);
+        CompletableFuture<ReferencePass.Scored> referenceScores = new CompletableFuture<>();
+        referenceJob = getContext()
+                .spawn(ReferenceJob.launch(request, pairs, node.watcher(), node.clock(), referenceScores), "reference");
+        getContext().pipeToSelf(referenceScores.thenCompose(this::prepare), TrainingLauncher::preparedOrFailed);
         return this;
     }
 
@@ -233,32 +233,32 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         } else if (coordinator != null) {
             coordinator.tell(new RunCoordinator.Asked(received.command()));
         } else if (failure == null && !ended) {
-            stopRequested |= RunCommand.isEnd(received.command());
+            stopRequested |= RunCommand.isStopOrSuspend(received.command());
             stash.stash(received);
             if (stopRequested) {
                 tasks.cancel();
-                if (reference != null) {
-                    getContext().stop(reference);
+                if (referenceJob != null) {
+                    getContext().stop(referenceJob);
                 }
             }
-            endWithoutData();
+            stopIfWaitingForData();
             if (received.command() instanceof RunCommand.Suspend && spec == null) {
                 // encoding and the reference pass can take hours, and there is no state to save before the node shuts
                 // down
-                endUnstarted();
+                stopBeforeStart();
             }
         }
         return this;
     }
 
     /** Honours a stop request immediately if the run is still waiting for data, because it has nothing to save. */
-    private void endWithoutData() {
+    private void stopIfWaitingForData() {
         if (stopRequested && feedMissing && coordinator == null) {
-            endUnstarted();
+            stopBeforeStart();
         }
     }
 
-    private void endUnstarted() {
+    private void stopBeforeStart() {
         if (!ended) {
             ended = true;
             request.replyTo().tell(new RunUpdate.Stopped(newestCheckpoint()));
@@ -296,14 +296,14 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                 return;
             }
             if (change instanceof RunCommand.AddData add) {
-                open(add);
+                addShards(add);
             } else {
-                mix((RunCommand.MixData) change);
+                changeMixture((RunCommand.MixData) change);
             }
         }
     }
 
-    private void open(RunCommand.AddData received) {
+    private void addShards(RunCommand.AddData received) {
         try {
             pendingAddition = AddedShards.added(spec, received.paths(), received.set());
             feeder.tell(new RunFeeder.Offer(pendingAddition));
@@ -312,10 +312,10 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         }
     }
 
-    private void mix(RunCommand.MixData received) {
+    private void changeMixture(RunCommand.MixData received) {
         try {
             Map<Integer, Double> weights = RequestedWeights.of(spec, received.weights());
-            awaitStored(files.mixData(weights).thenApply(stored -> DataAnswers.mixed(request.job(), stored)), null);
+            awaitStored(files.changeMixture(weights).thenApply(stored -> DataAnswers.mixed(request.job(), stored)), null);
         } catch (InvalidMixture e) {
             getContext().getSelf().tell(new DataChanged(null, null, e));
         }
@@ -331,15 +331,15 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
             // If the run ended during a replay, no coordinator has closed the files.
             var unused = files.close();
         }
-        JobAnswer ended = DataAnswers.refused(new IOException("the run of job " + request.job()
+        JobAnswer rejection = DataAnswers.refused(new IOException("the run of job " + request.job()
                 + " ended before the change was stored: repeat the request; a change that was already stored"
                 + " will be refused"));
         if (pendingChange != null) {
-            pendingChange.replyTo().tell(ended);
+            pendingChange.replyTo().tell(rejection);
         }
         stash.forEach(message -> {
             if (message instanceof Request received && received.command() instanceof RunCommand.ChangeData change) {
-                change.replyTo().tell(ended);
+                change.replyTo().tell(rejection);
             }
         });
         return this;
@@ -347,7 +347,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
 
     private Behavior<Message> onShardsValidated(ShardsValidated validated) {
         if (validated.failure() != null) {
-            return refused(validated.failure());
+            return rejectChange(validated.failure());
         }
         Addition addition = validated.addition();
         awaitStored(
@@ -363,7 +363,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
 
     private Behavior<Message> onChanged(DataChanged changed) {
         if (changed.failure() != null) {
-            return refused(changed.failure());
+            return rejectChange(changed.failure());
         }
         if (changed.feederUpdate() != null) {
             feeder.tell(changed.feederUpdate());
@@ -372,7 +372,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         return finishChange(changed.stored());
     }
 
-    private Behavior<Message> refused(Throwable cause) {
+    private Behavior<Message> rejectChange(Throwable cause) {
         return finishChange(DataAnswers.refused(cause));
     }
 
@@ -388,23 +388,23 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
 
     private Behavior<Message> onFolderPrepared(FolderPrepared prepared) {
         if (tasks.isCancellation(prepared.failure())) {
-            endUnstarted();
+            stopBeforeStart();
         }
         if (ended) {
             return this;
         }
         if (prepared.failure() != null) {
             return Futures.cause(prepared.failure()) instanceof ReferencePass.ScoresMissing missing
-                    ? score(missing.pairs())
-                    : failed(prepared.failure());
+                    ? startReferencePass(missing.pairs())
+                    : fail(prepared.failure());
         }
         spec = prepared.run().spec();
         firstArithmetic = prepared.run().arithmetic();
         storedRecord = prepared.storedRecord();
-        examples = prepared.run().examples();
+        examplesSummary = prepared.run().examplesSummary();
         ActorRef<RunFeeder.Report> reports = getContext().messageAdapter(RunFeeder.Report.class, FeederReport::new);
         feeder = getContext()
-                .spawn(RunFeeder.create(prepared.shards(), request.fence(), node.feeds(), reports), "feeder");
+                .spawn(RunFeeder.create(prepared.shards(), request.fence(), node.localFeedNode(), reports), "feeder");
         getContext().watch(feeder);
         return this;
     }
@@ -418,11 +418,11 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
             feedMissing = false;
             buildDataState(ready);
         } else if (report instanceof RunFeeder.Moved moved) {
-            feed.moved(moved.source());
+            feed.switchSource(moved.source());
             if (coordinator != null) {
                 RunFeeder.Source source = moved.source();
                 stopIfDamaged(
-                        "the feed moved to " + source.node(), shards -> shards.moved(source.node(), source.repaired()));
+                        "the feed moved to " + source.node(), shards -> shards.onFeedMoved(source.node(), source.repaired()));
                 coordinator.tell(new RunCoordinator.FeedMoved(moved.source().reason()));
             }
         } else if (report instanceof RunFeeder.Damaged damaged) {
@@ -430,25 +430,25 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                 // a fork is still replaying, and compares each step with the ledger
                 return onFeedFailed(damaged.damage().message());
             }
-            stopIfDamaged(damaged.damage().message(), shards -> shards.damaged(damaged.node(), damaged.damage()));
+            stopIfDamaged(damaged.damage().message(), shards -> shards.recordDamage(damaged.node(), damaged.damage()));
         } else if (report instanceof RunFeeder.Waits waits) {
             request.replyTo().tell(new RunUpdate.Waiting(waits.reason()));
             feedMissing = !waits.reason().isEmpty();
-            endWithoutData();
-        } else if (report instanceof RunFeeder.Failed broken) {
-            return onFeedFailed(broken.reason());
+            stopIfWaitingForData();
+        } else if (report instanceof RunFeeder.Failed feedFailure) {
+            return onFeedFailed(feedFailure.reason());
         } else if (pendingAddition != null && report instanceof RunFeeder.Offered offered) {
-            getContext().pipeToSelf(Futures.supply(blocking, () -> validateShards(offered)), ShardsValidated::new);
-        } else if (pendingAddition != null && report instanceof RunFeeder.NotOffered refused) {
-            return refused(new InvalidShard(refused.reason()));
+            getContext().pipeToSelf(Futures.supply(blockingExecutor, () -> validateShards(offered)), ShardsValidated::new);
+        } else if (pendingAddition != null && report instanceof RunFeeder.NotOffered rejection) {
+            return rejectChange(new InvalidShard(rejection.reason()));
         }
         return this;
     }
 
-    /** @param record updates the shard state, and returns the reason to stop or an empty reason */
-    private void stopIfDamaged(String description, RunFiles.ShardWork<Reason> record) {
+    /** @param stateUpdate updates the shard state, and returns the reason to stop or an empty reason */
+    private void stopIfDamaged(String description, RunFiles.ShardWork<Reason> stateUpdate) {
         ActorRef<RunCoordinator.Command> target = coordinator;
-        var unused = files.withShards(record)
+        var unused = files.withShards(stateUpdate)
                 .exceptionally(error -> Reason.plain(description + "; " + ShardTrust.FILE + " cannot be written: "
                         + Futures.message(Futures.cause(error))))
                 .thenAccept(cause -> {
@@ -464,7 +464,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         CompletionStage<RunDataState> opened = tasks.start(new IdentifyRun(
                         run(), request.recipe(), spec, request.dir(), request.fence(), storedRecord, listing))
                 .thenCompose(digests -> Futures.supply(
-                        blocking, () -> RunDataState.of(spec, request.dir(), storedRecord, listing, digests)));
+                        blockingExecutor, () -> RunDataState.of(spec, request.dir(), storedRecord, listing, digests)));
         getContext()
                 .pipeToSelf(
                         opened.thenCompose(this::withReplay),
@@ -475,7 +475,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     private CompletionStage<Opened> withReplay(RunDataState data) {
         PlanForkReplay plan = new PlanForkReplay(
                 request.job(), spec, request.dir(), data.recipeDigest(), request.confined(), newChapter);
-        return Futures.supply(blocking, plan::isNeeded)
+        return Futures.supply(blockingExecutor, plan::isNeeded)
                 .thenCompose(needed ->
                         needed ? tasks.start(plan) : CompletableFuture.completedFuture(List.<ReplayStage>of()))
                 .thenApply(replay -> new Opened(data, replay, null));
@@ -483,7 +483,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
 
     private Behavior<Message> onFeedFailed(String reason) {
         if (coordinator == null) {
-            return failed(new InvalidShard(reason));
+            return fail(new InvalidShard(reason));
         }
         feed.failed(reason);
         return this;
@@ -497,7 +497,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                 ChildTasks.of(getContext().getSystem()));
     }
 
-    private Behavior<Message> failed(Throwable error) {
+    private Behavior<Message> fail(Throwable error) {
         if (failure != null) {
             return this;
         }
@@ -509,13 +509,13 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
 
     private Behavior<Message> onOpened(Opened opened) {
         if (failure == null && tasks.isCancellation(opened.failure())) {
-            endUnstarted();
+            stopBeforeStart();
         }
         if (ended) {
             return this;
         }
         if (opened.failure() != null || failure != null) {
-            return opened.failure() == null ? this : failed(opened.failure());
+            return opened.failure() == null ? this : fail(opened.failure());
         }
         dataState = opened.book();
         feed.dataState(dataState);
@@ -524,25 +524,25 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         RunFolder folder = folder(dataState);
         RunAssignment assignment =
                 assignment(spec, folder, dataState.validationBatches()).withNewChapter(newChapter);
-        Consumer<RunNews> watchers =
+        Consumer<RunNews> listeners =
                 new RunLog(request.dir(), node.clock()).andThen(node.watcher()).andThen(mirror);
         files = new RunFiles(
                 folder,
                 dataState.shardSetup(feed.source().node(), feed.source().repaired()),
                 node.clock(),
                 System::nanoTime,
-                watchers,
+                listeners,
                 node.folderWait(),
                 node.copies().apply(request.dir()));
         ActorRef<Message> self = getContext().getSelf();
         ActorRef<RunUpdate> updates =
-                mirror.follow(files, getContext(), () -> self.tell(new Request(new RunCommand.Stop())));
+                mirror.startMirroring(files, getContext(), () -> self.tell(new Request(new RunCommand.Stop())));
         coordinator = getContext()
                 .spawn(
-                        ForkReplay.before(
+                        ForkReplay.wrap(
                                 coordinator(assignment, files, updates),
                                 opened.replay(),
-                                (stage, parent) -> replaying(stage, folder, watchers, parent),
+                                (stage, parent) -> replayCoordinator(stage, folder, listeners, parent),
                                 spec.train().steps(),
                                 request.replyTo()),
                         "coordinator",
@@ -554,7 +554,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                                 request.dir(),
                                 node.meters(),
                                 node.clock(),
-                                node.feeds().name()),
+                                node.localFeedNode().name()),
                         "sinks",
                         DispatcherSelector.blocking());
         getContext().watch(coordinator);
@@ -572,7 +572,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         long checkRate = TrainingSettings.shardCheckRate(
                 getContext().getSystem().settings().config());
         getContext().spawn(ShardScrubber.create(files, feeder, dataState.sampleBytes(), checkRate), "shard-scrubber");
-        examples.lines().forEach(line -> files.event(RunNotice.of(RunNotice.Type.EXAMPLES, 0, "", -1, line)));
+        examplesSummary.lines().forEach(line -> files.event(RunNotice.of(RunNotice.Type.EXAMPLES, 0, "", -1, line)));
         getContext()
                 .spawn(
                         RunFilesHost.create(
@@ -594,37 +594,37 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                         validationBatches,
                         request.workers(),
                         request.fence())
-                .begunWith(firstArithmetic);
+                .withInitialArithmetic(firstArithmetic);
     }
 
     private Behavior<RunCoordinator.Command> coordinator(
-            RunAssignment assignment, RunFiles ports, ActorRef<RunUpdate> parent) {
+            RunAssignment assignment, RunFiles runFiles, ActorRef<RunUpdate> parent) {
         return node.health()
-                .watched(
+                .monitored(
                         RunCoordinator.Command.class,
                         "run coordinator",
-                        RunCoordinator.create(assignment, ports, feed, parent, node.clock()));
+                        RunCoordinator.create(assignment, runFiles, feed, parent, node.clock()));
     }
 
     /**
      * Creates a replay stage's coordinator. It runs in the {@link ForkReplay} actor, so it may read only fields that no
      * longer change.
      */
-    private Behavior<RunCoordinator.Command> replaying(
-            ReplayStage stage, RunFolder folder, Consumer<RunNews> watchers, ActorRef<RunUpdate> parent) {
-        RunFiles ports = new RunFiles(
+    private Behavior<RunCoordinator.Command> replayCoordinator(
+            ReplayStage stage, RunFolder folder, Consumer<RunNews> listeners, ActorRef<RunUpdate> parent) {
+        RunFiles runFiles = new RunFiles(
                 folder,
                 dataState.shardSetup(feed.source().node(), feed.source().repaired()),
                 node.clock(),
                 System::nanoTime,
-                watchers,
+                listeners,
                 node.folderWait(),
                 node.copies().apply(request.dir()));
-        ports.onlyReplay(stage.chapter());
+        runFiles.enableReplayOnly(stage.chapter());
         return coordinator(
                 assignment(spec.withTraining(stage.train(), stage.objective()), folder, 0)
-                        .withinChapter(),
-                ports,
+                        .withFixedFingerprint(),
+                runFiles,
                 parent);
     }
 

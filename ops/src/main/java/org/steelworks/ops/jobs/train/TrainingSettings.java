@@ -15,15 +15,15 @@ public final class TrainingSettings {
         return enabled ? Map.of(NEW_CHAPTER, true) : Map.of();
     }
 
-    static boolean newChapter(Config node) {
-        return node.hasPath(NEW_CHAPTER) && node.getBoolean(NEW_CHAPTER);
+    static boolean newChapter(Config config) {
+        return config.hasPath(NEW_CHAPTER) && config.getBoolean(NEW_CHAPTER);
     }
 
-    static long shardCheckRate(Config node) {
-        return node.getBytes("steel.data.check-rate");
+    static long shardCheckRate(Config config) {
+        return config.getBytes("steel.data.check-rate");
     }
 
-    static Duration scrubInterval(Config node) {
-        return node.getDuration("steel.checkpoints.scrub-every");
+    static Duration scrubInterval(Config config) {
+        return config.getDuration("steel.checkpoints.scrub-every");
     }
 }

@@ -19,12 +19,12 @@ public enum Baseline {
 
     private final String key;
     private final boolean compiled;
-    private final boolean allocator;
+    private final boolean tunedAllocator;
 
-    Baseline(String key, boolean compiled, boolean allocator) {
+    Baseline(String key, boolean compiled, boolean tunedAllocator) {
         this.key = key;
         this.compiled = compiled;
-        this.allocator = allocator;
+        this.tunedAllocator = tunedAllocator;
     }
 
     /** Name on the command line and in results. */
@@ -46,6 +46,6 @@ public enum Baseline {
     }
 
     Map<String, String> environment() {
-        return allocator ? WorkerJvm.allocator() : Map.of();
+        return tunedAllocator ? WorkerJvm.mallocEnvironment() : Map.of();
     }
 }

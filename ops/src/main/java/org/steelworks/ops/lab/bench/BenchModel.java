@@ -11,8 +11,8 @@ import org.steelworks.core.spec.RopeSpec;
 /**
  * The model and batch shape of a benchmark. The command's defaults give a Steel-LLM model with 50 million parameters.
  *
- * @param intermediate the inner width before division by {@code div}
- * @param sequence tokens per sequence
+ * @param intermediate the inner width before division by {@code mlpDivRatio}
+ * @param sequenceLength tokens per sequence
  * @param microBatch sequences per micro-batch
  * @param accumulate micro-batches per step
  */
@@ -22,18 +22,18 @@ public record BenchModel(
         int heads,
         int intermediate,
         int experts,
-        int div,
+        int mlpDivRatio,
         FeedForwardKind feedForward,
         MlpKind mlp,
         int vocabulary,
-        int sequence,
+        int sequenceLength,
         int microBatch,
         int accumulate) {
     private static final double ROPE_THETA = 1_000_000;
 
     /** Returns the architecture with a context length of {@code sequence}. */
     public ModelSpec spec() {
-        return spec(sequence);
+        return spec(sequenceLength);
     }
 
     /** Returns the architecture with the given context length. */
@@ -45,7 +45,7 @@ public record BenchModel(
                 .layers(layers)
                 .maxPositions(positions)
                 .heads(heads, heads)
-                .feedForward(FeedForwardSpec.steel(feedForward, mlp, intermediate, div, raw ? 1 : experts, 1))
+                .feedForward(FeedForwardSpec.steel(feedForward, mlp, intermediate, mlpDivRatio, raw ? 1 : experts, 1))
                 .rope(RopeSpec.unscaled(ROPE_THETA))
                 .build();
     }
@@ -63,9 +63,9 @@ public record BenchModel(
         add(arguments, "--heads", heads);
         add(arguments, "--intermediate", intermediate);
         add(arguments, "--experts", experts);
-        add(arguments, "--div", div);
+        add(arguments, "--div", mlpDivRatio);
         add(arguments, "--vocab", vocabulary);
-        add(arguments, "--seq", sequence);
+        add(arguments, "--seq", sequenceLength);
         add(arguments, "--micro", microBatch);
         add(arguments, "--accumulate", accumulate);
         arguments.addAll(List.of("--ffn", feedForward.key(), "--mlp", mlp.key()));

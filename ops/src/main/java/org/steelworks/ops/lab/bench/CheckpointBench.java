@@ -36,12 +36,12 @@ public record CheckpointBench(BenchModel model, TorchBaseline baseline, int pair
         FlatVectors weights = FlatVectors.initial(table, SEED);
         List<Long> sizes = new ArrayList<>();
         PairedRuns<Double> runs = new PairedRuns<>("%.2f s"::formatted);
-        List<Double> ours = runs.add("steel", () -> {
+        List<Double> steelSeconds = runs.add("steel", () -> {
             long startNs = System.nanoTime();
             sizes.add(write(weights, folder.resolve("checkpoints"), sizes.size() + 1L));
             return (System.nanoTime() - startNs) / 1e9;
         });
-        List<Double> theirs = runs.addIf(baseline != null, "torch.save", () -> {
+        List<Double> torchSeconds = runs.addIf(baseline != null, "torch.save", () -> {
             List<String> arguments = new ArrayList<>(List.of("--case", "save"));
             arguments.addAll(model.arguments());
             return baseline.run(arguments, Map.of("TMPDIR", folder.toString()), folder)
@@ -52,11 +52,11 @@ public record CheckpointBench(BenchModel model, TorchBaseline baseline, int pair
         ObjectNode report = JsonNodeFactory.instance.objectNode();
         report.put("bench", "checkpoint").put("parameters", table.elements()).put("pairs", pairs);
         ObjectNode steel = report.putObject("steel").put("bytes", sizes.get(pairs - 1));
-        Figures.put(steel, "seconds", Median.of(ours));
+        Figures.put(steel, "seconds", Median.of(steelSeconds));
         if (baseline != null) {
             ObjectNode save = report.putObject("baselines").putObject("torch.save");
-            Figures.put(save, "seconds", Median.of(theirs));
-            Figures.put(save, "ratio", Median.ofRatios(theirs, ours, Double::doubleValue));
+            Figures.put(save, "seconds", Median.of(torchSeconds));
+            Figures.put(save, "ratio", Median.ofRatios(torchSeconds, steelSeconds, Double::doubleValue));
         }
         return report;
     }
@@ -70,7 +70,7 @@ public record CheckpointBench(BenchModel model, TorchBaseline baseline, int pair
         List<Bucket> buckets = BucketPlan.of(weights.table()).buckets();
         BucketGroup group = new BucketGroupWriter(store).write(step, MEMBER, buckets, (bucket, use) -> {
             ByteBuffer bytes = weights.bytes(bucket);
-            use.with(
+            use.accept(
                     bytes,
                     bytes.duplicate().order(bytes.order()),
                     bytes.duplicate().order(bytes.order()));

@@ -17,9 +17,9 @@ import org.steelworks.ops.node.process.LogTail;
  * The result of a finished child process.
  *
  * @param output its standard output
- * @param peaks the peak resident memory (VmHWM) of the child and each descendant in bytes, by pid
+ * @param peakRssByPid the peak resident memory (VmHWM) of the child and each descendant in bytes, by pid
  */
-record ChildRun(String output, Map<Long, Long> peaks) {
+record ChildRun(String output, Map<Long, Long> peakRssByPid) {
     private static final long POLL_MS = 100;
     /** Descendants are listed rarely, because that scans all processes and takes CPU time from the benchmark. */
     private static final int POLLS_PER_SEARCH = 10;
@@ -36,7 +36,7 @@ record ChildRun(String output, Map<Long, Long> peaks) {
             "MALLOC_TOP_PAD_");
 
     ChildRun {
-        peaks = Map.copyOf(peaks);
+        peakRssByPid = Map.copyOf(peakRssByPid);
     }
 
     /**
@@ -59,15 +59,15 @@ record ChildRun(String output, Map<Long, Long> peaks) {
         } catch (IOException e) {
             throw new BenchFailure(command.get(0) + " cannot be started: " + e.getMessage(), e);
         }
-        Map<Long, Long> peaks = new HashMap<>();
+        Map<Long, Long> peakRssByPid = new HashMap<>();
         try (process) {
             List<ProcessHandle> descendants = List.of();
             for (int poll = 0; !process.waitFor(Duration.ofMillis(POLL_MS)); poll++) {
                 if (poll % POLLS_PER_SEARCH == 0) {
                     descendants = process.handle().descendants().toList();
                 }
-                recordPeak(process.pid(), peaks);
-                descendants.forEach(descendant -> recordPeak(descendant.pid(), peaks));
+                recordPeak(process.pid(), peakRssByPid);
+                descendants.forEach(descendant -> recordPeak(descendant.pid(), peakRssByPid));
             }
         } catch (InterruptedIOException e) {
             throw new BenchFailure("interrupted while " + command.get(0) + " ran", e);
@@ -78,17 +78,17 @@ record ChildRun(String output, Map<Long, Long> peaks) {
             throw new BenchFailure(
                     command.get(0) + " ended with code " + code + ": " + LogTail.read(log, 0, TAIL_LINES));
         }
-        return new ChildRun(stdout, peaks);
+        return new ChildRun(stdout, peakRssByPid);
     }
 
     /** The largest peak of a single process, bytes. */
     long largestPeak() {
-        return peaks.values().stream().mapToLong(Long::longValue).max().orElse(0);
+        return peakRssByPid.values().stream().mapToLong(Long::longValue).max().orElse(0);
     }
 
     /** Sum of the peaks of all processes, bytes. */
     long sumOfPeaks() {
-        return peaks.values().stream().mapToLong(Long::longValue).sum();
+        return peakRssByPid.values().stream().mapToLong(Long::longValue).sum();
     }
 
     /** The last line that is not empty. */
@@ -97,12 +97,12 @@ record ChildRun(String output, Map<Long, Long> peaks) {
         return stripped.substring(stripped.lastIndexOf('\n') + 1);
     }
 
-    private static void recordPeak(long pid, Map<Long, Long> peaks) {
+    private static void recordPeak(long pid, Map<Long, Long> peakRssByPid) {
         try {
             for (String line : Files.readAllLines(Path.of("/proc", Long.toString(pid), "status"))) {
                 if (line.startsWith("VmHWM:")) {
                     long bytes = Long.parseLong(line.replaceAll("[^0-9]", "")) * 1024;
-                    peaks.merge(pid, bytes, Math::max);
+                    peakRssByPid.merge(pid, bytes, Math::max);
                 }
             }
         } catch (IOException e) {

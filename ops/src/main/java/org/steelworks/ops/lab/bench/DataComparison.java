@@ -20,20 +20,20 @@ import org.steelworks.ops.jobs.prepare.InputNames;
  */
 public final class DataComparison {
     private static final String STEEL = "steel";
-    private static final int BLOCK = 2049;
+    private static final int BLOCK_LENGTH = 2049;
 
     private final String bench;
     private final BenchCorpus corpus;
     private final Map<String, DataJob> jobs;
-    private final int pairs;
+    private final int repetitions;
     private final Consumer<String> progress;
 
     private DataComparison(
-            String bench, BenchCorpus corpus, Map<String, DataJob> jobs, int pairs, Consumer<String> progress) {
+            String bench, BenchCorpus corpus, Map<String, DataJob> jobs, int repetitions, Consumer<String> progress) {
         this.bench = bench;
         this.corpus = corpus;
         this.jobs = jobs;
-        this.pairs = pairs;
+        this.repetitions = repetitions;
         this.progress = progress;
     }
 
@@ -57,30 +57,30 @@ public final class DataComparison {
      * operators alone and as a whole command. Two independent pinned processes give the upper bound for two cores.
      */
     public static DataComparison prepare(
-            Tools tools, BenchCorpus corpus, String recipe, Path baselineRecipe, int pairs, Consumer<String> progress) {
+            Tools tools, BenchCorpus corpus, String recipe, Path baselineRecipe, int repetitions, Consumer<String> progress) {
         Map<String, DataJob> jobs = new LinkedHashMap<>();
         String documents = InputNames.of(List.of(corpus.file())).get(0) + ".jsonl";
-        DataOutput.Reader cleaned = out -> DataOutput.documents(out.resolve(documents));
-        jobs.put(STEEL, DataJob.steel("0", prepareCommand(tools, corpus, recipe, 1), cleaned));
+        DataOutput.Reader steelOutputReader = out -> DataOutput.documents(out.resolve(documents));
+        jobs.put(STEEL, DataJob.steel("0", prepareCommand(tools, corpus, recipe, 1), steelOutputReader));
         if (Runtime.getRuntime().availableProcessors() > 1) {
-            jobs.put(STEEL + "_two_threads", DataJob.steel("0,1", prepareCommand(tools, corpus, recipe, 2), cleaned));
+            jobs.put(STEEL + "_two_threads", DataJob.steel("0,1", prepareCommand(tools, corpus, recipe, 2), steelOutputReader));
             jobs.put(
                     STEEL + "_two_processes",
-                    DataJob.both(
-                            DataJob.steel("0", prepareCommand(tools, corpus, recipe, 1), cleaned),
-                            DataJob.steel("1", prepareCommand(tools, corpus, recipe, 1), cleaned)));
+                    DataJob.inParallel(
+                            DataJob.steel("0", prepareCommand(tools, corpus, recipe, 1), steelOutputReader),
+                            DataJob.steel("1", prepareCommand(tools, corpus, recipe, 1), steelOutputReader)));
         }
         if (tools.python != null) {
             List<String> arguments = List.of(corpus.file().toString(), "--recipe", baselineRecipe.toString());
-            DataOutput.Reader clean = out -> DataOutput.documents(out.resolve("clean.jsonl"));
+            DataOutput.Reader baselineOutputReader = out -> DataOutput.documents(out.resolve("clean.jsonl"));
             jobs.put(
                     "data_juicer_operators",
-                    DataJob.python(tools.python, tools.script, words("prepare", arguments), clean));
+                    DataJob.python(tools.python, tools.script, arguments("prepare", arguments), baselineOutputReader));
             jobs.put(
                     "data_juicer",
-                    DataJob.pythonWithStartup(tools.python, tools.script, words("process", arguments), clean));
+                    DataJob.pythonWithStartup(tools.python, tools.script, arguments("process", arguments), baselineOutputReader));
         }
-        return new DataComparison("prepare", corpus, jobs, pairs, progress);
+        return new DataComparison("prepare", corpus, jobs, repetitions, progress);
     }
 
     private static List<String> prepareCommand(Tools tools, BenchCorpus corpus, String recipe, int threads) {
@@ -97,24 +97,24 @@ public final class DataComparison {
                 "{out}");
     }
 
-    private static List<String> words(String first, List<String> others) {
-        List<String> words = new ArrayList<>(List.of(first));
-        words.addAll(others);
-        return words;
+    private static List<String> arguments(String first, List<String> others) {
+        List<String> arguments = new ArrayList<>(List.of(first));
+        arguments.addAll(others);
+        return arguments;
     }
 
     /** Compares {@code steel tokenize} with Hugging Face tokenizers, on one thread each. */
     public static DataComparison tokenize(
-            Tools tools, BenchCorpus corpus, Path tokenizer, int pairs, Consumer<String> progress) {
+            Tools tools, BenchCorpus corpus, Path tokenizer, int repetitions, Consumer<String> progress) {
         String shell = "mkdir '{out}' && '%s' tokenize --tokenizer '%s' --threads 1 < '%s' > '{out}/ids.jsonl'"
                 .formatted(tools.steel, tokenizer, corpus.file());
         Task task = new Task("tokenize", "tokenizers", out -> DataOutput.ids(out.resolve("ids.jsonl")));
-        return withTokenizer(task, tools, corpus, tokenizer, List.of("sh", "-c", shell), pairs, progress);
+        return withTokenizer(task, tools, corpus, tokenizer, List.of("sh", "-c", shell), repetitions, progress);
     }
 
     /** Compares {@code steel pack} with one process of Steel-LLM's packer. */
     public static DataComparison pack(
-            Tools tools, BenchCorpus corpus, Path tokenizer, int pairs, Consumer<String> progress) {
+            Tools tools, BenchCorpus corpus, Path tokenizer, int repetitions, Consumer<String> progress) {
         List<String> command = List.of(
                 tools.steel.toString(),
                 "pack",
@@ -125,13 +125,13 @@ public final class DataComparison {
                 "--threads",
                 "1",
                 "--block",
-                Integer.toString(BLOCK),
+                Integer.toString(BLOCK_LENGTH),
                 "--blocks-per-shard",
                 "1024",
                 "--out",
                 "{out}");
-        Task task = new Task("pack", "original", out -> DataOutput.blocks(out, BLOCK));
-        return withTokenizer(task, tools, corpus, tokenizer, command, pairs, progress);
+        Task task = new Task("pack", "original", out -> DataOutput.blocks(out, BLOCK_LENGTH));
+        return withTokenizer(task, tools, corpus, tokenizer, command, repetitions, progress);
     }
 
     /** A task's name, its baseline's name, and the reader for both outputs. */
@@ -143,7 +143,7 @@ public final class DataComparison {
             BenchCorpus corpus,
             Path tokenizer,
             List<String> command,
-            int pairs,
+            int repetitions,
             Consumer<String> progress) {
         Map<String, DataJob> jobs = new LinkedHashMap<>();
         jobs.put(STEEL, DataJob.steel("0", command, task.output()));
@@ -152,7 +152,7 @@ public final class DataComparison {
                     List.of(task.name(), corpus.file().toString(), "--tokenizer", tokenizer.toString());
             jobs.put(task.baselineName(), DataJob.python(tools.python, tools.script, arguments, task.output()));
         }
-        return new DataComparison(task.name(), corpus, jobs, pairs, progress);
+        return new DataComparison(task.name(), corpus, jobs, repetitions, progress);
     }
 
     /**
@@ -172,20 +172,20 @@ public final class DataComparison {
             DataJob.Run run = job.run(jobFolder);
             Disk.delete(jobFolder);
             Optional<String> difference = runs.get(STEEL).isEmpty() ? Optional.empty() : difference(run, runs);
-            if (difference.isPresent() && isOurs(name)) {
+            if (difference.isPresent() && isSteelworks(name)) {
                 throw new BenchFailure(name + " " + difference.get() + "; please report it with the corpus");
             }
             return run;
         })));
-        paired.run(pairs, progress);
+        paired.run(repetitions, progress);
         ObjectNode report = JsonNodeFactory.instance.objectNode();
-        report.put("bench", bench).put("pairs", pairs);
+        report.put("bench", bench).put("pairs", repetitions);
         report.put("megabytes", Figures.round(megabytes)).put("documents", corpus.documents());
-        runs.forEach((name, of) -> describe(report.putObject(name), name, of, runs));
+        runs.forEach((name, jobRuns) -> writeResults(report.putObject(name), name, jobRuns, runs));
         return report;
     }
 
-    private static boolean isOurs(String name) {
+    private static boolean isSteelworks(String name) {
         return name.startsWith(STEEL);
     }
 
@@ -193,7 +193,7 @@ public final class DataComparison {
         return run.output().differenceFrom(runs.get(STEEL).get(0).output(), STEEL);
     }
 
-    private void describe(
+    private void writeResults(
             ObjectNode node, String name, List<DataJob.Run> jobRuns, Map<String, List<DataJob.Run>> runs) {
         double megabytes = corpus.bytes() / 1e6;
         Figures.put(node, "mb_per_second", jobRuns, run -> megabytes / run.seconds());
@@ -215,7 +215,7 @@ public final class DataComparison {
         if (!difference.isEmpty()) {
             outputNode.put("difference", difference);
         }
-        if (isOurs(name)) {
+        if (isSteelworks(name)) {
             Figures.put(node, "speed_up", Median.ofRatios(runs.get(STEEL), jobRuns, DataJob.Run::seconds));
         } else {
             Figures.put(node, "ratio", Median.ofRatios(jobRuns, runs.get(STEEL), DataJob.Run::seconds));

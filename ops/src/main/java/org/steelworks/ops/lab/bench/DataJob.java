@@ -39,7 +39,7 @@ interface DataJob {
         return folder -> {
             List<String> pinnedCommand = new ArrayList<>(List.of("taskset", "-c", cores));
             Path out = folder.resolve("out");
-            command.forEach(word -> pinnedCommand.add(word.replace("{out}", out.toString())));
+            command.forEach(argument -> pinnedCommand.add(argument.replace("{out}", out.toString())));
             long startNs = System.nanoTime();
             ChildRun child = ChildRun.of(pinnedCommand, Map.of(), folder, folder.resolve("steel.log"));
             double seconds = (System.nanoTime() - startNs) / 1e9;
@@ -51,7 +51,7 @@ interface DataJob {
      * Runs two independent jobs concurrently in separate folders. Reports half the slower job's time, so that the rate
      * covers the work of both.
      */
-    static DataJob both(DataJob first, DataJob second) {
+    static DataJob inParallel(DataJob first, DataJob second) {
         return folder -> {
             Path secondFolder = Files.createDirectories(folder.resolve("second"));
             CompletableFuture<Run> secondFuture = CompletableFuture.supplyAsync(
@@ -96,12 +96,12 @@ interface DataJob {
             String python, Path script, List<String> arguments, DataOutput.Reader output, boolean includeStartup) {
         return folder -> {
             Path out = Files.createDirectories(folder.resolve("out"));
-            List<String> words = new ArrayList<>(List.of("taskset", "-c", "0", python, script.toString()));
-            words.addAll(arguments);
-            words.addAll(List.of("--out", out.toString()));
+            List<String> command = new ArrayList<>(List.of("taskset", "-c", "0", python, script.toString()));
+            command.addAll(arguments);
+            command.addAll(List.of("--out", out.toString()));
             long startNs = System.nanoTime();
             ChildRun child = ChildRun.of(
-                    words,
+                    command,
                     Map.of("OMP_NUM_THREADS", "1", "RAYON_NUM_THREADS", "1"),
                     folder,
                     folder.resolve("python.log"));

@@ -58,7 +58,7 @@ record DataOutput(String of, List<Digest128> items) {
      */
     static DataOutput blocks(Path folder, int length) throws IOException {
         List<Digest128> blocks = new ArrayList<>();
-        int filled = 0;
+        int nonPaddingBlocks = 0;
         int[] ids = new int[length];
         for (Path file : Disk.list(folder, path -> path.toString().endsWith(".bin"))) {
             try (ShardFile shard = ShardFile.open(file, length)) {
@@ -67,11 +67,11 @@ record DataOutput(String of, List<Digest128> items) {
                     DigestStream digest = new DigestStream();
                     put(digest, ids);
                     blocks.add(digest.digest());
-                    filled = Arrays.stream(ids).allMatch(id -> id == ids[0]) ? filled : blocks.size();
+                    nonPaddingBlocks = Arrays.stream(ids).allMatch(id -> id == ids[0]) ? nonPaddingBlocks : blocks.size();
                 }
             }
         }
-        return new DataOutput("blocks", blocks.subList(0, filled));
+        return new DataOutput("blocks", blocks.subList(0, nonPaddingBlocks));
     }
 
     private interface Hasher {
@@ -136,14 +136,14 @@ record DataOutput(String of, List<Digest128> items) {
 
     /** Counts the items that {@code other} lacks, with multiplicity. */
     private int countMissingFrom(DataOutput other) {
-        Map<Digest128, Integer> left = new HashMap<>();
-        other.items.forEach(item -> left.merge(item, 1, Integer::sum));
-        int lacking = 0;
+        Map<Digest128, Integer> remainingCounts = new HashMap<>();
+        other.items.forEach(item -> remainingCounts.merge(item, 1, Integer::sum));
+        int missingCount = 0;
         for (Digest128 item : items) {
-            if (left.merge(item, -1, Integer::sum) < 0) {
-                lacking++;
+            if (remainingCounts.merge(item, -1, Integer::sum) < 0) {
+                missingCount++;
             }
         }
-        return lacking;
+        return missingCount;
     }
 }

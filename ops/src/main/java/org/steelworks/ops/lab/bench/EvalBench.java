@@ -30,12 +30,12 @@ import org.steelworks.eval.task.Style;
  * @param baseline {@code bench/model_baseline.py}; null for none
  */
 public record EvalBench(
-        ModelSpec spec, int questions, int threads, TorchBaseline baseline, int pairs, Consumer<String> progress) {
+        ModelSpec spec, int questions, int threads, TorchBaseline baseline, int repetitions, Consumer<String> progress) {
     /** The maximum difference in log-likelihood, the usual tolerance for lm-eval results. */
     static final double TOLERANCE = 1e-4;
 
     private static final String BASELINE_NAME = "lm-eval";
-    private static final int EXAMPLES = 5;
+    private static final int FEW_SHOT_EXAMPLES = 5;
 
     public EvalBench {
         if (questions < 2) {
@@ -55,29 +55,29 @@ public record EvalBench(
 
     /** Runs the benchmark. Every repetition starts with an empty cache. */
     public ObjectNode run(Path folder) throws IOException {
-        if (baseline != null && !baseline.programs(folder).contains(BASELINE_NAME)) {
+        if (baseline != null && !baseline.installedLibraries(folder).contains(BASELINE_NAME)) {
             throw new BenchFailure(baseline.python()
                     + " has no lm-eval with transformers (pip install -r bench/requirements.txt): name an"
                     + " interpreter that has it with --python");
         }
         Path model = UntrainedFolder.write(spec, folder);
         Path dataset = Files.createDirectories(folder.resolve("exam"));
-        SyntheticQuestions.write(dataset, EXAMPLES, questions, UntrainedFolder.SEED);
+        SyntheticQuestions.write(dataset, FEW_SHOT_EXAMPLES, questions, UntrainedFolder.SEED);
         // Warm up the JIT.
         evaluate(model, dataset);
         PairedRuns<Sample> runs = new PairedRuns<>(sample -> "%.0f ms per question, %.0f ms of CPU time"
                 .formatted(1e3 * sample.seconds / questions, 1e3 * sample.cpuSeconds / questions));
         List<Sample> ours = runs.add("steel", () -> evaluate(model, dataset));
         List<Sample> theirs = runs.addIf(baseline != null, BASELINE_NAME, () -> baselineSample(model, dataset, folder));
-        runs.run(pairs, progress);
+        runs.run(repetitions, progress);
         double difference = 0;
         for (int i = 0; i < theirs.size(); i++) {
             difference = Math.max(difference, difference(ours.get(i).scores, theirs.get(i).scores));
         }
         ObjectNode report = JsonNodeFactory.instance.objectNode();
-        report.put("bench", "eval").put("threads", threads).put("pairs", pairs);
+        report.put("bench", "eval").put("threads", threads).put("pairs", repetitions);
         report.put("parameters", ParameterTable.of(spec).elements());
-        report.put("questions", questions).put("examples", EXAMPLES);
+        report.put("questions", questions).put("examples", FEW_SHOT_EXAMPLES);
         put(report.putObject("steel"), ours);
         if (baseline != null) {
             ObjectNode baselineNode = report.putObject("baselines").putObject(BASELINE_NAME);
@@ -99,7 +99,7 @@ public record EvalBench(
                 dataset,
                 dataset,
                 EvalSpec.ALL,
-                EXAMPLES,
+                FEW_SHOT_EXAMPLES,
                 List.of(),
                 ModelDevice.cpu(threads),
                 promptOptions);
@@ -109,10 +109,10 @@ public record EvalBench(
             List<Double> scores = new ArrayList<>();
             long startNs = System.nanoTime();
             long startCpuNs = system.getProcessCpuTime();
-            for (Map.Entry<String, Long> task : evaluation.samples().entrySet()) {
+            for (Map.Entry<String, Long> task : evaluation.sampleCounts().entrySet()) {
                 evaluation.compute(task.getKey(), 0, task.getValue(), (line, sample) -> {
-                    for (JsonNode letter : line.path("filtered_resps")) {
-                        scores.add(letter.get(0).asDouble());
+                    for (JsonNode choice : line.path("filtered_resps")) {
+                        scores.add(choice.get(0).asDouble());
                     }
                 });
             }
@@ -135,10 +135,10 @@ public record EvalBench(
                         "--description",
                         LetterTask.CMMLU_LM_EVAL.header(subject),
                         "--examples",
-                        Integer.toString(EXAMPLES),
+                        Integer.toString(FEW_SHOT_EXAMPLES),
                         "--threads",
                         Integer.toString(threads)),
-                TorchBaseline.offline(folder),
+                TorchBaseline.offlineEnvironment(folder),
                 folder);
         List<Double> scores = new ArrayList<>();
         measured.path("scores").forEach(score -> scores.add(score.asDouble()));
@@ -155,17 +155,17 @@ public record EvalBench(
                     + ": they did not get the same questions; please report it");
         }
         double largest = 0;
-        for (int letter = 0; letter < ours.size(); letter++) {
-            double difference = Math.abs(ours.get(letter) - theirs.get(letter));
+        for (int choice = 0; choice < ours.size(); choice++) {
+            double difference = Math.abs(ours.get(choice) - theirs.get(choice));
             // The negated comparison also rejects NaN.
             if (!(difference <= TOLERANCE)) {
                 throw new BenchFailure(
                         "letter %d of question %d has the log-likelihood %f here and %f in lm-eval, more than %s apart: different work cannot be compared; please report it"
                                 .formatted(
-                                        letter % 4 + 1,
-                                        letter / 4 + 1,
-                                        ours.get(letter),
-                                        theirs.get(letter),
+                                        choice % 4 + 1,
+                                        choice / 4 + 1,
+                                        ours.get(choice),
+                                        theirs.get(choice),
                                         TOLERANCE));
             }
             largest = Math.max(largest, difference);

@@ -36,7 +36,7 @@ import org.steelworks.ops.platform.machine.WorkerJvm;
  *     a few times per round
  */
 public record ExchangeBench(int mebibytes, int members, int rounds) {
-    private static final int WARM_UP = 600;
+    private static final int WARM_UP_ROUNDS = 600;
     private static final int HEAP_MB = 256;
     private static final int HIDDEN = 64;
 
@@ -81,15 +81,15 @@ public record ExchangeBench(int mebibytes, int members, int rounds) {
         AeronSettings aeron = ExchangeSettings.aeron();
         try (MediaDriverOwner driver =
                 MediaDriverOwner.start(aeron, "bench", StreamPlan.sharedMemoryBytes(members, 0, aeron))) {
-            return sample(inProcesses(
-                    member -> command(member, WARM_UP, driver.driverFolder(), List.of(), List.of()),
+            return sample(runMembers(
+                    member -> command(member, WARM_UP_ROUNDS, driver.driverFolder(), List.of(), List.of()),
                     WorkerJvm.environment(1),
                     folder));
         }
     }
 
     /** Runs all members and returns the result of member 0. The first failure stops the others and is reported. */
-    ChildRun inProcesses(IntFunction<List<String>> commands, Map<String, String> environment, Path folder) {
+    ChildRun runMembers(IntFunction<List<String>> commands, Map<String, String> environment, Path folder) {
         ExecutorService executor = Executors.newFixedThreadPool(members);
         AtomicReference<Throwable> firstFailure = new AtomicReference<>();
         try {
@@ -127,8 +127,8 @@ public record ExchangeBench(int mebibytes, int members, int rounds) {
         return ParameterTable.of(model()).elements() * Float.BYTES;
     }
 
-    Sample sample(ChildRun first) throws IOException {
-        JsonNode measured = JSON.readTree(first.lastLine());
+    Sample sample(ChildRun rankZero) throws IOException {
+        JsonNode measured = JSON.readTree(rankZero.lastLine());
         List<Double> seconds = new ArrayList<>();
         measured.path("seconds").forEach(round -> seconds.add(round.asDouble()));
         return new Sample(seconds, measured.path("cpuSeconds").asDouble(), bytes());

@@ -13,7 +13,7 @@ import java.util.function.Consumer;
  *
  * @param baseline null for none
  */
-public record ExchangeComparison(ExchangeBench bench, TorchBaseline baseline, int pairs, Consumer<String> progress) {
+public record ExchangeComparison(ExchangeBench bench, TorchBaseline baseline, int repetitions, Consumer<String> progress) {
 
     public ExchangeComparison {
         if (baseline != null && bench.members() != 2) {
@@ -29,10 +29,10 @@ public record ExchangeComparison(ExchangeBench bench, TorchBaseline baseline, in
         List<Double> gloo = runs.addIf(baseline != null, "gloo", () -> baseline.run(arguments, Map.of(), folder)
                 .path("gb_per_second")
                 .asDouble());
-        runs.run(pairs, progress);
+        runs.run(repetitions, progress);
         ObjectNode report = JsonNodeFactory.instance.objectNode();
         report.put("bench", "allreduce").put("workers", bench.members()).put("bytes", bench.bytes());
-        report.put("pairs", pairs).put("rounds", bench.rounds());
+        report.put("pairs", repetitions).put("rounds", bench.rounds());
         Figures.put(report.putObject("steel"), "gb_per_second", Median.of(ours));
         if (baseline != null) {
             ObjectNode theirs = report.putObject("baselines").putObject("gloo");

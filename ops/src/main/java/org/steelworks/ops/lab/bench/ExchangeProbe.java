@@ -53,7 +53,7 @@ import org.steelworks.gpu.tensor.FlatVectors;
 public final class ExchangeProbe implements AutoCloseable {
     private static final long RUN_TAG = 1;
     private static final long GENERATION = 1;
-    private static final long HELLO_NS = Duration.ofMillis(100).toNanos();
+    private static final long HELLO_INTERVAL_NS = Duration.ofMillis(100).toNanos();
     private static final long ROUND_TIMEOUT_NS = Duration.ofSeconds(60).toNanos();
     private static final long LINGER_NS = Duration.ofMillis(500).toNanos();
     private static final int DEVICE_QUEUE = 1 << 12;
@@ -83,7 +83,7 @@ public final class ExchangeProbe implements AutoCloseable {
     private final int members;
     private final BucketPlan buckets;
     private final LeafTree tree;
-    private final List<ExchangePlan.Root> gathered;
+    private final List<ExchangePlan.Root> rootByMember;
     private final RootMemory roots;
     private final ReducedMemory reduced;
     private final FlatVectors gradient;
@@ -94,13 +94,13 @@ public final class ExchangeProbe implements AutoCloseable {
     private final ConcurrentLinkedQueue<Runnable> completions = new ConcurrentLinkedQueue<>();
     private final Map<Long, Round> rounds = new HashMap<>();
     private Throwable failure;
-    private long current;
+    private long currentRound;
 
     /** The progress of one round. Its frames may arrive before this member starts it. */
     private final class Round {
         final int[] rootsReceived = new int[buckets.size()];
         int reducedCount;
-        int prepared;
+        int peersFinished;
     }
 
     /** Loads libtorch and connects to the media driver. */
@@ -110,7 +110,7 @@ public final class ExchangeProbe implements AutoCloseable {
         ParameterTable table = ParameterTable.of(settings.model());
         this.buckets = BucketPlan.of(table);
         this.tree = new LeafTree(members);
-        this.gathered = ExchangePlan.roots(
+        this.rootByMember = ExchangePlan.roots(
                 tree,
                 IntStream.range(0, members)
                         .mapToObj(m -> new LeafRange(m, m + 1))
@@ -127,13 +127,13 @@ public final class ExchangeProbe implements AutoCloseable {
                 aeron.idleStrategy()));
         this.roots = new RootMemory(buckets, DType.F32, plane.memory());
         this.reduced = new ReducedMemory(buckets, roots, plane.memory());
-        reduced.enterGeneration(readers(settings.inboxes().get(selfIndex).udp().isEmpty()));
+        reduced.enterGeneration(sharedMemoryBuckets(settings.inboxes().get(selfIndex).udp().isEmpty()));
         this.gradient = roots.newGradient(table);
         fill((float) (selfIndex + 1));
         this.reducer = new BucketReducer(tree, roots, reduced, settings.threads());
         plane.accept(RUN_TAG, GENERATION);
-        others().forEach(m -> plane.connect(peer(m), settings.inboxes().get(m)));
-        plane.expectBulk(others().stream().map(ExchangeProbe::peer).collect(Collectors.toSet()));
+        peerIndices().forEach(m -> plane.connect(peer(m), settings.inboxes().get(m)));
+        plane.expectBulk(peerIndices().stream().map(ExchangeProbe::peer).collect(Collectors.toSet()));
     }
 
     /**
@@ -171,19 +171,19 @@ public final class ExchangeProbe implements AutoCloseable {
 
     /** A start-up barrier: sends a hello message to each peer once its stream is open, and waits for theirs. */
     private void awaitPeers() {
-        long lastHelloNs = System.nanoTime() - HELLO_NS;
+        long lastHelloNs = System.nanoTime() - HELLO_INTERVAL_NS;
         boolean[] greeted = new boolean[members];
         greeted[selfIndex] = true;
-        int left = members - 1;
+        int peersToGreet = members - 1;
         long deadlineNs = System.nanoTime() + ROUND_TIMEOUT_NS;
-        while (left > 0 || state(0).prepared < members - 1) {
-            work(deadlineNs);
-            if (System.nanoTime() - lastHelloNs >= HELLO_NS) {
+        while (peersToGreet > 0 || roundState(0).peersFinished < members - 1) {
+            poll(deadlineNs);
+            if (System.nanoTime() - lastHelloNs >= HELLO_INTERVAL_NS) {
                 lastHelloNs = System.nanoTime();
-                for (int m : others()) {
+                for (int m : peerIndices()) {
                     if (!greeted[m] && plane.connected(peer(m)) && sendPrepared(m, 0) == SendResult.SENT) {
                         greeted[m] = true;
-                        left--;
+                        peersToGreet--;
                     }
                 }
             }
@@ -191,12 +191,12 @@ public final class ExchangeProbe implements AutoCloseable {
     }
 
     private void round(long number) {
-        current = number;
+        currentRound = number;
         // Reset the buffers as at the start of a step.
-        reduced.drop();
+        reduced.releaseAll();
         roots.dropLocal();
         roots.putLocal(root(selfIndex), gradient);
-        Round round = state(number);
+        Round round = roundState(number);
         for (int b = 0; b < buckets.size(); b++) {
             if (primary(b) == selfIndex) {
                 reduceIfComplete(round, b);
@@ -209,20 +209,20 @@ public final class ExchangeProbe implements AutoCloseable {
         }
         long deadlineNs = System.nanoTime() + ROUND_TIMEOUT_NS;
         while (round.reducedCount < buckets.size()) {
-            work(deadlineNs);
+            poll(deadlineNs);
         }
-        others().forEach(m -> sendPrepared(m, number));
-        while (round.prepared < members - 1) {
-            work(deadlineNs);
+        peerIndices().forEach(m -> sendPrepared(m, number));
+        while (round.peersFinished < members - 1) {
+            poll(deadlineNs);
         }
         rounds.remove(number);
     }
 
-    private void work(long deadlineNs) {
-        int done = plane.doWork();
+    private void poll(long deadlineNs) {
+        int workCount = plane.doWork();
         for (Runnable completion = completions.poll(); completion != null; completion = completions.poll()) {
             completion.run();
-            done++;
+            workCount++;
         }
         if (failure != null) {
             throw new IllegalStateException("reducing failed: " + failure, failure);
@@ -230,25 +230,25 @@ public final class ExchangeProbe implements AutoCloseable {
         if (System.nanoTime() - deadlineNs > 0) {
             throw new IllegalStateException("member " + selfIndex + " waited " + ROUND_TIMEOUT_NS / 1_000_000_000L
                     + " s in round "
-                    + current + ": " + state(current).reducedCount + " of " + buckets.size() + " buckets are here, "
-                    + state(current).prepared + " of " + (members - 1) + " others are done");
+                    + currentRound + ": " + roundState(currentRound).reducedCount + " of " + buckets.size() + " buckets are here, "
+                    + roundState(currentRound).peersFinished + " of " + (members - 1) + " others are done");
         }
-        idle.idle(done);
+        idle.idle(workCount);
     }
 
     private void reduceIfComplete(Round round, int bucket) {
         if (round.rootsReceived[bucket] < members - 1) {
             return;
         }
-        long number = current;
-        var unused = device.submit("reduce bucket " + bucket, () -> reducer.reduce(bucket, gathered, selfIndex))
+        long number = currentRound;
+        var unused = device.submit("reduce bucket " + bucket, () -> reducer.reduce(bucket, rootByMember, selfIndex))
                 .whenComplete((result, error) -> post(() -> {
                     if (error != null || result.isEmpty()) {
                         failure = error == null ? new IllegalStateException("a root is gone") : error;
                         return;
                     }
                     round.reducedCount++;
-                    others().forEach(m -> send(
+                    peerIndices().forEach(m -> send(
                             m,
                             FrameKey.reduced(RUN_TAG, GENERATION, number, selfIndex, bucket),
                             reduced.bytes(bucket)));
@@ -306,11 +306,11 @@ public final class ExchangeProbe implements AutoCloseable {
         }
     }
 
-    private Round state(long number) {
+    private Round roundState(long number) {
         return rounds.computeIfAbsent(number, n -> new Round());
     }
 
-    private List<Integer> others() {
+    private List<Integer> peerIndices() {
         return IntStream.range(0, members).filter(m -> m != selfIndex).boxed().toList();
     }
 
@@ -318,7 +318,7 @@ public final class ExchangeProbe implements AutoCloseable {
      * Returns the buckets that peers read from this member's shared memory. All members hold all buckets, and are
      * either all on this machine or each on its own.
      */
-    private BitSet readers(boolean sameMachine) {
+    private BitSet sharedMemoryBuckets(boolean sameMachine) {
         BitSet sharedBuckets = new BitSet();
         for (int b = 0; b < buckets.size(); b++) {
             sharedBuckets.set(b, sameMachine && members > 1 && primary(b) == selfIndex);
@@ -331,7 +331,7 @@ public final class ExchangeProbe implements AutoCloseable {
     }
 
     private LeafTree.Node root(int member) {
-        return gathered.get(member).node();
+        return rootByMember.get(member).node();
     }
 
     private static PeerId peer(int member) {
@@ -360,7 +360,7 @@ public final class ExchangeProbe implements AutoCloseable {
         @Override
         public boolean onRemote(FrameKey key, int totalLength, RemoteItem item) {
             if (key.kind() == FrameKind.REDUCED && reduced.attachRemote(key.bucket(), item)) {
-                state(key.step()).reducedCount++;
+                roundState(key.step()).reducedCount++;
                 return true;
             }
             if (key.kind() != FrameKind.GRADIENT) {
@@ -372,22 +372,22 @@ public final class ExchangeProbe implements AutoCloseable {
         }
 
         private void onRoot(FrameKey key) {
-            Round round = state(key.step());
+            Round round = roundState(key.step());
             round.rootsReceived[key.bucket()]++;
-            if (key.step() == current) {
+            if (key.step() == currentRound) {
                 reduceIfComplete(round, key.bucket());
             }
         }
 
         @Override
         public void onComplete(FrameKey key, ByteBuffer memory) {
-            Round round = state(key.step());
+            Round round = roundState(key.step());
             if (key.kind() == FrameKind.GRADIENT) {
                 onRoot(key);
             } else if (key.kind() == FrameKind.REDUCED) {
                 round.reducedCount++;
             } else {
-                round.prepared++;
+                round.peersFinished++;
             }
         }
     }

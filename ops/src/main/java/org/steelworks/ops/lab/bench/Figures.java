@@ -21,7 +21,7 @@ final class Figures {
     }
 
     /** Writes the median and range of one metric over the samples. */
-    static <S> void put(ObjectNode node, String name, List<S> samples, ToDoubleFunction<S> figure) {
-        put(node, name, Median.of(samples, figure));
+    static <S> void put(ObjectNode node, String name, List<S> samples, ToDoubleFunction<S> metric) {
+        put(node, name, Median.of(samples, metric));
     }
 }

@@ -34,7 +34,7 @@ public record GenerateBench(
         int sequences,
         int threads,
         TorchBaseline baseline,
-        int pairs,
+        int repetitions,
         Consumer<String> progress) {
     private static final String TRANSFORMERS = "transformers";
     private static final long SEED = 1;
@@ -54,8 +54,8 @@ public record GenerateBench(
     /** Runs the benchmark. The model is built once, and every repetition starts with an empty cache. */
     public ObjectNode run(Path folder) throws IOException {
 
-        Optional<TorchBaseline> library = library(folder);
-        Path exported = library.isEmpty() ? null : UntrainedFolder.write(spec(), folder);
+        Optional<TorchBaseline> transformersBaseline = transformersBaseline(folder);
+        Path exported = transformersBaseline.isEmpty() ? null : UntrainedFolder.write(spec(), folder);
         try (LanguageModel loaded = LanguageModel.untrained(spec(), SEED, null, ModelDevice.cpu(threads))) {
             measureGeneration(loaded);
             PairedRuns<Sample> runs = new PairedRuns<>(
@@ -63,16 +63,16 @@ public record GenerateBench(
             List<Sample> ours = runs.add("steel", () -> measureGeneration(loaded));
             List<Sample> eager = runs.addIf(baseline != null, "torch", () -> baselineSample(folder));
             List<Sample> transformers =
-                    runs.addIf(library.isPresent(), TRANSFORMERS, () -> librarySample(library.get(), exported, folder));
-            runs.run(pairs, progress);
+                    runs.addIf(transformersBaseline.isPresent(), TRANSFORMERS, () -> transformersSample(transformersBaseline.get(), exported, folder));
+            runs.run(repetitions, progress);
             return report(ours, eager, transformers);
         }
     }
 
     private ObjectNode report(List<Sample> ours, List<Sample> eager, List<Sample> transformers) {
         ObjectNode report = JsonNodeFactory.instance.objectNode();
-        report.put("bench", "generate").put("threads", threads).put("pairs", pairs);
-        report.put("prompt_tokens", model.sequence())
+        report.put("bench", "generate").put("threads", threads).put("pairs", repetitions);
+        report.put("prompt_tokens", model.sequenceLength())
                 .put("new_tokens", newTokens)
                 .put("texts", sequences);
         put(report.putObject("steel"), ours);
@@ -91,38 +91,38 @@ public record GenerateBench(
     }
 
     private ModelSpec spec() {
-        return model.spec(model.sequence() + newTokens);
+        return model.spec(model.sequenceLength() + newTokens);
     }
 
     /** Returns the transformers baseline if the Python interpreter has it installed. */
-    private Optional<TorchBaseline> library(Path folder) throws IOException {
+    private Optional<TorchBaseline> transformersBaseline(Path folder) throws IOException {
         Optional<TorchBaseline> script = baseline == null ? Optional.empty() : baseline.sibling("model_baseline.py");
-        return script.isPresent() && script.get().programs(folder).contains(TRANSFORMERS) ? script : Optional.empty();
+        return script.isPresent() && script.get().installedLibraries(folder).contains(TRANSFORMERS) ? script : Optional.empty();
     }
 
-    private Sample librarySample(TorchBaseline library, Path exported, Path folder) throws IOException {
-        JsonNode seconds = library.generate(
-                        TRANSFORMERS, exported, threads, model.sequence(), newTokens, List.of(sequences), folder)
+    private Sample transformersSample(TorchBaseline transformersBaseline, Path exported, Path folder) throws IOException {
+        JsonNode seconds = transformersBaseline.generate(
+                        TRANSFORMERS, exported, threads, model.sequenceLength(), newTokens, List.of(sequences), folder)
                 .path(Integer.toString(sequences));
-        double first = seconds.path("first").asDouble();
+        double firstTokenSeconds = seconds.path("first").asDouble();
         return new Sample(
-                sequences * model.sequence() / first,
-                sequences * (newTokens - 1) / (seconds.path("all").asDouble() - first));
+                sequences * model.sequenceLength() / firstTokenSeconds,
+                sequences * (newTokens - 1) / (seconds.path("all").asDouble() - firstTokenSeconds));
     }
 
     private Sample measureGeneration(LanguageModel loaded) {
         SplittableRandom random = new SplittableRandom(SEED);
-        List<List<Long>> tokensNs = new ArrayList<>();
+        List<List<Long>> tokenTimesNs = new ArrayList<>();
         CountDownLatch ended = new CountDownLatch(sequences);
         Generator.Request request = new Generator.Request(newTokens, Sampling.GREEDY, Set.of());
         long startNs = System.nanoTime();
         try (SharedGenerator shared =
-                loaded.share(new SharedGenerator.Limits(sequences, sequences, Long.MAX_VALUE, 0))) {
+                loaded.newSharedGenerator(new SharedGenerator.Limits(sequences, sequences, Long.MAX_VALUE, 0))) {
             for (int sequence = 0; sequence < sequences; sequence++) {
                 int[] prompt =
-                        random.ints(model.sequence(), 0, model.vocabulary()).toArray();
+                        random.ints(model.sequenceLength(), 0, model.vocabulary()).toArray();
                 List<Long> generated = new ArrayList<>();
-                tokensNs.add(generated);
+                tokenTimesNs.add(generated);
                 shared.begin(prompt, request, new TokenClock(generated, ended), () -> false);
             }
             ended.await();
@@ -130,18 +130,18 @@ public record GenerateBench(
             throw new BenchFailure("interrupted during generation");
         }
         long prefillEndNs =
-                tokensNs.stream().mapToLong(generated -> generated.get(0)).max().orElseThrow();
-        long endNs = tokensNs.stream()
+                tokenTimesNs.stream().mapToLong(generated -> generated.get(0)).max().orElseThrow();
+        long endNs = tokenTimesNs.stream()
                 .mapToLong(generated -> generated.get(generated.size() - 1))
                 .max()
                 .orElseThrow();
         // Tokens decoded while other prompts were still prefilling would distort the decode rate.
-        long generated = tokensNs.stream()
+        long generated = tokenTimesNs.stream()
                 .flatMap(List::stream)
                 .filter(ns -> ns > prefillEndNs)
                 .count();
         return new Sample(
-                (double) sequences * model.sequence() / ((prefillEndNs - startNs) / 1e9),
+                (double) sequences * model.sequenceLength() / ((prefillEndNs - startNs) / 1e9),
                 generated / ((endNs - prefillEndNs) / 1e9));
     }
 

@@ -22,15 +22,15 @@ record Median(double value, double min, double max) {
         return of(Arrays.stream(values).boxed().toList());
     }
 
-    static <S> Median of(List<S> samples, ToDoubleFunction<S> figure) {
-        return of(samples.stream().mapToDouble(figure).toArray());
+    static <S> Median of(List<S> samples, ToDoubleFunction<S> metric) {
+        return of(samples.stream().mapToDouble(metric).toArray());
     }
 
     /** Summarises the element-wise ratios of a metric between two lists of samples. */
-    static <S> Median ofRatios(List<S> numerators, List<S> denominators, ToDoubleFunction<S> figure) {
+    static <S> Median ofRatios(List<S> numerators, List<S> denominators, ToDoubleFunction<S> metric) {
         return of(IntStream.range(0, numerators.size())
                 .mapToObj(pair ->
-                        figure.applyAsDouble(numerators.get(pair)) / figure.applyAsDouble(denominators.get(pair)))
+                        metric.applyAsDouble(numerators.get(pair)) / metric.applyAsDouble(denominators.get(pair)))
                 .toList());
     }
 }

@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
  * same rows, padding, batch size, gradient accumulation and threads, and with the prediction of {@code steel plan}.
  *
  * @param model a Hugging Face folder
- * @param rank the rank of a LoRA adapter on all linear layers, which the baseline trains with peft; 0 trains all
+ * @param loraRank the rank of a LoRA adapter on all linear layers, which the baseline trains with peft; 0 trains all
  *     weights
  * @param steps the number of timed steps, after one warm-up step
  * @param baseline {@code bench/model_baseline.py}; null for none
@@ -28,11 +28,11 @@ import java.util.stream.Collectors;
 public record ModelTuningBench(
         Path steel,
         Path model,
-        int rank,
+        int loraRank,
         int threads,
         int steps,
         TorchBaseline baseline,
-        int pairs,
+        int repetitions,
         Consumer<String> progress) {
     private static final int SEQUENCE_LENGTH = 512;
     private static final int MICRO_BATCH = 4;
@@ -55,12 +55,12 @@ public record ModelTuningBench(
     /**
      * One run of one implementation.
      *
-     * @param rate tokens per second, excluding padding
-     * @param peak the peak memory of the largest process, in MiB
-     * @param allPeaks the sum of all processes' peaks, in MiB
+     * @param tokensPerSecond tokens per second, excluding padding
+     * @param peakMib the peak memory of the largest process, in MiB
+     * @param totalPeakMib the sum of all processes' peaks, in MiB
      * @param seconds the duration of the whole command
      */
-    private record Sample(double rate, double peak, double allPeaks, double seconds) {}
+    private record Sample(double tokensPerSecond, double peakMib, double totalPeakMib, double seconds) {}
 
     public ObjectNode run(Path folder) throws IOException {
         SteelTraining training = new SteelTraining(steel, 1, threads);
@@ -71,7 +71,7 @@ public record ModelTuningBench(
         JsonNode plan = training.plan(recipe, folder);
         progress.accept("running steel train");
         double[] firstLoss = new double[1];
-        PairedRuns<Sample> runs = new PairedRuns<>(sample -> "trains on %.1f tokens/s".formatted(sample.rate));
+        PairedRuns<Sample> runs = new PairedRuns<>(sample -> "trains on %.1f tokens/s".formatted(sample.tokensPerSecond));
         List<Sample> ours = runs.add("steel", () -> {
             long beganNs = System.nanoTime();
             SteelTraining.Run run = training.run(recipe, folder);
@@ -83,11 +83,11 @@ public record ModelTuningBench(
                     (System.nanoTime() - beganNs) / 1e9);
         });
         List<Sample> theirs = runs.addIf(baseline != null, "transformers", () -> {
-            JsonNode measured = baseline.tune(model, rank, rows, threads, MICRO_BATCH, BATCH, firstLoss[0], folder);
-            double peak = measured.path("peak_rss_mb").asDouble();
-            return new Sample(tokens / measured.path("seconds").asDouble(), peak, peak, Double.NaN);
+            JsonNode measured = baseline.runSft(model, loraRank, rows, threads, MICRO_BATCH, BATCH, firstLoss[0], folder);
+            double peakMib = measured.path("peak_rss_mb").asDouble();
+            return new Sample(tokens / measured.path("seconds").asDouble(), peakMib, peakMib, Double.NaN);
         });
-        runs.run(pairs, progress);
+        runs.run(repetitions, progress);
         return report(plan, tokens, ours, theirs);
     }
 
@@ -96,29 +96,29 @@ public record ModelTuningBench(
         report.put("bench", "sft")
                 .put("model", model.toString())
                 .put("threads", threads)
-                .put("pairs", pairs);
+                .put("pairs", repetitions);
         report.put("parameters", plan.path("parameters").asLong());
-        if (rank > 0) {
-            report.put("lora_rank", rank)
+        if (loraRank > 0) {
+            report.put("lora_rank", loraRank)
                     .put("trained_parameters", plan.path("trained_parameters").asLong());
         }
         report.put("examples_per_step", BATCH).put("micro_batch", MICRO_BATCH).put("tokens_per_step", tokens / steps);
         put(report.putObject("steel"), ours)
                 .put(
                         "all_processes_peak_mib",
-                        Math.round(Median.of(ours, Sample::allPeaks).value()));
+                        Math.round(Median.of(ours, Sample::totalPeakMib).value()));
         if (!theirs.isEmpty()) {
             ObjectNode baselineNode =
-                    put(report.withObject("/baselines").putObject(rank > 0 ? "peft" : "transformers"), theirs);
-            Figures.put(baselineNode, "ratio", Median.ofRatios(ours, theirs, Sample::rate));
-            Figures.put(baselineNode, "memory_ratio", Median.ofRatios(ours, theirs, Sample::peak));
-            Figures.put(baselineNode, "all_processes_memory_ratio", Median.ofRatios(ours, theirs, Sample::allPeaks));
+                    put(report.withObject("/baselines").putObject(loraRank > 0 ? "peft" : "transformers"), theirs);
+            Figures.put(baselineNode, "ratio", Median.ofRatios(ours, theirs, Sample::tokensPerSecond));
+            Figures.put(baselineNode, "memory_ratio", Median.ofRatios(ours, theirs, Sample::peakMib));
+            Figures.put(baselineNode, "all_processes_memory_ratio", Median.ofRatios(ours, theirs, Sample::totalPeakMib));
         }
         ObjectNode planned = report.putObject("plan");
         compare(
                 planned.putObject("step_seconds"),
                 plan.at("/pace/step_seconds").asDouble(),
-                tokens / Median.of(ours, Sample::rate).value() / steps);
+                tokens / Median.of(ours, Sample::tokensPerSecond).value() / steps);
         compare(
                 planned.putObject("command_seconds"),
                 plan.at("/pace/total_seconds").asDouble()
@@ -127,13 +127,13 @@ public record ModelTuningBench(
         compare(
                 planned.putObject("peak_mib"),
                 plan.at("/memory_per_worker/total").asLong() / MEBI,
-                Median.of(ours, Sample::peak).value());
+                Median.of(ours, Sample::peakMib).value());
         return report;
     }
 
     private static ObjectNode put(ObjectNode node, List<Sample> samples) {
-        Figures.put(node, "tokens_per_second", Median.of(samples, Sample::rate));
-        return node.put("peak_mib", Math.round(Median.of(samples, Sample::peak).value()));
+        Figures.put(node, "tokens_per_second", Median.of(samples, Sample::tokensPerSecond));
+        return node.put("peak_mib", Math.round(Median.of(samples, Sample::peakMib).value()));
     }
 
     private static void compare(ObjectNode node, double planned, double measured) {
@@ -189,7 +189,7 @@ public record ModelTuningBench(
                 """
                         .formatted(
                                 TextNode.valueOf(model.toAbsolutePath().toString()),
-                                rank,
+                                loraRank,
                                 SEQUENCE_LENGTH,
                                 steps + 1,
                                 BATCH,

@@ -23,7 +23,7 @@ import org.steelworks.ops.platform.machine.WorkerJvm;
  *
  * @param baseline null for none
  */
-public record NetworkExchangeBench(ExchangeBench bench, TorchBaseline baseline, int pairs, Consumer<String> progress) {
+public record NetworkExchangeBench(ExchangeBench bench, TorchBaseline baseline, int repetitions, Consumer<String> progress) {
     private static final int WARM_UP = 30;
     /** A fixed port is safe, because each lab machine has its own port space. */
     private static final int DATA_PORT = 7711;
@@ -41,29 +41,29 @@ public record NetworkExchangeBench(ExchangeBench bench, TorchBaseline baseline, 
             PairedRuns<ExchangeBench.Sample> runs =
                     new PairedRuns<>(sample -> "%.2f GB/s".formatted(sample.gigabytesPerSecond()));
             Map<String, List<ExchangeBench.Sample>> modes = new LinkedHashMap<>();
-            modes.put("plain", runs.add("plain", () -> ours(lab, List.of(), folder)));
+            modes.put("plain", runs.add("plain", () -> runSteelworks(lab, List.of(), folder)));
             modes.put(
                     "encrypted",
-                    runs.add("encrypted", () -> ours(lab, List.of("-Dsteel.aeron.key-file=" + key), folder)));
+                    runs.add("encrypted", () -> runSteelworks(lab, List.of("-Dsteel.aeron.key-file=" + key), folder)));
             List<Double> gloo =
                     baseline == null ? List.of() : runs.add("gloo", () -> gloo(lab, folder), "%.2f GB/s"::formatted);
-            runs.run(pairs, progress);
+            runs.run(repetitions, progress);
             return report(modes, gloo);
         }
     }
 
-    private ExchangeBench.Sample ours(Lab lab, List<String> settings, Path folder) throws IOException {
-        List<String> flags = new ArrayList<>(WorkerJvm.limitC2(folder.resolve("compiler.json")));
+    private ExchangeBench.Sample runSteelworks(Lab lab, List<String> settings, Path folder) throws IOException {
+        List<String> flags = new ArrayList<>(WorkerJvm.compilerDirectiveFlags(folder.resolve("compiler.json")));
         flags.addAll(settings);
         List<String> addresses = new ArrayList<>();
         for (int machine = 1; machine <= bench.members(); machine++) {
             addresses.add(lab.address(machine) + ":" + DATA_PORT);
         }
-        ChildRun first = bench.inProcesses(
-                member -> on(lab, member, bench.command(member, WARM_UP, null, addresses, flags)),
+        ChildRun rankZero = bench.runMembers(
+                member -> commandOnMachine(lab, member, bench.command(member, WARM_UP, null, addresses, flags)),
                 WorkerJvm.environment(1),
                 folder);
-        return bench.sample(first);
+        return bench.sample(rankZero);
     }
 
     private double gloo(Lab lab, Path folder) throws IOException {
@@ -73,8 +73,8 @@ public record NetworkExchangeBench(ExchangeBench bench, TorchBaseline baseline, 
                 "WORLD_SIZE", Integer.toString(bench.members()),
                 "GLOO_SOCKET_IFNAME", "wire",
                 "OMP_NUM_THREADS", "1");
-        ChildRun first = bench.inProcesses(member -> on(lab, member, glooCommand(member)), environment, folder);
-        JsonNode result = JSON.readTree(first.lastLine());
+        ChildRun rankZero = bench.runMembers(member -> commandOnMachine(lab, member, glooCommand(member)), environment, folder);
+        JsonNode result = JSON.readTree(rankZero.lastLine());
         return result.path("gb_per_second").asDouble();
     }
 
@@ -85,14 +85,14 @@ public record NetworkExchangeBench(ExchangeBench bench, TorchBaseline baseline, 
         return command;
     }
 
-    private static List<String> on(Lab lab, int member, List<String> command) {
-        return lab.on(member + 1, new ProcessBuilder(command)).command();
+    private static List<String> commandOnMachine(Lab lab, int member, List<String> command) {
+        return lab.wrapCommand(member + 1, new ProcessBuilder(command)).command();
     }
 
     private ObjectNode report(Map<String, List<ExchangeBench.Sample>> modes, List<Double> gloo) {
         ObjectNode report = JsonNodeFactory.instance.objectNode();
         report.put("bench", "allreduce").put("machines", bench.members()).put("bytes", bench.bytes());
-        report.put("pairs", pairs).put("rounds", bench.rounds());
+        report.put("pairs", repetitions).put("rounds", bench.rounds());
         ObjectNode steel = report.putObject("steel");
         if (!gloo.isEmpty()) {
             Figures.put(report.withObject("/baselines/gloo"), "gb_per_second", Median.of(gloo));

@@ -46,11 +46,11 @@ final class PairedRuns<S> {
         return installed ? add(name, trial) : List.of();
     }
 
-    /** Runs all programs in the order in which they were added, and repeats this {@code pairs} times. */
-    void run(int pairs, Consumer<String> progress) throws IOException {
-        for (int pair = 1; pair <= pairs; pair++) {
+    /** Runs all programs in the order in which they were added, and repeats this {@code repetitions} times. */
+    void run(int repetitions, Consumer<String> progress) throws IOException {
+        for (int repetition = 1; repetition <= repetitions; repetition++) {
             for (Series<?> program : series) {
-                progress.accept("pair " + pair + " of " + pairs + ": " + program.runOnce());
+                progress.accept("pair " + repetition + " of " + repetitions + ": " + program.runOnce());
             }
         }
     }

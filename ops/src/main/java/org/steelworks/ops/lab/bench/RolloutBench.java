@@ -38,7 +38,7 @@ public record RolloutBench(
         int completions,
         int newTokens,
         TorchBaseline baseline,
-        int pairs,
+        int repetitions,
         Consumer<String> progress) {
     private static final List<String> BASELINES = List.of("transformers", "llama.cpp");
     private static final int PROMPT_TOKENS = 64;
@@ -63,7 +63,7 @@ public record RolloutBench(
     public ObjectNode run(Path folder) throws IOException {
         Path model = UntrainedFolder.write(spec, folder);
         List<String> availableBaselines = new ArrayList<>(BASELINES);
-        availableBaselines.retainAll(baseline == null ? Set.of() : baseline.programs(folder));
+        availableBaselines.retainAll(baseline == null ? Set.of() : baseline.installedLibraries(folder));
         List<Sample> ours;
         Map<String, List<Sample>> theirs = new LinkedHashMap<>();
         try (LanguageModel loaded = LanguageModel.untrained(spec, SEED, null, ModelDevice.cpu(threads))) {
@@ -72,31 +72,31 @@ public record RolloutBench(
                     new PairedRuns<>(sample -> "generates %.1f tokens/s, %.1f ms of CPU time per token"
                             .formatted(rate(sample), cpuMsPerToken(sample)));
             ours = runs.add("steel", () -> measureGroup(loaded));
-            for (String contender : availableBaselines) {
-                theirs.put(contender, runs.add(contender, () -> {
+            for (String baselineEntry : availableBaselines) {
+                theirs.put(baselineEntry, runs.add(baselineEntry, () -> {
                     JsonNode seconds = baseline.generate(
-                                    contender, model, threads, PROMPT_TOKENS, newTokens, List.of(completions), folder)
+                                    baselineEntry, model, threads, PROMPT_TOKENS, newTokens, List.of(completions), folder)
                             .path(Integer.toString(completions));
                     return new Sample(
                             seconds.path("all").asDouble(),
                             seconds.path("processor").asDouble());
                 }));
             }
-            runs.run(pairs, progress);
+            runs.run(repetitions, progress);
         }
         ObjectNode report = JsonNodeFactory.instance.objectNode();
-        report.put("bench", "rollout").put("threads", threads).put("pairs", pairs);
+        report.put("bench", "rollout").put("threads", threads).put("pairs", repetitions);
         report.put("parameters", ParameterTable.of(spec).elements());
         report.put("completions", completions)
                 .put("prompt_tokens", PROMPT_TOKENS)
                 .put("new_tokens", newTokens);
         put(report.putObject("steel"), ours);
         theirs.forEach((name, samples) -> {
-            ObjectNode contender = report.withObject("/baselines").putObject(name);
-            put(contender, samples);
-            Figures.put(contender, "processor_ratio", Median.ofRatios(samples, ours, Sample::cpuSeconds));
+            ObjectNode baselineEntry = report.withObject("/baselines").putObject(name);
+            put(baselineEntry, samples);
+            Figures.put(baselineEntry, "processor_ratio", Median.ofRatios(samples, ours, Sample::cpuSeconds));
         });
-        step(report.putObject("grpo_step"), folder);
+        measureGrpoStep(report.putObject("grpo_step"), folder);
         return report;
     }
 
@@ -124,7 +124,7 @@ public record RolloutBench(
         int[] prompt = new int[PROMPT_TOKENS];
         Arrays.setAll(prompt, i -> i);
         try (SharedGenerator shared =
-                loaded.share(new SharedGenerator.Limits(completions, completions, Long.MAX_VALUE, 0))) {
+                loaded.newSharedGenerator(new SharedGenerator.Limits(completions, completions, Long.MAX_VALUE, 0))) {
             CountDownLatch ended = new CountDownLatch(completions);
             for (int completion = 0; completion < completions; completion++) {
                 Sampling sampling = new Sampling(1, 0, 1, 1, completion);
@@ -137,7 +137,7 @@ public record RolloutBench(
         }
     }
 
-    private void step(ObjectNode node, Path folder) throws IOException {
+    private void measureGrpoStep(ObjectNode node, Path folder) throws IOException {
         StringBuilder prompts = new StringBuilder();
         for (int i = 0; i < PROMPTS * STEPS; i++) {
             prompts.append("{\"prompt\": \"").append(i).append("\", \"answer\": \"0\"}\n");

@@ -22,7 +22,7 @@ import org.steelworks.core.spec.ModelSpec;
  * @param baseline {@code bench/model_baseline.py}; null for none
  */
 public record ServeBench(
-        ModelSpec spec, int newTokens, int threads, TorchBaseline baseline, int pairs, Consumer<String> progress) {
+        ModelSpec spec, int newTokens, int threads, TorchBaseline baseline, int repetitions, Consumer<String> progress) {
     private static final List<String> BASELINES = List.of("transformers", "llama.cpp");
     private static final int CONCURRENT_CLIENTS = 8;
     private static final int PROMPT_TOKENS = 64;
@@ -66,10 +66,10 @@ public record ServeBench(
     public ObjectNode run(Path folder) throws IOException {
         Path model = UntrainedFolder.write(spec, folder);
         List<Sample> ours;
-        List<Double> laterLetters;
+        List<Double> cachedPrefixRatios;
         Map<String, List<Sample>> theirs = new LinkedHashMap<>();
         List<String> availableBaselines = new ArrayList<>(BASELINES);
-        availableBaselines.retainAll(baseline == null ? Set.of() : baseline.programs(folder));
+        availableBaselines.retainAll(baseline == null ? Set.of() : baseline.installedLibraries(folder));
         try (ServerProcess singleSlotServer = ServerProcess.start(model, 1, threads, folder);
                 ServerProcess multiSlotServer = ServerProcess.start(model, CONCURRENT_CLIENTS, threads, folder)) {
             ServeClient single = client(singleSlotServer, 1);
@@ -79,7 +79,7 @@ public record ServeBench(
                 single.timeCompletions(1, PROMPT_TOKENS, newTokens);
                 concurrent.timeCompletions(CONCURRENT_CLIENTS, PROMPT_TOKENS, newTokens);
             }
-            single.timeLetters(QUESTION_TOKENS);
+            single.timeChoices(QUESTION_TOKENS);
             PairedRuns<Sample> runs = new PairedRuns<>(sample ->
                     "sends the first token after %.0f ms, generates %.1f tokens/s for one client and %.1f for eight"
                             .formatted(1e3 * sample.firstTokenSeconds, sample.single.rate(), sample.concurrent.rate()));
@@ -92,17 +92,17 @@ public record ServeBench(
             for (String contender : availableBaselines) {
                 theirs.put(contender, runs.add(contender, () -> baselineSample(contender, model, folder)));
             }
-            laterLetters = runs.add(
-                    "steel", () -> laterLetter(single), "scores a cached prompt in %.2f of the time"::formatted);
-            runs.run(pairs, progress);
+            cachedPrefixRatios = runs.add(
+                    "steel", () -> cachedPrefixTimeRatio(single), "scores a cached prompt in %.2f of the time"::formatted);
+            runs.run(repetitions, progress);
         }
         ObjectNode report = JsonNodeFactory.instance.objectNode();
-        report.put("bench", "serve").put("threads", threads).put("pairs", pairs);
+        report.put("bench", "serve").put("threads", threads).put("pairs", repetitions);
         report.put("parameters", ParameterTable.of(spec).elements());
         report.put("prompt_tokens", PROMPT_TOKENS).put("new_tokens", newTokens);
         ObjectNode steel = report.putObject("steel");
         put(steel, ours);
-        Figures.put(steel, "later_letter_share", Median.of(laterLetters));
+        Figures.put(steel, "later_letter_share", Median.of(cachedPrefixRatios));
         theirs.forEach((name, samples) -> {
             ObjectNode contender = report.withObject("/baselines").putObject(name);
             put(contender, samples);
@@ -113,7 +113,7 @@ public record ServeBench(
     }
 
     private ServeClient client(ServerProcess server, long seed) {
-        return new ServeClient(server.url(), spec.vocabSize(), UntrainedFolder.END_TOKENS, seed);
+        return new ServeClient(server.url(), spec.vocabSize(), UntrainedFolder.EOS_TOKEN_IDS, seed);
     }
 
     private BatchTiming timing(ServerProcess server, ServeClient client, int sequences) {
@@ -126,17 +126,17 @@ public record ServeBench(
      * Measures prefix caching: the mean time to score the second to fourth choices of a multiple-choice question,
      * relative to the first.
      */
-    private static double laterLetter(ServeClient client) {
-        List<Double> shares = new ArrayList<>();
+    private static double cachedPrefixTimeRatio(ServeClient client) {
+        List<Double> ratios = new ArrayList<>();
         for (int question = 0; question < QUESTIONS; question++) {
-            List<Double> seconds = client.timeLetters(QUESTION_TOKENS);
-            double later = seconds.subList(1, seconds.size()).stream()
+            List<Double> seconds = client.timeChoices(QUESTION_TOKENS);
+            double cachedSeconds = seconds.subList(1, seconds.size()).stream()
                     .mapToDouble(Double::doubleValue)
                     .average()
                     .orElseThrow();
-            shares.add(later / seconds.get(0));
+            ratios.add(cachedSeconds / seconds.get(0));
         }
-        return Median.of(shares).value();
+        return Median.of(ratios).value();
     }
 
     private Sample baselineSample(String program, Path model, Path folder) throws IOException {

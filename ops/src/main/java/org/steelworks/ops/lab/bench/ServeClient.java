@@ -20,20 +20,20 @@ import java.util.stream.IntStream;
 
 /** Sends benchmark requests to a server. Prompts are random, so only those of the same question share a prefix. */
 final class ServeClient {
-    private static final int LETTERS = 4;
+    private static final int CHOICES = 4;
     private static final int SUPPRESS_BIAS = -100;
 
     private final HttpClient http = HttpClient.newHttpClient();
     private final URI completions;
-    private final int vocabulary;
-    private final List<Integer> endTokens;
+    private final int vocabSize;
+    private final List<Integer> eosTokenIds;
     private final SplittableRandom random;
 
-    /** @param endTokens the EOS tokens, which are suppressed so that no completion ends early */
-    ServeClient(String url, int vocabulary, List<Integer> endTokens, long seed) {
+    /** @param eosTokenIds the EOS tokens, which are suppressed so that no completion ends early */
+    ServeClient(String url, int vocabSize, List<Integer> eosTokenIds, long seed) {
         this.completions = URI.create(url + "/completions");
-        this.vocabulary = vocabulary;
-        this.endTokens = endTokens;
+        this.vocabSize = vocabSize;
+        this.eosTokenIds = eosTokenIds;
         this.random = new SplittableRandom(seed);
     }
 
@@ -43,7 +43,7 @@ final class ServeClient {
         for (int sequence = 0; sequence < sequences; sequence++) {
             ObjectNode payload = payload(prompt(promptTokens), newTokens);
             ObjectNode bias = payload.putObject("logit_bias");
-            endTokens.forEach(token -> bias.put(Integer.toString(token), SUPPRESS_BIAS));
+            eosTokenIds.forEach(token -> bias.put(Integer.toString(token), SUPPRESS_BIAS));
             payloads.add(payload);
         }
         long startNs = System.nanoTime();
@@ -63,12 +63,12 @@ final class ServeClient {
      * Scores the choices of a multiple-choice question in separate requests, as lm-eval does with a server. Returns the
      * seconds for each.
      */
-    List<Double> timeLetters(int promptTokens) {
+    List<Double> timeChoices(int promptTokens) {
         int[] question = prompt(promptTokens);
-        return IntStream.range(0, LETTERS)
-                .mapToObj(letter -> {
+        return IntStream.range(0, CHOICES)
+                .mapToObj(choice -> {
                     int[] tokens = Arrays.copyOf(question, promptTokens + 1);
-                    tokens[promptTokens] = letter;
+                    tokens[promptTokens] = choice;
                     ObjectNode payload = payload(tokens, 1).put("echo", true).put("logprobs", 1);
                     long startNs = System.nanoTime();
                     join(send(payload));
@@ -78,7 +78,7 @@ final class ServeClient {
     }
 
     private int[] prompt(int tokens) {
-        return random.ints(tokens, 0, vocabulary).toArray();
+        return random.ints(tokens, 0, vocabSize).toArray();
     }
 
     private static ObjectNode payload(int[] prompt, int newTokens) {

@@ -17,8 +17,8 @@ import org.steelworks.ops.platform.machine.WorkerJvm;
  * exits.
  */
 final class ServerProcess implements AutoCloseable {
-    private static final long END_SECONDS = 10;
-    private static final String ADDRESS = "API ";
+    private static final long SHUTDOWN_TIMEOUT_SECONDS = 10;
+    private static final String URL_LINE_PREFIX = "API ";
 
     private final ChildProcess process;
     private final Thread atExit;
@@ -54,8 +54,8 @@ final class ServerProcess implements AutoCloseable {
 
     private static String address(BufferedReader stdout, Path log) throws IOException {
         for (String line = stdout.readLine(); line != null; line = stdout.readLine()) {
-            if (line.startsWith(ADDRESS)) {
-                return line.substring(ADDRESS.length()).strip();
+            if (line.startsWith(URL_LINE_PREFIX)) {
+                return line.substring(URL_LINE_PREFIX.length()).strip();
             }
         }
         throw new BenchFailure("steel serve ended before it answered: "
@@ -79,7 +79,7 @@ final class ServerProcess implements AutoCloseable {
     @Override
     public void close() {
         process.terminate();
-        process.withDeadline(Duration.ofSeconds(END_SECONDS)).onExit().join();
+        process.withDeadline(Duration.ofSeconds(SHUTDOWN_TIMEOUT_SECONDS)).onExit().join();
         try {
             Runtime.getRuntime().removeShutdownHook(atExit);
         } catch (IllegalStateException e) {

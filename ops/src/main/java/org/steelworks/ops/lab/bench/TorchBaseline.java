@@ -75,10 +75,10 @@ public record TorchBaseline(String python, Path script) {
      * Returns the baseline libraries that the interpreter has installed. This script must be
      * {@code bench/model_baseline.py}.
      */
-    Set<String> programs(Path folder) throws IOException {
-        Set<String> programs = new LinkedHashSet<>();
-        run(List.of("--case", "known"), Map.of(), folder).path("known").forEach(name -> programs.add(name.asText()));
-        return programs;
+    Set<String> installedLibraries(Path folder) throws IOException {
+        Set<String> installedLibraries = new LinkedHashSet<>();
+        run(List.of("--case", "known"), Map.of(), folder).path("known").forEach(name -> installedLibraries.add(name.asText()));
+        return installedLibraries;
     }
 
     /**
@@ -107,7 +107,7 @@ public record TorchBaseline(String python, Path script) {
         if (program.equals("llama.cpp")) {
             arguments.addAll(List.of("--gguf", UntrainedFolder.gguf(model).toString()));
         }
-        return run(arguments, offline(folder), folder).path("seconds");
+        return run(arguments, offlineEnvironment(folder), folder).path("seconds");
     }
 
     /**
@@ -116,14 +116,14 @@ public record TorchBaseline(String python, Path script) {
      * @param firstLoss the loss of our first step on the same rows
      * @throws BenchFailure if the baseline's first loss differs
      */
-    JsonNode tune(
+    JsonNode runSft(
             Path model, int loraRank, Path rows, int threads, int microBatch, int batch, double firstLoss, Path folder)
             throws IOException {
         List<String> arguments = new ArrayList<>(List.of("--case", "sft", "--rows", rows.toString()));
         arguments.addAll(List.of("--model", model.toAbsolutePath().toString(), "--threads", Integer.toString(threads)));
         arguments.addAll(List.of("--micro", Integer.toString(microBatch), "--batch", Integer.toString(batch)));
         arguments.addAll(List.of("--lora", Integer.toString(loraRank)));
-        JsonNode measured = run(arguments, offline(folder), folder);
+        JsonNode measured = run(arguments, offlineEnvironment(folder), folder);
         double theirLoss = measured.path("first_loss").asDouble();
         if (!(Math.abs(theirLoss - firstLoss) < LOSS_TOLERANCE)) {
             throw new BenchFailure("the first step's loss is " + firstLoss + " here and " + theirLoss
@@ -135,14 +135,14 @@ public record TorchBaseline(String python, Path script) {
     /** Whether the interpreter starts and has transformers. This script must be {@code bench/model_baseline.py}. */
     public boolean hasTransformers(Path folder) throws IOException {
         try {
-            return programs(folder).contains("transformers");
+            return installedLibraries(folder).contains("transformers");
         } catch (BenchFailure noPython) {
             return false;
         }
     }
 
     /** Returns an environment that keeps Hugging Face libraries offline, with their cache in {@code folder}. */
-    static Map<String, String> offline(Path folder) {
+    static Map<String, String> offlineEnvironment(Path folder) {
         return Map.of("HF_HOME", folder.resolve("hf").toString(), "HF_HUB_OFFLINE", "1", "HF_DATASETS_OFFLINE", "1");
     }
 

@@ -35,11 +35,11 @@ public record TrainBench(
      * One run.
      *
      * @param tokensPerSecond the median over the timed steps
-     * @param workerPeak the peak resident memory of the largest process, a worker, in bytes
-     * @param allPeak the sum of all processes' peaks, including the node, in bytes
+     * @param workerPeakBytes the peak resident memory of the largest process, a worker, in bytes
+     * @param totalPeakBytes the sum of all processes' peaks, including the node, in bytes
      * @param losses the loss of each step
      */
-    record Sample(double tokensPerSecond, long workerPeak, long allPeak, List<Double> losses) {}
+    record Sample(double tokensPerSecond, long workerPeakBytes, long totalPeakBytes, List<Double> losses) {}
 
     public TrainBench {
         if (model.accumulate() % workers != 0) {
@@ -49,7 +49,7 @@ public record TrainBench(
     }
 
     long tokensPerStep() {
-        return (long) model.globalBatch() * model.sequence();
+        return (long) model.globalBatch() * model.sequenceLength();
     }
 
     /** Writes tokens, model configuration and recipe into a folder; every run of the bench uses them. */
@@ -82,7 +82,7 @@ public record TrainBench(
                 checkpoint: {every_steps: 1000000, keep: 1}
                 """
                 .formatted(
-                        model.sequence(),
+                        model.sequenceLength(),
                         steps + 1,
                         model.globalBatch(),
                         model.microBatch(),
@@ -98,7 +98,7 @@ public record TrainBench(
 
     private void writeShard(Path file) throws IOException {
         TokenType type = TokenType.forVocabulary(model.vocabulary());
-        long elements = (model.sequence() + 1L) * model.globalBatch() * (steps + 1L);
+        long elements = (model.sequenceLength() + 1L) * model.globalBatch() * (steps + 1L);
         SplittableRandom random = new SplittableRandom(SEED);
         ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {

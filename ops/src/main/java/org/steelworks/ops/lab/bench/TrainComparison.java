@@ -18,24 +18,24 @@ import org.steelworks.core.model.ParameterTable;
  * background load affects all alike. Ratios are computed within a round, and their median is reported.
  */
 public final class TrainComparison {
-    private static final double MEBI = 1 << 20;
+    private static final double MIB = 1 << 20;
 
     private final TrainBench bench;
     private final TorchBaseline baseline;
     private final List<Baseline> variants;
-    private final int pairs;
+    private final int rounds;
     private final Consumer<String> progress;
-    private List<TrainBench.Sample> ours = List.of();
-    private final Map<Baseline, List<JsonNode>> theirs = new EnumMap<>(Baseline.class);
-    private List<Double> gemm = List.of();
+    private List<TrainBench.Sample> steelworksSamples = List.of();
+    private final Map<Baseline, List<JsonNode>> baselineResults = new EnumMap<>(Baseline.class);
+    private List<Double> gemmGflops = List.of();
 
     /** @param baseline the PyTorch baseline script, or null to measure only Steelworks */
     public TrainComparison(
-            TrainBench bench, TorchBaseline baseline, List<Baseline> variants, int pairs, Consumer<String> progress) {
+            TrainBench bench, TorchBaseline baseline, List<Baseline> variants, int rounds, Consumer<String> progress) {
         this.bench = bench;
         this.baseline = baseline;
         this.variants = baseline == null ? List.of() : variants;
-        this.pairs = pairs;
+        this.rounds = rounds;
         this.progress = progress;
     }
 
@@ -44,14 +44,14 @@ public final class TrainComparison {
         bench.prepare(folder);
         PairedRuns<JsonNode> runs = new PairedRuns<>(
                 result -> Math.round(result.path("tokens_per_second").asDouble()) + " tokens/s");
-        ours = runs.add("steel", () -> bench.run(folder), sample -> Math.round(sample.tokensPerSecond()) + " tokens/s");
+        steelworksSamples = runs.add("steel", () -> bench.run(folder), sample -> Math.round(sample.tokensPerSecond()) + " tokens/s");
         for (Baseline variant : variants) {
-            theirs.put(variant, runs.add(variant.key(), () -> baseline.train(bench, variant, folder)));
+            baselineResults.put(variant, runs.add(variant.key(), () -> baseline.train(bench, variant, folder)));
         }
         if (baseline != null) {
-            gemm = runs.add("matrix products", () -> peakGemmGflops(folder), rate -> Math.round(rate) + " GFLOP/s");
+            gemmGflops = runs.add("matrix products", () -> peakGemmGflops(folder), rate -> Math.round(rate) + " GFLOP/s");
         }
-        runs.run(pairs, progress);
+        runs.run(rounds, progress);
         return report();
     }
 
@@ -83,23 +83,23 @@ public final class TrainComparison {
         report.put("workers", bench.workers()).put("threads", bench.threads());
         report.put("parameters", ParameterTable.of(bench.model().spec()).elements());
         report.put("tokens_per_step", bench.tokensPerStep());
-        report.put("pairs", pairs).put("steps", bench.steps());
+        report.put("pairs", rounds).put("steps", bench.steps());
         ObjectNode steel = report.putObject("steel");
         Median speed = Median.of(rates());
         Figures.put(steel, "tokens_per_second", speed);
-        steel.put("peak_mib", largest(TrainBench.Sample::workerPeak));
-        steel.put("peak_mib_all_processes", largest(TrainBench.Sample::allPeak));
-        TrainBench.Sample last = ours.get(ours.size() - 1);
+        steel.put("peak_mib", maxMib(TrainBench.Sample::workerPeakBytes));
+        steel.put("peak_mib_all_processes", maxMib(TrainBench.Sample::totalPeakBytes));
+        TrainBench.Sample last = steelworksSamples.get(steelworksSamples.size() - 1);
         last.losses().forEach(steel.withArray("losses")::add);
-        if (!gemm.isEmpty()) {
+        if (!gemmGflops.isEmpty()) {
             double flops =
-                    FlopCount.ofSequence(bench.model().spec(), bench.model().sequence())
-                            / bench.model().sequence();
-            double roofline = Median.of(gemm).value();
+                    FlopCount.ofSequence(bench.model().spec(), bench.model().sequenceLength())
+                            / bench.model().sequenceLength();
+            double roofline = Median.of(gemmGflops).value();
             report.put("gemm_gflops", Figures.round(roofline));
             steel.put("share_of_gemm", Figures.round(flops * speed.value() / 1e9 / roofline));
         }
-        theirs.forEach((variant, measured) -> report.withObject("/baselines")
+        baselineResults.forEach((variant, measured) -> report.withObject("/baselines")
                 .set(
                         variant.key(),
                         baselineReport(measured, steel.path("peak_mib").asDouble())));
@@ -114,7 +114,7 @@ public final class TrainComparison {
         for (int i = 0; i < measured.size(); i++) {
             double rate = measured.get(i).path("tokens_per_second").asDouble();
             rates.add(rate);
-            ratios.add(ours.get(i).tokensPerSecond() / rate);
+            ratios.add(steelworksSamples.get(i).tokensPerSecond() / rate);
             peak = Math.max(peak, measured.get(i).path("peak_rss_mb").asDouble());
         }
         Figures.put(node, "tokens_per_second", Median.of(rates));
@@ -125,10 +125,10 @@ public final class TrainComparison {
     }
 
     private List<Double> rates() {
-        return ours.stream().map(TrainBench.Sample::tokensPerSecond).toList();
+        return steelworksSamples.stream().map(TrainBench.Sample::tokensPerSecond).toList();
     }
 
-    private double largest(java.util.function.ToLongFunction<TrainBench.Sample> figure) {
-        return Math.round(ours.stream().mapToLong(figure).max().orElse(0) / MEBI);
+    private double maxMib(java.util.function.ToLongFunction<TrainBench.Sample> metric) {
+        return Math.round(steelworksSamples.stream().mapToLong(metric).max().orElse(0) / MIB);
     }
 }

@@ -25,18 +25,18 @@ public record TuningBench(
         int threads,
         int steps,
         TorchBaseline baseline,
-        int pairs,
+        int rounds,
         Consumer<String> progress) {
     private static final String BASELINE_NAME = "transformers";
     private static final int ROW_TOKENS = 512;
     private static final int MICRO_BATCH = 4;
     /** The number of examples per step, with or without packing. */
-    private static final int EXAMPLES = 32;
+    private static final int EXAMPLES_PER_STEP = 32;
     /** The average number of examples in a packed row. */
     private static final int EXAMPLES_PER_ROW = 4;
 
     private static final long SEED = 1;
-    private static final double MEBI = 1 << 20;
+    private static final double MIB = 1 << 20;
 
     public TuningBench {
         if (steps < 1) {
@@ -48,16 +48,16 @@ public record TuningBench(
      * One run.
      *
      * @param rate target tokens per second
-     * @param peak the peak memory of the largest process, in MiB
+     * @param peakMib the peak memory of the largest process, in MiB
      */
-    private record Sample(double rate, double peak) {}
+    private record Sample(double rate, double peakMib) {}
 
     public ObjectNode run(Path folder) throws IOException {
         UntrainedFolder.write(spec, folder);
         writeExamples(folder);
-        Path packedRecipe = recipe(folder, "apart", EXAMPLES / EXAMPLES_PER_ROW);
-        Path unpackedRecipe = recipe(folder, "none", EXAMPLES);
-        boolean hasBaseline = baseline != null && baseline.programs(folder).contains(BASELINE_NAME);
+        Path packedRecipe = recipe(folder, "apart", EXAMPLES_PER_STEP / EXAMPLES_PER_ROW);
+        Path unpackedRecipe = recipe(folder, "none", EXAMPLES_PER_STEP);
+        boolean hasBaseline = baseline != null && baseline.installedLibraries(folder).contains(BASELINE_NAME);
         if (hasBaseline) {
             Files.writeString(folder.resolve("rows.jsonl"), training().rows(unpackedRecipe, folder));
         }
@@ -70,40 +70,40 @@ public record TuningBench(
         });
         List<Sample> packed =
                 runs.add("steel with packing: apart", () -> sample(training().run(packedRecipe, folder)));
-        List<Sample> theirs = runs.addIf(hasBaseline, BASELINE_NAME, () -> baselineSample(folder, firstLoss[0]));
-        runs.run(pairs, progress);
+        List<Sample> baselineSamples = runs.addIf(hasBaseline, BASELINE_NAME, () -> baselineSample(folder, firstLoss[0]));
+        runs.run(rounds, progress);
         ObjectNode report = JsonNodeFactory.instance.objectNode();
-        report.put("bench", "sft").put("threads", threads).put("pairs", pairs);
+        report.put("bench", "sft").put("threads", threads).put("pairs", rounds);
         report.put("parameters", ParameterTable.of(spec).elements());
-        report.put("row", ROW_TOKENS).put("examples_per_step", EXAMPLES);
+        report.put("row", ROW_TOKENS).put("examples_per_step", EXAMPLES_PER_STEP);
         put(report.putObject("steel"), unpacked);
         put(report.putObject("steel_apart"), packed);
         Figures.put(report.withObject("/steel_apart"), "gain", Median.ofRatios(packed, unpacked, Sample::rate));
-        plan(report.withObject("/steel"), unpackedRecipe, folder);
-        plan(report.withObject("/steel_apart"), packedRecipe, folder);
+        putPlannedMemory(report.withObject("/steel"), unpackedRecipe, folder);
+        putPlannedMemory(report.withObject("/steel_apart"), packedRecipe, folder);
         if (hasBaseline) {
             ObjectNode baselineNode = report.withObject("/baselines").putObject(BASELINE_NAME);
-            put(baselineNode, theirs);
-            Figures.put(baselineNode, "ratio", Median.ofRatios(unpacked, theirs, Sample::rate));
+            put(baselineNode, baselineSamples);
+            Figures.put(baselineNode, "ratio", Median.ofRatios(unpacked, baselineSamples, Sample::rate));
         }
         return report;
     }
 
-    private void plan(ObjectNode node, Path recipe, Path folder) throws IOException {
+    private void putPlannedMemory(ObjectNode node, Path recipe, Path folder) throws IOException {
         node.put(
                 "planned_mib",
                 Math.round(training()
                                 .plan(recipe, folder)
                                 .at("/memory_per_worker/total")
                                 .asLong()
-                        / MEBI));
+                        / MIB));
     }
 
     /** Writes examples whose responses fill 1/16 to 7/16 of a row. Each digit is one token. */
     private void writeExamples(Path folder) throws IOException {
         SplittableRandom random = new SplittableRandom(SEED);
         StringBuilder lines = new StringBuilder();
-        for (int i = 0; i < EXAMPLES * (steps + 1); i++) {
+        for (int i = 0; i < EXAMPLES_PER_STEP * (steps + 1); i++) {
             lines.append("{\"instruction\": \"").append(i).append("\", \"output\": \"");
             random.ints(random.nextInt(ROW_TOKENS / 16, ROW_TOKENS * 7 / 16), 0, 10)
                     .forEach(lines::append);
@@ -135,17 +135,17 @@ public record TuningBench(
     private static Sample sample(SteelTraining.Run run) {
         return new Sample(
                 run.sumAfterWarmUp("learnt_tokens") / run.sumAfterWarmUp("seconds"),
-                Math.round(run.process().largestPeak() / MEBI));
+                Math.round(run.process().largestPeak() / MIB));
     }
 
     private Sample baselineSample(Path folder, double firstLoss) throws IOException {
-        JsonNode measured = baseline.tune(
+        JsonNode measured = baseline.runSft(
                 folder.resolve("model"),
                 0,
                 folder.resolve("rows.jsonl"),
                 threads,
                 MICRO_BATCH,
-                EXAMPLES,
+                EXAMPLES_PER_STEP,
                 firstLoss,
                 folder);
         return new Sample(
@@ -155,7 +155,7 @@ public record TuningBench(
 
     private static void put(ObjectNode node, List<Sample> samples) {
         Figures.put(node, "learnt_tokens_per_second", samples, Sample::rate);
-        node.put("peak_mib", samples.stream().mapToDouble(Sample::peak).max().orElseThrow());
+        node.put("peak_mib", samples.stream().mapToDouble(Sample::peakMib).max().orElseThrow());
     }
 
     private SteelTraining training() {

@@ -20,7 +20,7 @@ import org.steelworks.ops.run.export.GgufFiles;
 final class UntrainedFolder {
     static final long SEED = 1;
     /** The EOS tokens of the bundled tokenizer. */
-    static final List<Integer> END_TOKENS = List.of(4093, 4095);
+    static final List<Integer> EOS_TOKEN_IDS = List.of(4093, 4095);
 
     private UntrainedFolder() {}
 

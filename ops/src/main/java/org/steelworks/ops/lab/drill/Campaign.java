@@ -27,7 +27,7 @@ public final class Campaign {
      * Covers a full checkpoint interval after the warm-up steps, so that the reference step time includes the amortized
      * cost of checkpointing.
      */
-    private static final int CALIBRATION_STEPS = TimeBudget.COLD_STEPS + DrillRun.CHECKPOINT_EVERY;
+    private static final int CALIBRATION_STEPS = TimeBudget.WARMUP_STEPS + DrillRun.CHECKPOINT_EVERY;
 
     /** Changes the number of workers of the run. */
     @FunctionalInterface
@@ -51,14 +51,14 @@ public final class Campaign {
      * An injected fault that awaits recovery. {@code generation} is the one that it hit, or -1 if it does not change
      * the membership.
      */
-    private record PendingRecovery(FaultOutcome begun, long generation) {}
+    private record PendingRecovery(FaultOutcome initialOutcome, long generation) {}
 
     private final LabCluster lab;
     private final Database database;
     private final StepClock steps;
     private final Scale scale;
     private final Consumer<String> progress;
-    private final long beganNs = System.nanoTime();
+    private final long startNs = System.nanoTime();
     private final PriorityQueue<Undo> undos = new PriorityQueue<>(Comparator.comparingDouble(Undo::atSeconds));
     /** The machines with an active fault. */
     private final TreeSet<Integer> faultedMachines = new TreeSet<>();
@@ -66,9 +66,9 @@ public final class Campaign {
     /** The machines that are killed, partitioned from the network, or still restarting. */
     private final TreeSet<Integer> downMachines = new TreeSet<>();
 
-    private final List<Waiting> waiting = new ArrayList<>();
+    private final List<Waiting> pendingFaults = new ArrayList<>();
     private final List<PendingRecovery> recovering = new ArrayList<>();
-    private final List<FaultOutcome> observed = new ArrayList<>();
+    private final List<FaultOutcome> outcomes = new ArrayList<>();
 
     /** Creates a campaign for a cluster with one control node. */
     public Campaign(LabCluster lab, StepClock steps, Scale scale, Consumer<String> progress) {
@@ -86,7 +86,7 @@ public final class Campaign {
 
     /** Returns the seconds since this campaign was created. */
     public double now() {
-        return (System.nanoTime() - beganNs) / 1e9;
+        return (System.nanoTime() - startNs) / 1e9;
     }
 
     /**
@@ -96,21 +96,21 @@ public final class Campaign {
     public List<FaultOutcome> run(List<Fault> plan, double timeoutSeconds) throws IOException, InterruptedException {
         double from = now();
         for (Fault fault : plan) {
-            watch(from + fault.atSeconds());
-            waiting.add(new Waiting(fault, now() + RETRY_SECONDS));
+            pollUntil(from + fault.atSeconds());
+            pendingFaults.add(new Waiting(fault, now() + RETRY_SECONDS));
         }
-        while (!undos.isEmpty() || !waiting.isEmpty()) {
-            watch(now() + POLL_MS / 1e3);
+        while (!undos.isEmpty() || !pendingFaults.isEmpty()) {
+            pollUntil(now() + POLL_MS / 1e3);
         }
         double last = now();
         while (!recovering.isEmpty() && now() < last + timeoutSeconds) {
-            watch(now() + POLL_MS / 1e3);
+            pollUntil(now() + POLL_MS / 1e3);
         }
-        recovering.forEach(entry -> observed.add(entry.begun));
-        observed.sort(Comparator.comparingDouble(FaultOutcome::beganSeconds));
-        List<FaultOutcome> results = List.copyOf(observed);
+        recovering.forEach(entry -> outcomes.add(entry.initialOutcome));
+        outcomes.sort(Comparator.comparingDouble(FaultOutcome::beganSeconds));
+        List<FaultOutcome> results = List.copyOf(outcomes);
         recovering.clear();
-        observed.clear();
+        outcomes.clear();
         return results;
     }
 
@@ -123,9 +123,9 @@ public final class Campaign {
     public void calibrate(int workers, double timeoutSeconds) throws IOException, InterruptedException {
         for (int count = 1; count <= workers; count++) {
             double end = now() + timeoutSeconds;
-            long from = steps.last();
+            long from = steps.lastStep();
             boolean scaled = false;
-            while (!scaled || steps.steadyAfter(from, count) < CALIBRATION_STEPS) {
+            while (!scaled || steps.countSteadyStepsAfter(from, count) < CALIBRATION_STEPS) {
                 if (now() > end) {
                     throw new IOException(String.format(
                             Locale.ROOT,
@@ -136,7 +136,7 @@ public final class Campaign {
                             timeoutSeconds));
                 }
                 scaled = scaled || scale.to(count);
-                watch(now());
+                pollUntil(now());
             }
         }
     }
@@ -145,7 +145,7 @@ public final class Campaign {
      * Polls the run's metrics, and injects or undoes the faults that are due, until the given time. Polls at least
      * once.
      */
-    public void watch(double seconds) throws IOException, InterruptedException {
+    public void pollUntil(double seconds) throws IOException, InterruptedException {
         do {
             while (!undos.isEmpty() && undos.peek().atSeconds() <= now()) {
                 Undo undo = undos.remove();
@@ -165,9 +165,9 @@ public final class Campaign {
             }
             steps.poll(now());
             collectRecoveries();
-            for (Waiting entry : List.copyOf(waiting)) {
+            for (Waiting entry : List.copyOf(pendingFaults)) {
                 if (tryInject(entry.planned(), now() > entry.untilSeconds())) {
-                    waiting.remove(entry);
+                    pendingFaults.remove(entry);
                 }
             }
             TimeUnit.MILLISECONDS.sleep(POLL_MS);
@@ -176,33 +176,33 @@ public final class Campaign {
 
     private void collectRecoveries() {
         recovering.removeIf(entry -> {
-            FaultOutcome begun = entry.begun;
-            double after = nextStep(entry) - begun.beganSeconds();
-            if (Double.isNaN(after)) {
+            FaultOutcome initialOutcome = entry.initialOutcome;
+            double recoverySeconds = recoveryTime(entry) - initialOutcome.beganSeconds();
+            if (Double.isNaN(recoverySeconds)) {
                 return false;
             }
-            FaultOutcome done = new FaultOutcome(begun.fault(), begun.beganSeconds(), begun.step(), after, "");
-            observed.add(done);
-            progress.accept(line(done));
+            FaultOutcome done = new FaultOutcome(initialOutcome.fault(), initialOutcome.beganSeconds(), initialOutcome.step(), recoverySeconds, "");
+            outcomes.add(done);
+            progress.accept(formatOutcome(done));
             return true;
         });
     }
 
     /** Returns the time at which training resumed after a fault, or NaN if it has not yet. */
-    private double nextStep(PendingRecovery entry) {
+    private double recoveryTime(PendingRecovery entry) {
         if (entry.generation < 0) {
-            return steps.last() > entry.begun.step() ? now() : Double.NaN;
+            return steps.lastStep() > entry.initialOutcome.step() ? now() : Double.NaN;
         }
-        double began = entry.begun.beganSeconds();
-        if (steps.newestOf(entry.generation) > began + METRICS_LAG_SECONDS) {
+        double began = entry.initialOutcome.beganSeconds();
+        if (steps.lastStepTimeOf(entry.generation) > began + METRICS_LAG_SECONDS) {
             // The generation kept completing steps, which requires all members. The lost worker therefore was not a
             // member.
-            return steps.firstAfter(began);
+            return steps.firstStepTimeAfter(began);
         }
         return steps.generation() > entry.generation ? now() : Double.NaN;
     }
 
-    static String line(FaultOutcome entry) {
+    static String formatOutcome(FaultOutcome entry) {
         String where = entry.fault().machine() == 0
                 ? ""
                 : " of machine " + entry.fault().machine();
@@ -223,32 +223,32 @@ public final class Campaign {
      *
      * @return whether it was injected or permanently skipped
      */
-    private boolean tryInject(Fault planned, boolean late) throws IOException {
+    private boolean tryInject(Fault planned, boolean deadlinePassed) throws IOException {
         Fault fault = planned.kind() == FaultKind.KILL_CONTROL ? planned.onMachine(lab.leader()) : planned;
         steps.poll(now());
-        FaultOutcome begun = new FaultOutcome(fault, now(), steps.last(), Double.NaN, "");
+        FaultOutcome initialOutcome = new FaultOutcome(fault, now(), steps.lastStep(), Double.NaN, "");
         String skipReason = skipReason(fault);
         if (skipReason.isEmpty()) {
             skipReason = act(fault);
         }
         if (!skipReason.isEmpty()) {
-            if (late) {
+            if (deadlinePassed) {
                 FaultOutcome skipped =
-                        new FaultOutcome(fault, begun.beganSeconds(), begun.step(), Double.NaN, skipReason);
-                observed.add(skipped);
-                progress.accept(line(skipped));
+                        new FaultOutcome(fault, initialOutcome.beganSeconds(), initialOutcome.step(), Double.NaN, skipReason);
+                outcomes.add(skipped);
+                progress.accept(formatOutcome(skipped));
             }
-            return late;
+            return deadlinePassed;
         }
         if (fault.lastsSeconds() > 0) {
             faultedMachines.add(fault.machine());
         }
         // A slow machine remains a member.
-        recovering.add(new PendingRecovery(begun, keepsMembership(fault.kind()) ? -1 : steps.generation()));
+        recovering.add(new PendingRecovery(initialOutcome, keepsMembership(fault.kind()) ? -1 : steps.generation()));
         return true;
     }
 
-    private static boolean takesMachine(FaultKind kind) {
+    private static boolean takesMachineDown(FaultKind kind) {
         return kind == FaultKind.KILL_MACHINE || kind == FaultKind.KILL_CONTROL || kind == FaultKind.CUT_MACHINE;
     }
 
@@ -267,8 +267,8 @@ public final class Campaign {
                     : "skipped: the machine already has a fault";
         }
         // Control nodes have the lowest numbers. Any number of worker machines may be down.
-        boolean controlAway = !downMachines.isEmpty() && lab.isControl(downMachines.first());
-        return database != null && takesMachine(fault.kind()) && controlAway && lab.isControl(fault.machine())
+        boolean controlNodeDown = !downMachines.isEmpty() && lab.isControl(downMachines.first());
+        return database != null && takesMachineDown(fault.kind()) && controlNodeDown && lab.isControl(fault.machine())
                 ? "skipped: machine " + downMachines.first() + " is down, and two of three must stay up"
                 : "";
     }
@@ -303,7 +303,7 @@ public final class Campaign {
                 scheduleUndo(fault, database::start);
             }
             case CUT_MACHINE -> {
-                lab.cut(machine);
+                lab.disconnect(machine);
                 scheduleUndo(fault, () -> lab.heal(machine));
             }
             case SLOW_MACHINE -> {
@@ -318,7 +318,7 @@ public final class Campaign {
     }
 
     private void scheduleUndo(Fault fault, InjectedFault.Act act) {
-        if (takesMachine(fault.kind())) {
+        if (takesMachineDown(fault.kind())) {
             downMachines.add(fault.machine());
         }
         undos.add(new Undo(now() + fault.lastsSeconds(), fault.machine(), act));

@@ -13,7 +13,7 @@ import java.util.Map;
 /**
  * The results of a fault campaign, written as JSON and HTML.
  *
- * @param meanSeconds the requested mean time between faults
+ * @param mtbfSeconds the requested mean time between faults
  * @param cpuSeconds the CPU seconds of the lab's processes, by use
  * @param hash the hash of the run's final state
  * @param referenceHash the hash of a fault-free reference run
@@ -21,7 +21,7 @@ import java.util.Map;
  */
 public record CampaignReport(
         long seed,
-        double meanSeconds,
+        double mtbfSeconds,
         long steps,
         List<FaultOutcome> faults,
         TimeBudget time,
@@ -39,18 +39,18 @@ public record CampaignReport(
     /** Writes {@code campaign.json} and {@code campaign.html}. */
     public void write(Path folder) throws IOException {
         Files.writeString(folder.resolve("campaign.json"), json().toPrettyString() + "\n");
-        Files.writeString(folder.resolve("campaign.html"), page());
+        Files.writeString(folder.resolve("campaign.html"), toHtml());
     }
 
     /** The report as JSON. */
     public ObjectNode json() {
         ObjectNode root = JsonNodeFactory.instance.objectNode();
-        root.put("seed", seed).put("mtbf_seconds", meanSeconds).put("seconds", round(time.seconds()));
-        root.put("steps", steps).put("effective_time", round(time.effective()));
+        root.put("seed", seed).put("mtbf_seconds", mtbfSeconds).put("seconds", round(time.seconds()));
+        root.put("steps", steps).put("effective_time", round(time.goodput()));
         ObjectNode timeNode = root.putObject("time_seconds").put("useful", round(time.useful()));
         timeNode.put("slower", round(time.slower())).put("stalled", round(time.stalled()));
-        ObjectNode uses = root.putObject("processor_seconds");
-        cpuSeconds.forEach((use, seconds) -> uses.put(use.key(), round(seconds)));
+        ObjectNode cpuNode = root.putObject("processor_seconds");
+        cpuSeconds.forEach((category, seconds) -> cpuNode.put(category.key(), round(seconds)));
         root.put("hash", hash).put("calm_hash", referenceHash);
         root.put("same_ledger", sameLedger).put("exact", exact());
         put(root.putObject("recovery_seconds"), Recoveries.of(faults));
@@ -65,8 +65,8 @@ public record CampaignReport(
             node.put("workers", entry.fault().workers())
                     .put("lasts", round(entry.fault().lastsSeconds()));
             node.put("step", entry.step())
-                    .put("promised_seconds", entry.fault().kind().promisedSeconds());
-            node.put("next_step_seconds", round(entry.recoverySeconds())).put("kept", entry.metPromise());
+                    .put("promised_seconds", entry.fault().kind().recoveryObjectiveSeconds());
+            node.put("next_step_seconds", round(entry.recoverySeconds())).put("kept", entry.metRecoveryObjective());
             node.put("note", entry.note());
         }
         return root;
@@ -82,7 +82,7 @@ public record CampaignReport(
         return Double.isNaN(value) ? null : (Double) (Math.round(value * 1000) / 1000.0);
     }
 
-    private String page() {
+    private String toHtml() {
         Recoveries all = Recoveries.of(faults);
         StringBuilder out = new StringBuilder(
                 "<!doctype html><html lang=en><meta charset=utf-8>"
@@ -93,7 +93,7 @@ public record CampaignReport(
         out.append("<h1>Drill campaign</h1><p>")
                 .append(format(
                         "Seed %d, a fault every %.0f s on average for %.0f s, %d steps.",
-                        seed, meanSeconds, time.seconds(), steps));
+                        seed, mtbfSeconds, time.seconds(), steps));
         out.append(
                 exact()
                         ? "<p class=good>Weights, optimizer state and step ledger match those of a run"
@@ -103,7 +103,7 @@ public record CampaignReport(
         out.append(format(
                 "<p>Effective training time %.1f %%. From a fault to the next decided step: median %.2f s,"
                         + " 99th percentile %.2f s.",
-                100 * time.effective(), all.median(), all.p99()));
+                100 * time.goodput(), all.median(), all.p99()));
         profile(out);
         histogram(out, Recoveries.seconds(faults));
         out.append("<h2>By kind</h2><table><tr><th>fault<th class=n>done<th class=n>median<th class=n>p99<th"
@@ -115,7 +115,7 @@ public record CampaignReport(
                     entry.recoveries().count(),
                     entry.recoveries().median(),
                     entry.recoveries().p99(),
-                    entry.kind().promisedSeconds()));
+                    entry.kind().recoveryObjectiveSeconds()));
         }
         out.append("</table>");
         out.append("<h2>Faults</h2><table><tr><th class=n>at<th>fault<th class=n>machine<th class=n>step"
@@ -135,25 +135,25 @@ public record CampaignReport(
                             ? "<td class=n>–"
                             : format(
                                     "<td class='n %s'>%.2f s",
-                                    entry.metPromise() ? "good" : "bad", entry.recoverySeconds()));
-            out.append(format("<td class=n>%.0f s<td>%s", entry.fault().kind().promisedSeconds(), entry.note()));
+                                    entry.metRecoveryObjective() ? "good" : "bad", entry.recoverySeconds()));
+            out.append(format("<td class=n>%.0f s<td>%s", entry.fault().kind().recoveryObjectiveSeconds(), entry.note()));
         }
         return out.append("</table></html>\n").toString();
     }
 
     private void profile(StringBuilder out) {
         out.append("<h2>Where the time went</h2><table>");
-        share(out, "steps, at their normal duration", time.useful(), time.seconds());
-        share(out, "steps, beyond their normal duration", time.slower(), time.seconds());
-        share(out, "no step under way", time.stalled(), time.seconds());
+        appendBarRow(out, "steps, at their normal duration", time.useful(), time.seconds());
+        appendBarRow(out, "steps, beyond their normal duration", time.slower(), time.seconds());
+        appendBarRow(out, "no step under way", time.stalled(), time.seconds());
         out.append("</table><h2>CPU time by use</h2><table>");
         double all =
                 cpuSeconds.values().stream().mapToDouble(Double::doubleValue).sum();
-        cpuSeconds.forEach((use, seconds) -> share(out, use.label(), seconds, all));
+        cpuSeconds.forEach((category, seconds) -> appendBarRow(out, category.label(), seconds, all));
         out.append("</table>");
     }
 
-    private static void share(StringBuilder out, String label, double seconds, double all) {
+    private static void appendBarRow(StringBuilder out, String label, double seconds, double all) {
         out.append(format(
                 "<tr><td style=width:14rem>%s<td class=n style=width:4rem>%.0f s<td><div class=bar style=width:%.0f%%></div>",
                 label, seconds, all > 0 ? 100 * seconds / all : 0));

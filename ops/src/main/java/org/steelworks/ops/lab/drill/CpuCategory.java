@@ -24,9 +24,9 @@ public enum CpuCategory implements Keyed {
 
     /** @param thread the thread name, which Linux truncates to 15 characters */
     static CpuCategory of(String thread) {
-        for (CpuCategory use : values()) {
-            if (use.prefixes.stream().anyMatch(thread::startsWith)) {
-                return use;
+        for (CpuCategory category : values()) {
+            if (category.prefixes.stream().anyMatch(thread::startsWith)) {
+                return category;
             }
         }
         return OTHER;

@@ -20,37 +20,37 @@ import java.util.function.Supplier;
  * so it misses the time between a thread's last sample and its exit. Thread-safe.
  */
 public final class CpuProfile implements AutoCloseable {
-    private static final long EVERY_SECONDS = 2;
+    private static final long SAMPLE_INTERVAL_SECONDS = 2;
     /** USER_HZ of Linux. */
     private static final double TICKS_PER_SECOND = 100;
     /** The index of utime among the fields after the name; stime follows. See proc(5). */
-    private static final int USER_TIME = 11;
+    private static final int UTIME_FIELD = 11;
 
     private final Supplier<List<ProcessHandle>> processes;
-    private final ScheduledExecutorService reader = Executors.newSingleThreadScheduledExecutor();
+    private final ScheduledExecutorService sampler = Executors.newSingleThreadScheduledExecutor();
     private final Map<CpuCategory, Double> seconds = new EnumMap<>(CpuCategory.class);
     private Map<Path, Long> ticks = Map.of();
 
     /** @param processes supplies the processes that are currently running */
     public CpuProfile(Supplier<List<ProcessHandle>> processes) {
         this.processes = processes;
-        read();
+        sample();
         seconds.clear();
-        var unused = reader.scheduleWithFixedDelay(this::read, EVERY_SECONDS, EVERY_SECONDS, TimeUnit.SECONDS);
+        var unused = sampler.scheduleWithFixedDelay(this::sample, SAMPLE_INTERVAL_SECONDS, SAMPLE_INTERVAL_SECONDS, TimeUnit.SECONDS);
     }
 
     /** Returns the CPU seconds used since this profile was created. */
     public synchronized Map<CpuCategory, Double> seconds() {
-        read();
+        sample();
         return new EnumMap<>(seconds);
     }
 
-    private synchronized void read() {
+    private synchronized void sample() {
         Map<Path, Long> currentTicks = new HashMap<>();
         for (ProcessHandle process : processes.get()) {
             try (DirectoryStream<Path> threads =
                     Files.newDirectoryStream(Path.of("/proc", Long.toString(process.pid()), "task"))) {
-                threads.forEach(thread -> read(thread, currentTicks));
+                threads.forEach(thread -> sample(thread, currentTicks));
             } catch (IOException | DirectoryIteratorException e) {
                 // The process has exited.
             }
@@ -58,7 +58,7 @@ public final class CpuProfile implements AutoCloseable {
         ticks = currentTicks;
     }
 
-    private void read(Path thread, Map<Path, Long> currentTicks) {
+    private void sample(Path thread, Map<Path, Long> currentTicks) {
         String stat;
         try {
             stat = Files.readString(thread.resolve("stat"), StandardCharsets.ISO_8859_1);
@@ -70,7 +70,7 @@ public final class CpuProfile implements AutoCloseable {
             return;
         }
         String[] fields = stat.substring(nameEnd + 2).split(" ");
-        long used = Long.parseLong(fields[USER_TIME]) + Long.parseLong(fields[USER_TIME + 1]);
+        long used = Long.parseLong(fields[UTIME_FIELD]) + Long.parseLong(fields[UTIME_FIELD + 1]);
         currentTicks.put(thread, used);
         seconds.merge(
                 CpuCategory.of(stat.substring(stat.indexOf('(') + 1, nameEnd)),
@@ -80,6 +80,6 @@ public final class CpuProfile implements AutoCloseable {
 
     @Override
     public void close() {
-        reader.shutdownNow();
+        sampler.shutdownNow();
     }
 }

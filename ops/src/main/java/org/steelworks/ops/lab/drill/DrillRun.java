@@ -19,10 +19,10 @@ public final class DrillRun {
     public static final int CHECKPOINT_EVERY = 20;
 
     /** The maximum number of workers, which equals the number of leaves. */
-    public static final int WORKERS = 4;
+    public static final int MAX_WORKERS = 4;
 
-    private static final int WIDTH = 128;
-    private static final int SEQUENCE = 64;
+    private static final int HIDDEN_SIZE = 128;
+    private static final int SEQUENCE_LENGTH = 64;
     private static final int BLOCKS = 4096;
     private static final long SEED = 5;
 
@@ -30,22 +30,22 @@ public final class DrillRun {
 
     /** Writes the token shard, model config and recipe. Returns the recipe's path. */
     public static Path write(Path folder) throws IOException {
-        return write(folder, WIDTH);
+        return write(folder, HIDDEN_SIZE);
     }
 
-    /** Writes the workload with the given hidden size. The model has about {@code 52 * width * width} parameters. */
-    public static Path write(Path folder, int width) throws IOException {
-        int vocabulary = 16 * width;
+    /** Writes the workload with the given hidden size. The model has about {@code 52 * hiddenSize * hiddenSize} parameters. */
+    public static Path write(Path folder, int hiddenSize) throws IOException {
+        int vocabulary = 16 * hiddenSize;
         ModelSpec model = ModelSpec.builder()
                 .vocabSize(vocabulary)
-                .hiddenSize(width)
+                .hiddenSize(hiddenSize)
                 .layers(2)
-                .maxPositions(SEQUENCE)
+                .maxPositions(SEQUENCE_LENGTH)
                 .heads(4, 4)
-                .feedForward(FeedForwardSpec.swiGlu(2 * width))
+                .feedForward(FeedForwardSpec.swiGlu(2 * hiddenSize))
                 .build();
         TokenType type = TokenType.forVocabulary(vocabulary);
-        int tokens = BLOCKS * (SEQUENCE + 1);
+        int tokens = BLOCKS * (SEQUENCE_LENGTH + 1);
         ByteBuffer shard =
                 ByteBuffer.allocate(ShardHeader.BYTES + tokens * type.bytes()).order(ByteOrder.LITTLE_ENDIAN);
         shard.put(new ShardHeader(type, tokens).encode());
@@ -77,6 +77,6 @@ public final class DrillRun {
                 checkpoint: {every_steps: %d, keep: 3}
                 cluster: {workers: {min: 1, max: %d}}
                 """
-                        .formatted(SEQUENCE, vocabulary - 1, CHECKPOINT_EVERY, WORKERS));
+                        .formatted(SEQUENCE_LENGTH, vocabulary - 1, CHECKPOINT_EVERY, MAX_WORKERS));
     }
 }

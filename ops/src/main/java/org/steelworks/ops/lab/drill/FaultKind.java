@@ -21,19 +21,19 @@ public enum FaultKind implements Keyed {
     /** Kills the job database and restarts it later. Applies only to clusters that have one. */
     STOP_DATABASE(6, 8, "training continues; changes to jobs are refused until the database is back");
 
-    private final double promisedSeconds;
+    private final double recoveryObjectiveSeconds;
     private final int weight;
-    private final String promise;
+    private final String expectedBehaviour;
 
-    FaultKind(double promisedSeconds, int weight, String promise) {
-        this.promisedSeconds = promisedSeconds;
+    FaultKind(double recoveryObjectiveSeconds, int weight, String expectedBehaviour) {
+        this.recoveryObjectiveSeconds = recoveryObjectiveSeconds;
         this.weight = weight;
-        this.promise = promise;
+        this.expectedBehaviour = expectedBehaviour;
     }
 
     /** Returns the recovery time objective: the maximum time from the fault to the next completed step. */
-    public double promisedSeconds() {
-        return promisedSeconds;
+    public double recoveryObjectiveSeconds() {
+        return recoveryObjectiveSeconds;
     }
 
     /** Returns the relative frequency of this kind in random plans. */
@@ -42,7 +42,7 @@ public enum FaultKind implements Keyed {
     }
 
     /** Describes the expected behaviour, without a final full stop. */
-    public String promise() {
-        return promise;
+    public String expectedBehaviour() {
+        return expectedBehaviour;
     }
 }

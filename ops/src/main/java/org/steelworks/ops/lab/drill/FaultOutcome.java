@@ -12,7 +12,7 @@ public record FaultOutcome(Fault fault, double beganSeconds, long step, double r
     /**
      * Returns whether recovery met its time objective. Also true if the fault was skipped or no recovery was observed.
      */
-    public boolean metPromise() {
-        return !(recoverySeconds > fault.kind().promisedSeconds());
+    public boolean metRecoveryObjective() {
+        return !(recoverySeconds > fault.kind().recoveryObjectiveSeconds());
     }
 }

@@ -12,8 +12,8 @@ public final class InjectedFault implements AutoCloseable {
 
     private final Act undo;
     private final String manualFix;
-    private final Thread atExit = new Thread(this::undoAtExit, "steel-drill-mend");
-    private boolean broken;
+    private final Thread shutdownHook = new Thread(this::undoAtExit, "steel-drill-mend");
+    private boolean active;
 
     private InjectedFault(Act undo, String manualFix) {
         this.undo = undo;
@@ -27,15 +27,15 @@ public final class InjectedFault implements AutoCloseable {
      * @param manualFix instructions for the user if undoing fails
      */
     public static InjectedFault of(Act inject, Act undo, String manualFix) throws IOException {
-        InjectedFault damage = new InjectedFault(undo, manualFix);
-        damage.begin(inject);
-        return damage;
+        InjectedFault fault = new InjectedFault(undo, manualFix);
+        fault.begin(inject);
+        return fault;
     }
 
     private synchronized void begin(Act inject) throws IOException {
-        Runtime.getRuntime().addShutdownHook(atExit);
+        Runtime.getRuntime().addShutdownHook(shutdownHook);
         inject.run();
-        broken = true;
+        active = true;
     }
 
     private void undoAtExit() {
@@ -48,10 +48,10 @@ public final class InjectedFault implements AutoCloseable {
 
     @Override
     public synchronized void close() throws IOException {
-        if (!broken) {
+        if (!active) {
             return;
         }
-        broken = false;
+        active = false;
         try {
             undo.run();
         } catch (IOException e) {

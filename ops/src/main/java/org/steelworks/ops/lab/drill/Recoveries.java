@@ -25,10 +25,10 @@ public record Recoveries(int count, double median, double p99) {
                 .toList();
     }
 
-    private static double quantile(List<Double> sorted, double share) {
+    private static double quantile(List<Double> sorted, double fraction) {
         return sorted.isEmpty()
                 ? Double.NaN
-                : sorted.get((int) Math.min(sorted.size() - 1L, Math.ceil(share * sorted.size()) - 1));
+                : sorted.get((int) Math.min(sorted.size() - 1L, Math.ceil(fraction * sorted.size()) - 1));
     }
 
     /** The statistics of one fault kind. */

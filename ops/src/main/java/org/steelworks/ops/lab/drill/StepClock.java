@@ -21,20 +21,20 @@ public final class StepClock {
      */
     public record ObservedStep(long step, long generation, int workers, double seconds, double atSeconds) {}
 
-    private final List<MetricsTail> all;
+    private final List<MetricsTail> metricsFiles;
     private final List<ObservedStep> steps = new ArrayList<>();
-    private long last;
+    private long lastStep;
 
     /** @param runs the run folder and its replicas, which need not exist yet */
     public StepClock(Path... runs) {
-        this.all = Arrays.stream(runs)
+        this.metricsFiles = Arrays.stream(runs)
                 .map(run -> new MetricsTail(run.resolve("metrics.jsonl")))
                 .toList();
     }
 
     /** Reads new metrics lines. A step that is recomputed after a rollback counts only once. */
     public void poll(double nowSeconds) throws IOException {
-        for (MetricsTail metrics : all) {
+        for (MetricsTail metrics : metricsFiles) {
             metrics.readLines(
                     () -> {}, (bytes, from, length) -> addLine(JSON.readTree(bytes, from, length), nowSeconds));
         }
@@ -42,8 +42,8 @@ public final class StepClock {
 
     private void addLine(JsonNode line, double nowSeconds) {
         long step = line.path("step").asLong();
-        if (step > last) {
-            last = step;
+        if (step > lastStep) {
+            lastStep = step;
             steps.add(new ObservedStep(
                     step,
                     line.path("generation").asLong(),
@@ -54,8 +54,8 @@ public final class StepClock {
     }
 
     /** The newest step; 0 before the first. */
-    public long last() {
-        return last;
+    public long lastStep() {
+        return lastStep;
     }
 
     /** Returns the generation of the newest step, or 0 before the first step. */
@@ -64,7 +64,7 @@ public final class StepClock {
     }
 
     /** Returns when the newest step of a generation was observed, or NaN if it has none. */
-    public double newestOf(long generation) {
+    public double lastStepTimeOf(long generation) {
         return steps.stream()
                 .filter(step -> step.generation() == generation)
                 .mapToDouble(ObservedStep::atSeconds)
@@ -73,7 +73,7 @@ public final class StepClock {
     }
 
     /** Returns the first time after {@code seconds} at which a new step was observed, or NaN if there is none yet. */
-    public double firstAfter(double seconds) {
+    public double firstStepTimeAfter(double seconds) {
         return steps.stream()
                 .mapToDouble(ObservedStep::atSeconds)
                 .filter(at -> at > seconds)
@@ -85,7 +85,7 @@ public final class StepClock {
      * Counts the newest generation's steps after {@code step}. Returns 0 if that generation has a different worker
      * count.
      */
-    int steadyAfter(long step, int workers) {
+    int countSteadyStepsAfter(long step, int workers) {
         return (int) steps.stream()
                 .filter(observed -> observed.step() > step
                         && observed.generation() == generation()

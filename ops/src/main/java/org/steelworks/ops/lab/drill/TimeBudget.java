@@ -23,7 +23,7 @@ public record TimeBudget(double useful, double slower, double stalled) {
     /** The minimum number of undisturbed steps for a reliable mean. */
     private static final int MIN_UNDISTURBED_STEPS = 10;
     /** The number of steps to ignore at the start of a generation, while members warm up or copy state. */
-    static final int COLD_STEPS = 3;
+    static final int WARMUP_STEPS = 3;
 
     /**
      * Computes the breakdown.
@@ -41,21 +41,21 @@ public record TimeBudget(double useful, double slower, double stalled) {
         Map<Integer, List<ObservedStep>> undisturbed =
                 byWorkers(undisturbed(between(steps, warmSeconds, toSeconds), faults));
         double useful = 0;
-        double slower = 0;
+        double slowdown = 0;
         for (List<ObservedStep> group :
                 byWorkers(between(steps, fromSeconds, toSeconds)).values()) {
             double referenceSeconds =
                     referenceSeconds(undisturbed.getOrDefault(group.get(0).workers(), List.of()), group);
             useful += referenceSeconds * group.size();
-            slower += group.stream()
+            slowdown += group.stream()
                     .filter(step -> step.seconds() > 0)
                     .mapToDouble(step -> step.seconds() - referenceSeconds)
                     .sum();
         }
         double totalSeconds = toSeconds - fromSeconds;
         useful = Math.min(useful, totalSeconds);
-        slower = Math.max(0, Math.min(slower, totalSeconds - useful));
-        return new TimeBudget(useful, slower, totalSeconds - useful - slower);
+        slowdown = Math.max(0, Math.min(slowdown, totalSeconds - useful));
+        return new TimeBudget(useful, slowdown, totalSeconds - useful - slowdown);
     }
 
     /** Returns the total time. */
@@ -64,7 +64,7 @@ public record TimeBudget(double useful, double slower, double stalled) {
     }
 
     /** Returns the effective training time ratio (goodput): useful time divided by total time. */
-    public double effective() {
+    public double goodput() {
         return useful / seconds();
     }
 
@@ -80,9 +80,9 @@ public record TimeBudget(double useful, double slower, double stalled) {
 
     private static List<ObservedStep> undisturbed(List<ObservedStep> steps, List<FaultOutcome> faults) {
         List<ObservedStep> undisturbed = new ArrayList<>();
-        for (int i = COLD_STEPS; i < steps.size(); i++) {
+        for (int i = WARMUP_STEPS; i < steps.size(); i++) {
             ObservedStep step = steps.get(i);
-            boolean warm = steps.get(i - COLD_STEPS).generation() == step.generation();
+            boolean warm = steps.get(i - WARMUP_STEPS).generation() == step.generation();
             if (warm && step.seconds() > 0 && faults.stream().noneMatch(fault -> disturbs(fault, step))) {
                 undisturbed.add(step);
             }

@@ -44,7 +44,7 @@ public final class Access {
         Set<Path> otherJobFolders =
                 jobFolders(jobs.stream().filter(job -> !token.owns(job)).map(JobView::dir));
         Set<Path> readable = readableFolders(token, ownJobFolders);
-        Set<Path> writable = withTargets(settings.writeRoots());
+        Set<Path> writable = withResolvedLinks(settings.writeRoots());
         writable.addAll(ownJobFolders);
         return new TokenAccess(
                 token.name(),
@@ -61,55 +61,55 @@ public final class Access {
      * submission. Blocks on disk I/O.
      */
     public ChildTask<JobInputs> startCheck(String recipe, Path dir, JobOwner owner, JobInputs inputs) {
-        JobInputs listed = inputs.with(dir);
-        PathRule links = new PathRule(
-                readableFolders(owner, jobFolders(listed.reads().stream())), deniedPaths(settings.readRoots()));
-        return new StartCheck(recipe, dir, new ListedAccess(listed, new ReadAccess(owner.name(), links)), hub);
+        JobInputs approvedInputs = inputs.with(dir);
+        PathRule linkRule = new PathRule(
+                readableFolders(owner, jobFolders(approvedInputs.reads().stream())), deniedPaths(settings.readRoots()));
+        return new StartCheck(recipe, dir, new ListedAccess(approvedInputs, new ReadAccess(owner.name(), linkRule)), hub);
     }
 
     /** Returns the access check for a run that a job restores from its mirror. Blocks on disk I/O. */
     public InputCheck restoreCheck(Path dir, JobInputs inputs) {
-        JobInputs listed = inputs.with(dir);
-        Set<Path> readable = withTargets(settings.readRoots());
-        readable.addAll(jobFolders(listed.reads().stream()));
+        JobInputs approvedInputs = inputs.with(dir);
+        Set<Path> readable = withResolvedLinks(settings.readRoots());
+        readable.addAll(jobFolders(approvedInputs.reads().stream()));
         ReadAccess reads = new ReadAccess("", new PathRule(readable, deniedPaths(settings.readRoots())));
-        return new RestoredAccess(new ListedAccess(listed, reads), settings.s3ReadPrefixes());
+        return new RestoredAccess(new ListedAccess(approvedInputs, reads), settings.s3ReadPrefixes());
     }
 
     /** Returns the folders that an API token may read: the read roots, its own jobs and its uploads. */
     private Set<Path> readableFolders(JobOwner token, Set<Path> ownJobs) {
-        Set<Path> folders = withTargets(settings.readRoots());
+        Set<Path> folders = withResolvedLinks(settings.readRoots());
         folders.addAll(ownJobs);
-        folders.addAll(withTargets(List.of(UploadStore.folderOf(settings.jobsDir(), token.token()))));
+        folders.addAll(withResolvedLinks(List.of(UploadStore.folderOf(settings.jobsDir(), token.token()))));
         return folders;
     }
 
     /**
      * Returns the paths that tokens may not access.
      *
-     * @param listed the configured roots. The jobs folder and the hub cache are denied unless a root names them
+     * @param configuredRoots the configured roots. The jobs folder and the hub cache are denied unless a root names them
      *     exactly.
      */
-    private Set<Path> deniedPaths(List<Path> listed) {
+    private Set<Path> deniedPaths(List<Path> configuredRoots) {
         List<Path> denied = new ArrayList<>(List.of(settings.jobsDir(), hub.cache()));
-        denied.removeAll(listed);
+        denied.removeAll(configuredRoots);
         denied.add(settings.jobsDir().resolve(UploadId.FOLDER));
         denied.addAll(SYSTEM_FOLDERS);
         denied.addAll(settings.secrets());
         denied.addAll(hub.tokenFiles());
         denied.addAll(S3Credentials.files(System.getenv()));
-        denied.add(S3Cache.ofProcess().root());
+        denied.add(S3Cache.fromEnvironment().root());
         denied.add(settings.nodeDir());
         String config = System.getenv().getOrDefault("XDG_CONFIG_HOME", System.getProperty("user.home") + "/.config");
         denied.add(Path.of(config, "steel").toAbsolutePath().normalize());
-        return withTargets(denied);
+        return withResolvedLinks(denied);
     }
 
     /**
      * Returns each folder both as given and with symbolic links resolved. Use it only for trusted folders that the
      * administrator configured.
      */
-    private static Set<Path> withTargets(Collection<Path> folders) {
+    private static Set<Path> withResolvedLinks(Collection<Path> folders) {
         Set<Path> both = new HashSet<>(folders);
         folders.forEach(folder -> Links.resolve(folder).ifPresent(both::add));
         return both;
@@ -120,15 +120,15 @@ public final class Access {
      * are not resolved, so replacing a job's folder with a link grants no access to the link's target.
      */
     private Set<Path> jobFolders(Stream<String> paths) {
-        List<Path> anchors = new ArrayList<>(settings.writeRoots());
-        anchors.add(settings.jobsDir());
+        List<Path> roots = new ArrayList<>(settings.writeRoots());
+        roots.add(settings.jobsDir());
         List<Path> givenFolders = paths.map(Path::of).toList();
         Set<Path> folders = new HashSet<>(givenFolders);
-        for (Path anchor : anchors) {
-            Path target = Links.resolve(anchor).orElse(anchor);
+        for (Path root : roots) {
+            Path target = Links.resolve(root).orElse(root);
             givenFolders.stream()
-                    .filter(folder -> folder.startsWith(anchor))
-                    .forEach(folder -> folders.add(target.resolve(anchor.relativize(folder))));
+                    .filter(folder -> folder.startsWith(root))
+                    .forEach(folder -> folders.add(target.resolve(root.relativize(folder))));
         }
         return folders;
     }

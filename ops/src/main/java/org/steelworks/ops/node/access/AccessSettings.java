@@ -49,9 +49,9 @@ public record AccessSettings(
      */
     public static AccessSettings from(Config config, Path nodeDir, Path jobsDir) {
         Path node = absolute(nodeDir.toString());
-        String keys = config.getString("steel.cluster.tls.key-store");
+        String keyStorePath = config.getString("steel.cluster.tls.key-store");
         boolean joined =
-                !keys.isEmpty() && node.endsWith("state") && absolute(keys).startsWith(node.getParent());
+                !keyStorePath.isEmpty() && node.endsWith("state") && absolute(keyStorePath).startsWith(node.getParent());
         return new AccessSettings(
                 roots(config, READ_ROOTS),
                 roots(config, WRITE_ROOTS),
@@ -137,7 +137,7 @@ public record AccessSettings(
         return Path.of(path).toAbsolutePath().normalize();
     }
 
-    boolean listsHubModel(HubName name) {
+    boolean allowsHubModel(HubName name) {
         String repository = name.repository();
         return hubModels.contains(repository) || hubModels.contains(repository.replaceFirst("/.*", "/*"));
     }

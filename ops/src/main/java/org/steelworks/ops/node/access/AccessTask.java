@@ -16,26 +16,26 @@ import org.steelworks.ops.run.inputs.Input;
 record AccessTask<T>(TokenAccess access, HubSettings hub, Path dir, Check<T> check)
         implements ChildTask<AccessTask.Result<T>> {
     sealed interface Check<T> {
-        T with(RecipeAccess access);
+        T run(RecipeAccess access);
     }
 
     record OfFile(Path file) implements Check<String> {
         @Override
-        public String with(RecipeAccess access) {
+        public String run(RecipeAccess access) {
             return access.text(file);
         }
     }
 
     record OfRecipe(String text, String name, Path folder) implements Check<AllowedRecipe> {
         @Override
-        public AllowedRecipe with(RecipeAccess access) {
+        public AllowedRecipe run(RecipeAccess access) {
             return access.recipe(text, name, folder);
         }
     }
 
     record OfRun(String key, Path run) implements Check<Path> {
         @Override
-        public Path with(RecipeAccess access) {
+        public Path run(RecipeAccess access) {
             return access.run(key, run);
         }
     }
@@ -57,7 +57,7 @@ record AccessTask<T>(TokenAccess access, HubSettings hub, Path dir, Check<T> che
     public Result<T> run(TaskProgress progress) {
         RecipeAccess recipe = new RecipeAccess(access, hub, dir, progress);
         try {
-            return new Result<>(check.with(recipe), recipe.hubModels(), null);
+            return new Result<>(check.run(recipe), recipe.hubModels(), null);
         } catch (AccessRefused e) {
             return new Result<>(null, recipe.hubModels(), e);
         }

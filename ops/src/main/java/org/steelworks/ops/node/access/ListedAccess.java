@@ -46,8 +46,8 @@ record ListedAccess(JobInputs listed, ReadAccess links) implements InputCheck {
         }
     }
 
-    private static void require(Input input, Object name, boolean isListed) {
-        if (!isListed) {
+    private static void require(Input input, Object name, boolean isApproved) {
+        if (!isApproved) {
             throw new AccessRefused(
                     AccessRefused.Kind.FORBIDDEN,
                     input.key() + ": a file has changed since the submit and now leads to " + name

@@ -23,19 +23,19 @@ public final class ReadAccess {
             "Use an upload or a result of this token's jobs, or ask an administrator to add the folder to "
                     + AccessSettings.READ_ROOTS;
 
-    private final String token;
+    private final String tokenName;
     private final PathRule rule;
     /** Resolved folders whose contents have passed the check. */
     private final Set<Path> checked = new HashSet<>();
 
-    ReadAccess(String token, PathRule rule) {
-        this.token = token;
+    ReadAccess(String tokenName, PathRule rule) {
+        this.tokenName = tokenName;
         this.rule = rule;
     }
 
     /** Whether {@link #require} accepts an absolute path. A path that does not exist can be allowed. */
     public boolean allows(Path path) {
-        return refusal(path).isEmpty();
+        return denialReason(path).isEmpty();
     }
 
     /**
@@ -45,8 +45,8 @@ public final class ReadAccess {
      * @param path absolute
      */
     public void require(String key, Path path) {
-        refusal(path).ifPresent(reason -> {
-            throw new AccessRefused(Kind.FORBIDDEN, key + ": the token '" + token + "' may not read " + reason, HINT);
+        denialReason(path).ifPresent(reason -> {
+            throw new AccessRefused(Kind.FORBIDDEN, key + ": the token '" + tokenName + "' may not read " + reason, HINT);
         });
     }
 
@@ -55,7 +55,7 @@ public final class ReadAccess {
         return rule.allows(path.normalize()) ? Links.resolve(path).filter(rule::allows) : Optional.empty();
     }
 
-    private Optional<String> refusal(Path path) {
+    private Optional<String> denialReason(Path path) {
         Optional<Path> target = target(path);
         if (target.isEmpty()) {
             return Optional.of(path.toString());
@@ -65,7 +65,7 @@ public final class ReadAccess {
         while (!folders.isEmpty()) {
             Path folder = folders.pop();
             if (Files.isDirectory(folder) && !checked.contains(folder) && seen.add(folder)) {
-                Optional<String> reason = refusedEntry(folder, folders);
+                Optional<String> reason = findDeniedEntry(folder, folders);
                 if (reason.isPresent()) {
                     return Optional.of(path + ", because " + reason.get());
                 }
@@ -75,7 +75,7 @@ public final class ReadAccess {
         return Optional.empty();
     }
 
-    private Optional<String> refusedEntry(Path folder, Deque<Path> folders) {
+    private Optional<String> findDeniedEntry(Path folder, Deque<Path> folders) {
         try (DirectoryStream<Path> entries = Files.newDirectoryStream(folder)) {
             for (Path entry : entries) {
                 if (!rule.allows(entry)) {

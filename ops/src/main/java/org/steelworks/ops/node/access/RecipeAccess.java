@@ -37,27 +37,27 @@ final class RecipeAccess implements InputCheck {
     }
 
     String text(Path file) {
-        return refusing(() -> resolver.text(file));
+        return translateErrors(() -> resolver.text(file));
     }
 
     AllowedRecipe recipe(String text, String name, Path folder) {
-        return refusing(() -> {
+        return translateErrors(() -> {
             // A hub name or a command argument resolves to a file if the folder has one of that name, which would
             // reveal that the file exists.
-            boolean probes = resolver.uses(text, name, folder).stream()
+            boolean probesFolder = resolver.uses(text, name, folder).stream()
                     .anyMatch(use -> use instanceof RecipeUse.Program
                             || (use instanceof RecipeUse.File file && file.hub().isPresent()));
             // The folder must exist now. One created after this check, such as an upload, could supply such a file
             // unchecked.
             boolean usable =
                     access.reads().target(folder).filter(Files::isDirectory).isPresent();
-            Path base = probes && !usable ? InputResolver.NO_FOLDER : folder;
+            Path base = probesFolder && !usable ? InputResolver.NO_FOLDER : folder;
             return new AllowedRecipe(base, resolver.resolve(text, name, base));
         });
     }
 
     Path run(String key, Path run) {
-        return refusing(() -> {
+        return translateErrors(() -> {
             resolver.recordedRun(key, run, false);
             return run;
         });
@@ -70,7 +70,7 @@ final class RecipeAccess implements InputCheck {
         } else if (input instanceof Input.HubModel model) {
             hubModels.add(model);
         } else if (input instanceof Input.Stored stored) {
-            access.requireStored(stored);
+            access.requireS3Access(stored);
         } else if (input instanceof Input.Output output) {
             access.writes().requireInside(output.key(), output.path(), dir);
         } else if (input instanceof Input.RunOutput output) {
@@ -98,7 +98,7 @@ final class RecipeAccess implements InputCheck {
     }
 
     /** Runs {@code work} and converts its exceptions to {@link AccessRefused}. */
-    static <T> T refusing(Supplier<T> work) {
+    static <T> T translateErrors(Supplier<T> work) {
         try {
             return work.get();
         } catch (InvalidInput e) {

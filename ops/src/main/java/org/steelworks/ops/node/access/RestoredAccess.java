@@ -19,7 +19,7 @@ record RestoredAccess(ListedAccess job, List<S3Url> prefixes) implements InputCh
     public void require(Input input) {
         if (input instanceof Input.Read read) {
             Optional<HubName> model = HubName.ofSnapshot(read.path()).filter(name -> Files.notExists(read.path()));
-            Optional<S3Url> url = S3Cache.ofProcess().url(read.path());
+            Optional<S3Url> url = S3Cache.fromEnvironment().url(read.path());
             if (url.isPresent()) {
                 require(new Input.Stored(read.key(), url.get(), false));
             } else if (model.isPresent()) {

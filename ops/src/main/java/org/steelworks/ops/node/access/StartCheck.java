@@ -26,7 +26,7 @@ record StartCheck(String recipe, Path dir, ListedAccess listed, HubSettings hub)
     @Override
     public JobInputs run(TaskProgress progress) throws IOException {
         try {
-            return RecipeAccess.refusing(() -> new InputResolver(listed, hub, progress).resolveStored(recipe, dir));
+            return RecipeAccess.translateErrors(() -> new InputResolver(listed, hub, progress).resolveStored(recipe, dir));
         } catch (AccessRefused e) {
             throw new IOException(e.getMessage() + ". " + e.hint(), e);
         }

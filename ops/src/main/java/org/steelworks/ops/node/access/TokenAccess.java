@@ -23,7 +23,7 @@ import org.steelworks.ops.run.inputs.Input;
  * and the hub, and throw {@link AccessRefused}.
  */
 public final class TokenAccess {
-    private final String token;
+    private final String tokenName;
     private final AccessSettings settings;
     private final HubSettings hub;
     private final ReadAccess reads;
@@ -34,14 +34,14 @@ public final class TokenAccess {
     private final Set<HubName> publicModels = new HashSet<>();
 
     TokenAccess(
-            String token,
+            String tokenName,
             AccessSettings settings,
             HubSettings hub,
             ReadAccess reads,
             WriteAccess writes,
             ChildTasks tasks) {
         this.tasks = tasks;
-        this.token = token;
+        this.tokenName = tokenName;
         this.settings = settings;
         this.hub = hub;
         this.reads = reads;
@@ -97,21 +97,21 @@ public final class TokenAccess {
 
     /** Checks a path of a run's data, which may be the node's copy of a folder in S3. */
     public void requireData(String key, Path path) {
-        S3Cache.ofProcess()
+        S3Cache.fromEnvironment()
                 .url(path)
                 .ifPresentOrElse(
-                        url -> requireStored(new Input.Stored(key, url, false)), () -> reads.require(key, path));
+                        url -> requireS3Access(new Input.Stored(key, url, false)), () -> reads.require(key, path));
     }
 
-    void requireStored(Input.Stored stored) {
-        List<S3Url> prefixes = stored.writes() ? settings.s3WritePrefixes() : settings.s3ReadPrefixes();
-        if (prefixes.stream().noneMatch(prefix -> prefix.contains(stored.url()))) {
+    void requireS3Access(Input.Stored s3Input) {
+        List<S3Url> prefixes = s3Input.writes() ? settings.s3WritePrefixes() : settings.s3ReadPrefixes();
+        if (prefixes.stream().noneMatch(prefix -> prefix.contains(s3Input.url()))) {
             throw new AccessRefused(
                     Kind.FORBIDDEN,
-                    stored.key() + ": the token '" + token + "' may not " + (stored.writes() ? "write to " : "read ")
-                            + stored.url(),
+                    s3Input.key() + ": the token '" + tokenName + "' may not " + (s3Input.writes() ? "write to " : "read ")
+                            + s3Input.url(),
                     "Ask an administrator to add the prefix to "
-                            + (stored.writes() ? AccessSettings.S3_WRITE_PREFIXES : AccessSettings.S3_READ_PREFIXES));
+                            + (s3Input.writes() ? AccessSettings.S3_WRITE_PREFIXES : AccessSettings.S3_READ_PREFIXES));
         }
     }
 
@@ -122,7 +122,7 @@ public final class TokenAccess {
             program.written().forEach(words::add);
             throw new AccessRefused(
                     Kind.FORBIDDEN,
-                    program.key() + ": the token '" + token + "' may not run " + words,
+                    program.key() + ": the token '" + tokenName + "' may not run " + words,
                     "Use a built-in reward, or ask an administrator to add the whole command line, with absolute paths, to "
                             + AccessSettings.REWARD_COMMANDS);
         }
@@ -133,7 +133,7 @@ public final class TokenAccess {
      * contain private models.
      */
     void requireHubModel(String key, HubName name) {
-        if (settings.listsHubModel(name) || publicModels.contains(name)) {
+        if (settings.allowsHubModel(name) || publicModels.contains(name)) {
             return;
         }
         try {
@@ -142,7 +142,7 @@ public final class TokenAccess {
         } catch (HubException e) {
             throw new AccessRefused(
                     e.isTemporary() ? Kind.UNAVAILABLE : Kind.FORBIDDEN,
-                    key + ": the token '" + token + "' may use only public hub models, and " + name
+                    key + ": the token '" + tokenName + "' may use only public hub models, and " + name
                             + " cannot be confirmed as one: " + e.reason(),
                     (e.isTemporary() ? "Try again in a few minutes" : "Check the name")
                             + ", or ask an administrator to download the model and add " + name.repository() + " to "

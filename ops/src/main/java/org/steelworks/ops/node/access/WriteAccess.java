@@ -15,7 +15,7 @@ import org.steelworks.ops.node.access.AccessRefused.Kind;
  * @param ownJobFolders the folders of the token's jobs
  * @param otherJobFolders the folders of all other jobs
  */
-record WriteAccess(String token, PathRule rule, Set<Path> ownJobFolders, Set<Path> otherJobFolders) {
+record WriteAccess(String tokenName, PathRule rule, Set<Path> ownJobFolders, Set<Path> otherJobFolders) {
     private static final String ROOTS = AccessSettings.WRITE_ROOTS;
 
     /**
@@ -29,12 +29,12 @@ record WriteAccess(String token, PathRule rule, Set<Path> ownJobFolders, Set<Pat
                         dir,
                         "",
                         "Leave out --dir, or ask an administrator to add a folder above it to " + ROOTS));
-        boolean taken =
+        boolean overlapsOtherJob =
                 otherJobFolders.stream().anyMatch(other -> other.startsWith(target) || target.startsWith(other));
-        boolean fresh = !rule.allowed().contains(target)
-                && rule.denied().stream().noneMatch(closed -> closed.startsWith(target))
+        boolean isUnused = !rule.allowed().contains(target)
+                && rule.denied().stream().noneMatch(deniedPath -> deniedPath.startsWith(target))
                 && isEmpty(target);
-        if (taken || !(ownJobFolders.contains(target) || fresh)) {
+        if (overlapsOtherJob || !(ownJobFolders.contains(target) || isUnused)) {
             throw refused(
                     "dir",
                     dir,
@@ -92,6 +92,6 @@ record WriteAccess(String token, PathRule rule, Set<Path> ownJobFolders, Set<Pat
 
     private AccessRefused refused(String key, Path path, String reason, String hint) {
         return new AccessRefused(
-                Kind.FORBIDDEN, key + ": the token '" + token + "' may not write to " + path + reason, hint);
+                Kind.FORBIDDEN, key + ": the token '" + tokenName + "' may not write to " + path + reason, hint);
     }
 }

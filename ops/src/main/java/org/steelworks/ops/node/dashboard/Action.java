@@ -52,27 +52,27 @@ record Action(String method, String path, String body, String label, String conf
         return html.toString();
     }
 
-    static Action restart(String worker, Words words) {
+    static Action restart(String worker, Words translations) {
         return post(
                 "/api/v1/workers/" + worker.replace("/", "%2F") + "/restart",
                 null,
-                words.translate("action.restart"),
-                words.translate("action.restart.sure", worker));
+                translations.translate("action.restart"),
+                translations.translate("action.restart.sure", worker));
     }
 
-    static Action drain(String node, boolean drained, Words words) {
+    static Action drain(String node, boolean drained, Words translations) {
         return post(
                 "/api/v1/nodes/" + node + "/drain",
                 "{\"drained\":" + drained + "}",
-                words.translate(drained ? "action.drain" : "action.undrain"),
-                drained ? words.translate("action.drain.sure", node) : null);
+                translations.translate(drained ? "action.drain" : "action.undrain"),
+                drained ? translations.translate("action.drain.sure", node) : null);
     }
 
-    static Action dismiss(String node, Words words) {
+    static Action dismiss(String node, Words translations) {
         return post(
                 "/api/v1/nodes/" + node + "/dismiss",
                 null,
-                words.translate("action.dismiss"),
-                words.translate("action.dismiss.sure", node));
+                translations.translate("action.dismiss"),
+                translations.translate("action.dismiss.sure", node));
     }
 }

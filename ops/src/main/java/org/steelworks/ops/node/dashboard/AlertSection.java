@@ -23,21 +23,21 @@ final class AlertSection {
     }
 
     /** Renders all alerts, or an all-clear line if there are none. */
-    void all() {
-        show(snapshot.alerts(), true);
+    void renderAll() {
+        renderAlerts(snapshot.alerts(), true);
     }
 
     /** Renders the alerts of one job, if it has any. */
     void renderForJob(JobView job) {
         linkToJob = false;
-        show(
+        renderAlerts(
                 snapshot.alerts().stream()
                         .filter(alert -> alert.subject().equals(job.id().value()))
                         .toList(),
                 false);
     }
 
-    private void show(List<Alert> alerts, boolean showAllClear) {
+    private void renderAlerts(List<Alert> alerts, boolean showAllClear) {
         html.open("section", "id", "attention", "data-section", "", "aria-label", words.translate("attention.title"));
         if (alerts.isEmpty()) {
             if (showAllClear) {
@@ -48,19 +48,19 @@ final class AlertSection {
             html.close("section");
             return;
         }
-        card(alerts.get(0), true);
+        renderCard(alerts.get(0), true);
         List<Alert> others = alerts.subList(1, alerts.size());
-        others.stream().limit(MAX_LISTED).forEach(alert -> card(alert, false));
+        others.stream().limit(MAX_LISTED).forEach(alert -> renderCard(alert, false));
         if (others.size() > MAX_LISTED) {
             html.open("details", "id", "attention-more");
             html.element("summary", words.translate("attention.more", others.size() - MAX_LISTED));
-            others.stream().skip(MAX_LISTED).limit(100).forEach(alert -> card(alert, false));
+            others.stream().skip(MAX_LISTED).limit(100).forEach(alert -> renderCard(alert, false));
             html.close("details");
         }
         html.close("section");
     }
 
-    private void card(Alert alert, boolean first) {
+    private void renderCard(Alert alert, boolean first) {
         boolean urgent = alert.kind().severity() == Alert.Severity.URGENT;
         html.open(
                 "div",
@@ -71,15 +71,15 @@ final class AlertSection {
         html.open(first ? "h2" : "h3");
         html.element("span", urgent ? "⚠" : "◔", "class", "icon", "aria-hidden", "true");
         html.element("span", words.translate(urgent ? "attention.urgent" : "attention.soon") + ": ", "class", "quiet");
-        html.text(words.attention().sentence(alert)).close(first ? "h2" : "h3");
+        html.text(words.alertMessages().description(alert)).close(first ? "h2" : "h3");
         if (!alert.detail().isEmpty()) {
             html.open("div", "class", "why").raw(words.reason(alert.detail())).close("div");
         }
         html.open("p", "class", "do");
         html.element("strong", words.translate("attention.do") + " ");
-        html.text(words.attention().advice(alert)).close("p");
+        html.text(words.alertMessages().advice(alert)).close("p");
         html.open("p", "class", "actions");
-        actions(alert);
+        renderActions(alert);
         html.open("span", "class", "since")
                 .text(words.translate("attention.since") + " ")
                 .raw(words.age(alert.sinceMs()))
@@ -87,7 +87,7 @@ final class AlertSection {
         html.close("p").close("div");
     }
 
-    private void actions(Alert alert) {
+    private void renderActions(Alert alert) {
         if (alert.kind() == Alert.Kind.WORKER_GIVEN_UP) {
             Action.restart(alert.subject(), words).render(html);
         } else if (alert.kind() == Alert.Kind.NODE_LOST) {

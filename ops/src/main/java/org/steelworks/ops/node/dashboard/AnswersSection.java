@@ -11,7 +11,7 @@ import org.steelworks.ops.run.files.Completions;
 /** Shows the completions of one step of a GRPO run, with a filter for step and verdict. */
 final class AnswersSection {
     /** The maximum number of completions on the page. */
-    static final int MAX_ANSWERS = 40;
+    static final int MAX_COMPLETIONS = 40;
 
     /**
      * The selected filter.
@@ -47,50 +47,50 @@ final class AnswersSection {
     }
 
     /** Renders nothing if the run has no completions. */
-    void of(JobId job, Options options, Completions answers) {
-        if (answers.step() == 0) {
+    void of(JobId job, Options options, Completions completions) {
+        if (completions.step() == 0) {
             return;
         }
-        filter(job, options, answers);
+        renderFilter(job, options, completions);
         html.open("section", "id", "answers", "data-section", "");
-        html.element("h2", words.translate("answers.title", Words.count(answers.step())));
-        if (answers.shown().isEmpty()) {
+        html.element("h2", words.translate("answers.title", Words.count(completions.step())));
+        if (completions.shown().isEmpty()) {
             html.element("p", words.translate("answers.none"), "class", "nothing");
         }
         html.open("ol", "class", "questions");
-        List<Completions.Answer> shown = answers.shown();
+        List<Completions.Answer> shown = completions.shown();
         for (int i = 0; i < shown.size(); ) {
             int end = i;
             while (end < shown.size() && shown.get(end).sample() == shown.get(i).sample()) {
                 end++;
             }
-            prompt(shown.subList(i, end), "a" + i);
+            renderPromptGroup(shown.subList(i, end), "a" + i);
             i = end;
         }
         html.close("ol").close("section");
     }
 
-    private void prompt(List<Completions.Answer> answers, String id) {
+    private void renderPromptGroup(List<Completions.Answer> completions, String id) {
         html.open("li", "class", "panel");
-        textRenderer.text(id + "-prompt", answers.get(0).prompt());
+        textRenderer.text(id + "-prompt", completions.get(0).prompt());
         html.open("dl", "class", "answers");
-        for (int i = 0; i < answers.size(); i++) {
-            Completions.Answer answer = answers.get(i);
-            html.open("div").open("dt").raw(words.verdict(answer.verdict()));
+        for (int i = 0; i < completions.size(); i++) {
+            Completions.Answer completion = completions.get(i);
+            html.open("div").open("dt").raw(words.verdictBadge(completion.verdict()));
             String rewardText = words.translate(
                     "answers.worth",
-                    Words.number(answer.reward(), 2),
-                    Words.number(answer.advantage(), 2),
-                    Words.count(answer.tokens()));
+                    Words.number(completion.reward(), 2),
+                    Words.number(completion.advantage(), 2),
+                    Words.count(completion.tokens()));
             html.element("span", " " + rewardText, "class", "note").close("dt").open("dd");
-            textRenderer.text(id + "-" + i, answer.text());
+            textRenderer.text(id + "-" + i, completion.text());
             html.close("dd").close("div");
         }
         html.close("dl").close("li");
     }
 
     /** The form is outside any section, so that live updates do not reset the selection. */
-    private void filter(JobId job, Options options, Completions answers) {
+    private void renderFilter(JobId job, Options options, Completions completions) {
         html.open("form", "class", "filter", "action", "/ui/runs/" + job + "#answers", "method", "get");
         html.open("label").text(words.translate("answers.step") + " ");
         html.open(
@@ -109,7 +109,7 @@ final class AnswersSection {
         html.open("select", "name", Options.VERDICT);
         html.element("option", words.translate("filter.all"), "value", "");
         for (Verdict verdict : Verdict.values()) {
-            int count = answers.counts().getOrDefault(verdict.key(), 0);
+            int count = completions.counts().getOrDefault(verdict.key(), 0);
             html.element(
                     "option",
                     words.translate("verdict." + verdict.key()) + " (" + count + ")",

@@ -12,8 +12,8 @@ record ClusterPage(Html html, Words words) {
         Words words = new Words(language);
         return new Frame(language, "/ui/cluster").live(words.translate("cluster.title"), html -> {
             html.element("h1", words.translate("cluster.title"));
-            new AlertSection(html, words, snapshot).all();
-            new ClusterPage(html, words).contents(snapshot);
+            new AlertSection(html, words, snapshot).renderAll();
+            new ClusterPage(html, words).renderTableOfContents(snapshot);
             Sections sections = new Sections(html, words);
             sections.filter(request);
             new MembersSection(html, words, sections).render(snapshot, request);
@@ -23,15 +23,15 @@ record ClusterPage(Html html, Words words) {
     }
 
     /** Renders a link to each table, with the number of its rows that need attention. */
-    private void contents(ClusterSnapshot snapshot) {
+    private void renderTableOfContents(ClusterSnapshot snapshot) {
         html.open("nav", "class", "pages contents", "aria-label", words.translate("cluster.title"));
-        link("members", MembersSection.withMissing(snapshot), NeedsAttention::member);
-        link("workers", snapshot.workers(), NeedsAttention::worker);
-        link("actors", snapshot.actors(), NeedsAttention::actor);
+        renderLink("members", MembersSection.withMissing(snapshot), NeedsAttention::member);
+        renderLink("workers", snapshot.workers(), NeedsAttention::worker);
+        renderLink("actors", snapshot.actors(), NeedsAttention::actor);
         html.close("nav");
     }
 
-    private <T> void link(String section, List<T> rows, Predicate<T> needsAttention) {
+    private <T> void renderLink(String section, List<T> rows, Predicate<T> needsAttention) {
         html.open("span").open("a", "href", "#" + section);
         html.text(words.translate(section + ".title") + " " + Words.count(rows.size()))
                 .close("a")

@@ -41,8 +41,8 @@ public final class ComparisonFile {
                 .close("style");
         html.close("head").open("body").open("main").element("h1", title);
         ComparisonSections sections = new ComparisonSections(html, words);
-        sections.sides(
-                side(comparison.firstModel(), comparison.first()), side(comparison.secondModel(), comparison.second()));
+        sections.renderHeadings(
+                modelHeading(comparison.firstModel(), comparison.first()), modelHeading(comparison.secondModel(), comparison.second()));
         sections.tasks(comparison);
         html.open("section").element("h2", words.translate("compare.questions"));
         html.element(
@@ -58,7 +58,7 @@ public final class ComparisonFile {
         return html.close("section").close("main").close("body").close("html").toString();
     }
 
-    private static String side(String model, ResultFiles files) {
+    private static String modelHeading(String model, ResultFiles files) {
         return new Html()
                 .element("strong", model)
                 .element("p", files.name(), "class", "note")

@@ -37,17 +37,17 @@ record ComparisonPage(Words words, Html html, JobView job, ComparisonOptions opt
             html.element("h1", words.translate("compare.title"));
             ComparisonPage page = new ComparisonPage(words, html, job, options);
             Optional<JobView> other = snapshot.jobs().stream()
-                    .filter(candidate -> candidate.id().value().equals(options.other()) && isEvaluation(candidate))
+                    .filter(candidate -> candidate.id().value().equals(options.otherJobId()) && isEvaluation(candidate))
                     .findFirst();
-            renderJobPicker(html, words, job, snapshot, options.other());
-            if (options.other().isEmpty()) {
+            renderJobPicker(html, words, job, snapshot, options.otherJobId());
+            if (options.otherJobId().isEmpty()) {
                 return;
             }
             if (other.isEmpty()) {
-                page.renderPlaceholder(Sections.text(words.translate("compare.no_job", options.other())));
+                page.renderPlaceholder(Sections.text(words.translate("compare.no_job", options.otherJobId())));
                 return;
             }
-            new ComparisonSections(html, words).sides(side(job), side(other.get()));
+            new ComparisonSections(html, words).renderHeadings(jobHeading(job), jobHeading(other.get()));
             page.compare(other.get(), comparisons);
         });
     }
@@ -60,7 +60,7 @@ record ComparisonPage(Words words, Html html, JobView job, ComparisonOptions opt
         return "/ui/runs/" + job.id() + "/compare";
     }
 
-    private static String side(JobView job) {
+    private static String jobHeading(JobView job) {
         return new Html()
                 .raw(Sections.jobLink(job.id().value()))
                 .element("p", job.name(), "class", "note")
@@ -68,7 +68,7 @@ record ComparisonPage(Words words, Html html, JobView job, ComparisonOptions opt
     }
 
     /** Renders the form for choosing the other evaluation, with the newest first. */
-    static void renderJobPicker(Html html, Words words, JobView job, ClusterSnapshot snapshot, String chosen) {
+    static void renderJobPicker(Html html, Words words, JobView job, ClusterSnapshot snapshot, String selectedJobId) {
         List<JobView> others = snapshot.jobs().stream()
                 .filter(candidate -> isEvaluation(candidate) && !candidate.id().equals(job.id()))
                 .sorted(Comparator.comparingLong(JobView::changedMs).reversed())
@@ -87,7 +87,7 @@ record ComparisonPage(Words words, Html html, JobView job, ComparisonOptions opt
         for (JobView other : others) {
             String id = other.id().value();
             String name = other.name().equals(id) ? id : id + " · " + other.name();
-            html.element("option", name, "value", id, "selected", id.equals(chosen) ? "" : null);
+            html.element("option", name, "value", id, "selected", id.equals(selectedJobId) ? "" : null);
         }
         html.close("select").close("label");
         html.element("button", words.translate("compare.go"), "type", "submit");
@@ -113,19 +113,19 @@ record ComparisonPage(Words words, Html html, JobView job, ComparisonOptions opt
                 return;
             }
             Comparison comparison = comparisons.of(first.get(), second.get());
-            List<Pair> pairs = comparison.pairs(options.task(), options.shown());
+            List<Pair> pairs = comparison.pairs(options.task(), options.outcomeFilter());
             Page<Pair> page = Page.of(pairs, options.page(), PAGE_SIZE);
             List<Question> questions = comparison.read(page.rows());
             ComparisonSections sections = new ComparisonSections(html, words);
             sections.tasks(comparison);
-            filter(comparison);
+            renderFilter(comparison);
             html.open("section", "id", "questions", "data-section", "");
             html.element("h2", words.translate("compare.questions"));
             if (questions.isEmpty()) {
                 html.element("p", words.translate("compare.no_questions"), "class", "nothing");
             }
             sections.questions(questions, (page.number() - 1) * PAGE_SIZE + 1);
-            pages(page.number(), page.pages(), page.all());
+            pages(page.number(), page.pageCount(), page.totalRows());
             html.close("section");
         } catch (IOException e) {
             renderPlaceholder(words.reason(Reason.plain(e.getMessage())));
@@ -133,18 +133,18 @@ record ComparisonPage(Words words, Html html, JobView job, ComparisonOptions opt
     }
 
     /** The form is outside any section, so that live updates do not reset the selection. */
-    private void filter(Comparison comparison) {
+    private void renderFilter(Comparison comparison) {
         html.open("form", "class", "filter", "action", path(job) + "#questions", "method", "get");
-        html.open("input", "type", "hidden", "name", ComparisonOptions.OTHER, "value", options.other());
+        html.open("input", "type", "hidden", "name", ComparisonOptions.OTHER, "value", options.otherJobId());
         html.open("label").text(words.translate("compare.show") + " ").open("select", "name", ComparisonOptions.SHOWN);
-        for (OutcomeFilter shown : OutcomeFilter.values()) {
+        for (OutcomeFilter outcomeFilter : OutcomeFilter.values()) {
             html.element(
                     "option",
-                    words.translate("shown." + shown.urlName()),
+                    words.translate("shown." + outcomeFilter.urlName()),
                     "value",
-                    shown.urlName(),
+                    outcomeFilter.urlName(),
                     "selected",
-                    shown == options.shown() ? "" : null);
+                    outcomeFilter == options.outcomeFilter() ? "" : null);
         }
         html.close("select").close("label");
         html.open("label").text(words.translate("col.task") + " ").open("select", "name", ComparisonOptions.TASK);
@@ -165,16 +165,16 @@ record ComparisonPage(Words words, Html html, JobView job, ComparisonOptions opt
     private void pages(int page, int pages, int questions) {
         html.open("nav", "class", "pages", "aria-label", words.translate("compare.pages"));
         if (page > 1) {
-            html.element("a", words.translate("pages.before"), "href", address(page - 1), "rel", "prev");
+            html.element("a", words.translate("pages.before"), "href", pageUrl(page - 1), "rel", "prev");
         }
         html.element("span", words.translate("compare.here", page, pages, Words.count(questions)));
         if (page < pages) {
-            html.element("a", words.translate("pages.next"), "href", address(page + 1), "rel", "next");
+            html.element("a", words.translate("pages.next"), "href", pageUrl(page + 1), "rel", "next");
         }
         html.close("nav");
     }
 
-    private String address(int page) {
-        return path(job) + options.onPage(page).query() + "#questions";
+    private String pageUrl(int page) {
+        return path(job) + options.withPage(page).query() + "#questions";
     }
 }

@@ -40,7 +40,7 @@ record ComparisonSections(Html html, Words words) {
         }
         html.element("p", words.translate("compare.chance"), "class", "note");
         if (!comparison.differences().isEmpty()) {
-            html.element("p", words.translate("compare.unlike", texts(comparison.differences())), "class", "reason");
+            html.element("p", words.translate("compare.unlike", joinDifferences(comparison.differences())), "class", "reason");
         }
         for (Reason remark : comparison.remarks()) {
             html.open("p", "class", "reason").raw(words.reason(remark)).close("p");
@@ -48,7 +48,7 @@ record ComparisonSections(Html html, Words words) {
         html.close("section");
     }
 
-    private static String texts(List<Difference> differences) {
+    private static String joinDifferences(List<Difference> differences) {
         return String.join(", ", differences.stream().map(Difference::text).toList());
     }
 
@@ -70,25 +70,25 @@ record ComparisonSections(Html html, Words words) {
                         words.translate("scores.none"))
                 .labelled();
         for (ComparedTask task : tasks) {
-            boolean counted = task.tally().questions() > 0;
+            boolean hasCounts = task.tally().questions() > 0;
             table.row(
                     task.name(),
                     Sections.text(task.name()),
                     "#" + Words.number(task.first(), 4),
                     "#" + Words.number(task.second(), 4),
-                    "#" + count(counted, task.tally().questions()),
-                    "#" + count(counted, task.tally().both()),
-                    "#" + count(counted, task.tally().first()),
-                    "#" + count(counted, task.tally().second()),
-                    "#" + count(counted, task.tally().neither()),
-                    "#" + (counted ? Sections.text(formatPValue(task.tally().pValue())) : "–"),
+                    "#" + count(hasCounts, task.tally().questions()),
+                    "#" + count(hasCounts, task.tally().bothCorrect()),
+                    "#" + count(hasCounts, task.tally().onlyFirstCorrect()),
+                    "#" + count(hasCounts, task.tally().onlySecondCorrect()),
+                    "#" + count(hasCounts, task.tally().neitherCorrect()),
+                    "#" + (hasCounts ? Sections.text(formatPValue(task.tally().pValue())) : "–"),
                     setupDifferences(task));
         }
         table.end();
     }
 
-    private static String count(boolean counted, long count) {
-        return counted ? Words.count(count) : "–";
+    private static String count(boolean hasCounts, long count) {
+        return hasCounts ? Words.count(count) : "–";
     }
 
     /** Formats a p-value. Very small values are shown as an upper bound instead of 0. */
@@ -103,8 +103,8 @@ record ComparisonSections(Html html, Words words) {
         } else {
             List<String> differences = new ArrayList<>(
                     task.differences().stream().map(Difference::text).toList());
-            if (task.otherPrompts() > 0) {
-                differences.add(words.translate("compare.prompts", Words.count(task.otherPrompts())));
+            if (task.differentPrompts() > 0) {
+                differences.add(words.translate("compare.prompts", Words.count(task.differentPrompts())));
             }
             parts.add(new Html()
                     .element("strong", words.translate("compare.otherwise", String.join(", ", differences)))
@@ -115,7 +115,7 @@ record ComparisonSections(Html html, Words words) {
     }
 
     /** Renders the headings of the two evaluations. The arguments are HTML and are not escaped. */
-    void sides(String first, String second) {
+    void renderHeadings(String first, String second) {
         html.open("section", "id", "sides", "data-section", "").open("dl", "class", "answers panel");
         html.open("div")
                 .element("dt", words.translate("compare.first"))
@@ -152,7 +152,7 @@ record ComparisonSections(Html html, Words words) {
         }
         html.open("dl", "class", "answers").open("div");
         html.element("dt", words.translate("compare.right")).open("dd");
-        text(id + "-right", option(question, question.right()));
+        text(id + "-right", option(question, question.reference()));
         html.close("dd").close("div");
         answer(
                 id + "-first",
@@ -170,18 +170,18 @@ record ComparisonSections(Html html, Words words) {
     }
 
     private String outcome(Outcome outcome) {
-        String tone = outcome == Outcome.BOTH ? "good" : outcome == Outcome.NEITHER ? "bad" : "busy";
+        String badgeClass = outcome == Outcome.BOTH ? "good" : outcome == Outcome.NEITHER ? "bad" : "busy";
         return new Html()
                 .element(
                         "span",
                         words.translate("outcome." + outcome.name().toLowerCase(Locale.ROOT)),
                         "class",
-                        "badge " + tone)
+                        "badge " + badgeClass)
                 .toString();
     }
 
     private void answer(String id, String labelKey, Question question, Question.Answer answer, boolean correct) {
-        html.open("div").open("dt").text(words.translate(labelKey)).raw(words.verdict(correct));
+        html.open("div").open("dt").text(words.translate(labelKey)).raw(words.verdictBadge(correct));
         html.close("dt").open("dd");
         text(id, option(question, answer.found()));
         if (answer.drawn()) {

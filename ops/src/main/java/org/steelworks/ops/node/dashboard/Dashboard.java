@@ -68,7 +68,7 @@ public final class Dashboard {
     private final RunFamilies families = new RunFamilies();
     private final Tokens tokens;
     private final boolean tls;
-    private final Executor blocking;
+    private final Executor blockingExecutor;
     private final Comparisons comparisons = new Comparisons();
     private final OperatorTables operators = new OperatorTables();
 
@@ -90,7 +90,7 @@ public final class Dashboard {
         this.curves = curves;
         this.tokens = tokens;
         this.tls = tls;
-        this.blocking = system.dispatchers().lookup(DispatcherSelector.blocking());
+        this.blockingExecutor = system.dispatchers().lookup(DispatcherSelector.blocking());
     }
 
     public List<Endpoint> endpoints() {
@@ -100,8 +100,8 @@ public final class Dashboard {
                 Endpoint.get("/ui/runs/{id}", Role.VIEWER, this::run),
                 Endpoint.get("/ui/runs/{id}/compare", Role.VIEWER, this::compare),
                 Endpoint.get("/ui/runs/{id}/samples", Role.SUBMITTER, call -> history.samples(call)
-                        .thenApply(found -> page(call, 200, SamplesPage.render(Language.of(call), found)))),
-                Endpoint.get("/ui/login", null, call -> completed(login(call, 200, "/", false))),
+                        .thenApply(samples -> page(call, 200, SamplesPage.render(Language.of(call), samples)))),
+                Endpoint.get("/ui/login", null, call -> completed(loginPage(call, 200, "/", false))),
                 Endpoint.post("/ui/login", null, call -> completed(signIn(call))),
                 asset("steel.css", MediaTypes.TEXT_CSS.toContentType(HttpCharsets.UTF_8)),
                 asset(
@@ -132,13 +132,13 @@ public final class Dashboard {
         Map<String, String> query = request.getUri().query().toMap();
         Call call = new Call(request, Map.of(), query, null, requestId, new byte[0]);
         HttpResponse page = problem.status() == 401
-                ? login(call, 401, path, false)
+                ? loginPage(call, 401, path, false)
                 : page(call, problem.status(), ProblemPage.render(Language.of(call), path, problem, requestId));
         return Optional.of(page);
     }
 
-    private HttpResponse login(Call call, int status, String next, boolean refused) {
-        return page(call, status, LoginPage.render(Language.of(call), tokens.tokenFile(), next, refused));
+    private HttpResponse loginPage(Call call, int status, String next, boolean tokenRejected) {
+        return page(call, status, LoginPage.render(Language.of(call), tokens.tokenFile(), next, tokenRejected));
     }
 
     private HttpResponse signIn(Call call) {
@@ -147,7 +147,7 @@ public final class Dashboard {
         String next = form.getOrDefault("next", "/");
         String redirectPath = next.matches("/(ui/[a-z0-9/-]{1,100})?") ? next : "/";
         if (tokens.byToken(token).isEmpty()) {
-            return login(call, 401, redirectPath, true);
+            return loginPage(call, 401, redirectPath, true);
         }
         String cookie = Router.COOKIE + "=" + tokens.cookieFor(token) + "; Path=/; HttpOnly; SameSite=Strict"
                 + (tls ? "; Secure" : "");
@@ -188,17 +188,17 @@ public final class Dashboard {
     }
 
     private CompletionStage<HttpResponse> run(Call call) {
-        return state.snapshot().thenApplyAsync(snapshot -> page(call, 200, runPage(call, snapshot)), blocking);
+        return state.snapshot().thenApplyAsync(snapshot -> page(call, 200, runPage(call, snapshot)), blockingExecutor);
     }
 
     private String runPage(Call call, ClusterSnapshot snapshot) {
-        JobView job = find(snapshot, call);
+        JobView job = findJob(snapshot, call);
         Language language = Language.of(call);
         List<RunEvent> events = RunEvents.of(job, snapshot);
         PageRequest request = new PageRequest(call.query());
         return switch (RunKind.ofJob(job.kind())) {
-            case EVAL -> RunPage.evaluation(language, job, snapshot, events, scores(job), request);
-            case VERIFY -> RunPage.verification(language, job, snapshot, events, verdicts(job), request);
+            case EVAL -> RunPage.renderEvaluation(language, job, snapshot, events, scores(job), request);
+            case VERIFY -> RunPage.renderVerification(language, job, snapshot, events, verdicts(job), request);
             default ->
                 RunPage.render(
                         language,
@@ -218,9 +218,9 @@ public final class Dashboard {
         return state.snapshot()
                 .thenApplyAsync(
                         snapshot -> {
-                            JobView job = find(snapshot, call);
+                            JobView job = findJob(snapshot, call);
                             if (job.trains()) {
-                                return page(call, 200, runs(call, job, snapshot));
+                                return page(call, 200, renderRunComparison(call, job, snapshot));
                             }
                             if (!ComparisonPage.isEvaluation(job)) {
                                 throw ErrorCode.NO_SUCH_ROUTE.exception(
@@ -233,12 +233,12 @@ public final class Dashboard {
                                     200,
                                     ComparisonPage.render(Language.of(call), job, snapshot, options, comparisons));
                         },
-                        blocking);
+                        blockingExecutor);
     }
 
-    private String runs(Call call, JobView job, ClusterSnapshot snapshot) {
+    private String renderRunComparison(Call call, JobView job, ClusterSnapshot snapshot) {
         List<JobView> jobs = new ArrayList<>(List.of(job));
-        String[] ids = call.query().getOrDefault(RunsPage.WITH, "").split(",", -1);
+        String[] ids = call.query().getOrDefault(RunsPage.WITH_PARAMETER, "").split(",", -1);
         if (ids.length >= LineChart.MAX_CURVES) {
             throw ErrorCode.MALFORMED.exception(
                     "so many runs do not fit into one chart", "Compare at most " + LineChart.MAX_CURVES);
@@ -279,7 +279,7 @@ public final class Dashboard {
                 ? read(
                         job,
                         Completions.NONE,
-                        dir -> Completions.read(dir, options.step(), options.verdict(), AnswersSection.MAX_ANSWERS))
+                        dir -> Completions.read(dir, options.step(), options.verdict(), AnswersSection.MAX_COMPLETIONS))
                 : Completions.NONE;
     }
 
@@ -300,7 +300,7 @@ public final class Dashboard {
         }
     }
 
-    private static JobView find(ClusterSnapshot snapshot, Call call) {
+    private static JobView findJob(ClusterSnapshot snapshot, Call call) {
         return snapshot.jobs().stream()
                 .filter(job -> job.id().equals(call.job()))
                 .findFirst()

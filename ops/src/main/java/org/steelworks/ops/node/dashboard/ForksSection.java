@@ -13,22 +13,22 @@ record ForksSection(Html html, Words words) {
     /** The maximum number of jobs in the drop-down list. */
     private static final int MAX_JOB_CHOICES = 100;
 
-    void render(JobView job, ForkTree family, ClusterSnapshot snapshot) {
+    void render(JobView job, ForkTree forkTree, ClusterSnapshot snapshot) {
         new Sections(html, words).open("forks", words.translate("forks.title"));
-        if (!family.children().isEmpty() || family.step() != null) {
-            tree(job, family);
+        if (!forkTree.children().isEmpty() || forkTree.step() != null) {
+            tree(job, forkTree);
         }
         html.close("section");
-        fork(job);
-        compare(job, snapshot);
+        renderForkForm(job);
+        renderCompareForm(job, snapshot);
     }
 
     /** @param current the job to highlight */
-    void tree(JobView current, ForkTree family) {
+    void tree(JobView current, ForkTree forkTree) {
         html.open("div", "class", "panel tree").open("ul");
-        node(current, family);
+        renderNode(current, forkTree);
         html.close("ul");
-        List<JobView> others = family.jobs()
+        List<JobView> others = forkTree.jobs()
                 .filter(job -> !job.id().equals(current.id()))
                 .limit(LineChart.MAX_CURVES - 1)
                 .toList();
@@ -44,7 +44,7 @@ record ForksSection(Html html, Words words) {
         html.close("div");
     }
 
-    private void node(JobView current, ForkTree tree) {
+    private void renderNode(JobView current, ForkTree tree) {
         JobView job = tree.job();
         html.open("li", "data-row", job.id().value()).open("div");
         html.element(
@@ -55,18 +55,18 @@ record ForksSection(Html html, Words words) {
                 "aria-current",
                 job.id().equals(current.id()) ? "page" : null);
         html.raw(words.badge(job.state()));
-        String from = tree.step() == null ? "" : words.translate("forks.from", Words.count(tree.step())) + " · ";
-        html.element("span", from + words.translate("forks.now", Words.count(job.step())), "class", "note");
+        String forkPointText = tree.step() == null ? "" : words.translate("forks.from", Words.count(tree.step())) + " · ";
+        html.element("span", forkPointText + words.translate("forks.now", Words.count(job.step())), "class", "note");
         html.close("div");
         if (!tree.children().isEmpty()) {
             html.open("ul");
-            tree.children().forEach(child -> node(current, child));
+            tree.children().forEach(child -> renderNode(current, child));
             html.close("ul");
         }
         html.close("li");
     }
 
-    private void fork(JobView job) {
+    private void renderForkForm(JobView job) {
         html.open("p", "id", "fork", "class", "filter").open("span", "class", "action");
         html.open("label").text(words.translate("forks.at") + " ");
         html.open("input", "type", "number", "name", "at", "min", "0", "required", "")
@@ -92,7 +92,7 @@ record ForksSection(Html html, Words words) {
                 .close("p");
     }
 
-    private void compare(JobView job, ClusterSnapshot snapshot) {
+    private void renderCompareForm(JobView job, ClusterSnapshot snapshot) {
         List<JobView> others = snapshot.jobs().stream()
                 .filter(other -> other.trains() && !other.id().equals(job.id()))
                 .sorted(Comparator.comparingLong(JobView::submittedMs).reversed())
@@ -111,7 +111,7 @@ record ForksSection(Html html, Words words) {
                 "/ui/runs/" + job.id() + "/compare",
                 "method",
                 "get");
-        html.open("label").text(words.translate("runs.with") + " ").open("select", "name", RunsPage.WITH);
+        html.open("label").text(words.translate("runs.with") + " ").open("select", "name", RunsPage.WITH_PARAMETER);
         others.forEach(other -> html.element(
                 "option", RunsPage.label(other), "value", other.id().value()));
         html.close("select").close("label");

@@ -22,7 +22,7 @@ final class Frame {
     }
 
     /** Renders a static page without navigation. */
-    String plain(String title, Consumer<Html> content) {
+    String renderStatic(String title, Consumer<Html> content) {
         return page(title, false, content);
     }
 
@@ -49,7 +49,7 @@ final class Frame {
                 "data-done",
                 words.translate("action.done"));
         html.element("a", words.translate("nav.skip"), "href", "#main", "class", "skip");
-        header(html, live);
+        renderHeader(html, live);
         html.open("main", "id", "main");
         if (live) {
             staleWarning(html);
@@ -76,7 +76,7 @@ final class Frame {
         html.element("time", "", "data-age", "").close("p").close("div");
     }
 
-    private void header(Html html, boolean live) {
+    private void renderHeader(Html html, boolean live) {
         html.open("header", "class", "top").open("a", "href", "/", "class", "brand");
         html.open("img", "src", "/ui/icon.svg", "alt", "", "width", "26", "height", "26");
         html.element("span", "Steelworks").close("a");

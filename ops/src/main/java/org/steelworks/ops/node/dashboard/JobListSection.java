@@ -36,7 +36,7 @@ final class JobListSection {
                             .toLowerCase(Locale.ROOT)
                             .contains(searchText);
             return textMatches
-                    && (state.isEmpty() || Group.of(job.state()).word().equals(state));
+                    && (state.isEmpty() || Group.of(job.state()).key().equals(state));
         }
     }
 
@@ -53,17 +53,17 @@ final class JobListSection {
                     : state == JobState.QUEUED ? QUEUED : state == JobState.FAILED ? FAILED : ENDED;
         }
 
-        String word() {
+        String key() {
             return name().toLowerCase(Locale.ROOT);
         }
     }
 
-    /** @param all all jobs, in submission order */
-    static Page<JobView> of(List<JobView> all, Options options) {
+    /** @param jobs all jobs, in submission order */
+    static Page<JobView> of(List<JobView> jobs, Options options) {
         List<JobView> active = new ArrayList<>();
         List<JobView> queued = new ArrayList<>();
         List<JobView> ended = new ArrayList<>();
-        for (JobView job : all) {
+        for (JobView job : jobs) {
             if (options.matches(job)) {
                 (job.state().active() ? active : job.state() == JobState.QUEUED ? queued : ended).add(job);
             }

@@ -19,16 +19,16 @@ enum Language {
 
     private final String tag;
     private final String name;
-    private final Properties words;
-    private final Properties reasons;
-    private final AlertMessages attention;
+    private final Properties translations;
+    private final Properties reasonTemplates;
+    private final AlertMessages alertMessages;
 
     Language(String tag, String name) {
         this.tag = tag;
         this.name = name;
-        this.attention = new AlertMessages(tag);
-        this.words = Resources.properties(Language.class, "words_" + tag + ".properties");
-        this.reasons = tag.equals("en")
+        this.alertMessages = new AlertMessages(tag);
+        this.translations = Resources.properties(Language.class, "words_" + tag + ".properties");
+        this.reasonTemplates = tag.equals("en")
                 ? new Properties()
                 : Resources.properties(Language.class, "reasons_" + tag + ".properties");
     }
@@ -59,8 +59,8 @@ enum Language {
     }
 
     /** The translations of alerts. */
-    AlertMessages attention() {
-        return attention;
+    AlertMessages alertMessages() {
+        return alertMessages;
     }
 
     /** The language that the language switch offers. */
@@ -70,7 +70,7 @@ enum Language {
 
     /** Returns the translation of a key, with {@code {0}}, {@code {1}}, … filled in. */
     String translate(String key, Object... arguments) {
-        String template = this.words.getProperty(key);
+        String template = this.translations.getProperty(key);
         if (template == null) {
             throw new IllegalArgumentException("no words for '" + key + "' in " + tag);
         }
@@ -79,10 +79,10 @@ enum Language {
 
     /** Translates a reason with its details. */
     String translate(Reason reason) {
-        return reason.render(code -> reasons.getProperty(code.key(), code.english()), translate("reason.separator"));
+        return reason.render(code -> reasonTemplates.getProperty(code.key(), code.english()), translate("reason.separator"));
     }
 
     Set<String> keys() {
-        return words.stringPropertyNames();
+        return translations.stringPropertyNames();
     }
 }

@@ -10,19 +10,19 @@ final class LoginPage {
      * Renders the page.
      *
      * @param tokenFile the file with the initial token
-     * @param next the page to open after signing in
-     * @param refused whether a token was just rejected
+     * @param redirectPath the page to open after signing in
+     * @param tokenRejected whether a token was just rejected
      */
-    static String render(Language language, Path tokenFile, String next, boolean refused) {
+    static String render(Language language, Path tokenFile, String redirectPath, boolean tokenRejected) {
         Words words = new Words(language);
-        return new Frame(language, "/ui/login").plain(words.translate("login.title"), html -> {
+        return new Frame(language, "/ui/login").renderStatic(words.translate("login.title"), html -> {
             html.open("section", "class", "login panel").element("h1", words.translate("login.title"));
             html.element("p", words.translate("login.how"), "class", "note");
             html.open("pre")
                     .element("code", "cat " + tokenFile.toAbsolutePath())
                     .close("pre");
             html.open("form", "method", "post", "action", "/ui/login", "id", "login");
-            html.open("input", "type", "hidden", "name", "next", "value", next);
+            html.open("input", "type", "hidden", "name", "next", "value", redirectPath);
             html.element("label", words.translate("login.label"), "for", "token");
             html.open(
                     "input",
@@ -37,10 +37,10 @@ final class LoginPage {
                     "required",
                     "",
                     "aria-describedby",
-                    refused ? "refused" : null,
+                    tokenRejected ? "refused" : null,
                     "data-refused",
-                    refused ? "" : null);
-            if (refused) {
+                    tokenRejected ? "" : null);
+            if (tokenRejected) {
                 html.element(
                         "p", words.translate("login.refused"), "id", "refused", "class", "reason bad", "role", "alert");
             }

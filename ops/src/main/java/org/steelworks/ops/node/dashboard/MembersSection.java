@@ -24,22 +24,22 @@ record MembersSection(Html html, Words words, Sections sections) {
 
     /** Renders one page of the table, with pagination links. */
     void render(ClusterSnapshot snapshot, PageRequest request) {
-        Map<String, NodeFigures> figures = new HashMap<>();
-        snapshot.nodes().forEach(node -> figures.put(node.node(), node));
+        Map<String, NodeFigures> statsByNode = new HashMap<>();
+        snapshot.nodes().forEach(node -> statsByNode.put(node.node(), node));
         Map<String, Boolean> drained = new HashMap<>();
         snapshot.workers()
                 .forEach(worker -> drained.merge(
                         worker.node(), worker.state() == WorkerView.State.DRAINED, (left, right) -> left || right));
-        Map<String, Integer> workers = new HashMap<>();
-        snapshot.workers().forEach(worker -> workers.merge(worker.node(), 1, Integer::sum));
+        Map<String, Integer> workerCounts = new HashMap<>();
+        snapshot.workers().forEach(worker -> workerCounts.merge(worker.node(), 1, Integer::sum));
         Set<String> missing = snapshot.missing().stream().map(KnownNode::name).collect(Collectors.toSet());
-        Set<String> otherBuilds = BuildRule.others(snapshot.members(), snapshot.nodes());
+        Set<String> nodesWithDifferentBuild = BuildRule.mismatchedNodes(snapshot.members(), snapshot.nodes());
         Page<ClusterView.Member> page = request.filterAndPage(
                 "members",
                 withMissing(snapshot),
                 member -> Stream.of(member.node(), member.address(), String.join(" ", member.roles())),
                 member -> NeedsAttention.member(member)
-                        || otherBuilds.contains(member.node())
+                        || nodesWithDifferentBuild.contains(member.node())
                         || drained.getOrDefault(member.node(), false));
         html.open("section", "id", "members", "data-section", "").element("h2", words.translate("members.title"));
         Table table = new Table(
@@ -60,19 +60,19 @@ record MembersSection(Html html, Words words, Sections sections) {
                         words.translate("col.address")),
                 sections.emptyText(request, "members.none"));
         for (ClusterView.Member member : page.rows()) {
-            NodeFigures node = figures.get(member.node());
+            NodeFigures node = statsByNode.get(member.node());
             table.row(
                     member.address(),
                     Sections.text(member.node()),
-                    words.member(member.status(), member.reachable())
-                            + (otherBuilds.contains(member.node()) ? " " + words.otherBuild() : ""),
+                    words.memberBadge(member.status(), member.reachable())
+                            + (nodesWithDifferentBuild.contains(member.node()) ? " " + words.buildMismatchBadge() : ""),
                     missing.contains(member.node())
                             ? Action.dismiss(member.node(), words).toHtml()
                             : drained.containsKey(member.node())
                                     ? Action.drain(member.node(), !drained.get(member.node()), words)
                                             .toHtml()
                                     : "–",
-                    "#" + workers.getOrDefault(member.node(), 0),
+                    "#" + workerCounts.getOrDefault(member.node(), 0),
                     node == null || node.busy() == null
                             ? "–"
                             : Words.utilizationMeter(
@@ -92,7 +92,7 @@ record MembersSection(Html html, Words words, Sections sections) {
                             .toString());
         }
         table.end();
-        sections.pages(page, "members", "members", request);
+        sections.renderPagination(page, "members", "members", request);
         html.close("section");
     }
 
@@ -115,7 +115,7 @@ record MembersSection(Html html, Words words, Sections sections) {
     }
 
     private static String usageMeter(long used, long total, String prefix) {
-        return Words.capacityMeter((double) used / total, prefix + ByteSize.text(used) + " / " + ByteSize.text(total));
+        return Words.capacityMeter((double) used / total, prefix + ByteSize.format(used) + " / " + ByteSize.format(total));
     }
 
     private static String disks(NodeFigures node) {
@@ -138,8 +138,8 @@ record MembersSection(Html html, Words words, Sections sections) {
         for (NodeFigures.Device device : node.devices()) {
             meters.append(Words.utilizationMeter(
                     device.busy(),
-                    device.name() + " " + percent(device.busy()) + ", " + ByteSize.text(device.memoryUsed()) + " / "
-                            + ByteSize.text(device.memoryTotal())));
+                    device.name() + " " + percent(device.busy()) + ", " + ByteSize.format(device.memoryUsed()) + " / "
+                            + ByteSize.format(device.memoryTotal())));
         }
         return column(meters);
     }
@@ -148,13 +148,13 @@ record MembersSection(Html html, Words words, Sections sections) {
      * Combines several GPUs in one meter. It shows the minimum and maximum utilization, so an idle GPU remains visible.
      */
     private String combinedMeter(List<NodeFigures.Device> devices) {
-        DoubleSummaryStatistics busy =
+        DoubleSummaryStatistics utilization =
                 devices.stream().mapToDouble(NodeFigures.Device::busy).summaryStatistics();
         long used = devices.stream().mapToLong(NodeFigures.Device::memoryUsed).sum();
         long total = devices.stream().mapToLong(NodeFigures.Device::memoryTotal).sum();
         return Words.utilizationMeter(
-                busy.getAverage(),
-                words.translate("node.devices", devices.size(), Math.round(100 * busy.getMin()), percent(busy.getMax()))
-                        + ", " + ByteSize.text(used) + " / " + ByteSize.text(total));
+                utilization.getAverage(),
+                words.translate("node.devices", devices.size(), Math.round(100 * utilization.getMin()), percent(utilization.getMax()))
+                        + ", " + ByteSize.format(used) + " / " + ByteSize.format(total));
     }
 }

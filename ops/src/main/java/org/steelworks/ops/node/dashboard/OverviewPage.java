@@ -18,7 +18,7 @@ final class OverviewPage {
         Words words = new Words(language);
         return new Frame(language, "/").live(words.translate("overview.title"), html -> {
             html.element("h1", words.translate("overview.title"));
-            new AlertSection(html, words, snapshot).all();
+            new AlertSection(html, words, snapshot).renderAll();
             Sections sections = new Sections(html, words);
             tiles(html, sections, words, snapshot);
             sections.filter(JobListSection.Options.of(request));
@@ -46,7 +46,7 @@ final class OverviewPage {
                 recoveries.isEmpty() ? "–" : Words.number(recoveries.get(0).recoverySeconds(), 2) + " s";
         String topAlert = snapshot.alerts().isEmpty()
                 ? ""
-                : words.attention().sentence(snapshot.alerts().get(0)) + ". ";
+                : words.alertMessages().description(snapshot.alerts().get(0)) + ". ";
         String summary = topAlert
                 + words.translate("overview.summary", busy, snapshot.workers().size(), lost, running, queued);
         html.open("section", "id", "tiles", "data-section", "", "data-announce", summary);

@@ -40,8 +40,8 @@ record PageRequest(Map<String, String> query) {
         List<T> matching = rows.stream()
                 .filter(row -> searchFields
                         .apply(row)
-                        .anyMatch(word ->
-                                word != null && word.toLowerCase(Locale.ROOT).contains(searchText)))
+                        .anyMatch(field ->
+                                field != null && field.toLowerCase(Locale.ROOT).contains(searchText)))
                 .toList();
         return Page.of(
                 matching.size() <= Page.ROWS
@@ -57,19 +57,19 @@ record PageRequest(Map<String, String> query) {
      * Returns the link to another page of the table in {@code section}. Keeps the other parameters, except the
      * language.
      */
-    String address(String table, int page, String section) {
-        Map<String, String> next = new TreeMap<>(query);
-        next.remove("lang");
-        next.put(table, Integer.toString(page));
-        StringBuilder address = new StringBuilder();
-        next.forEach((name, value) -> address.append(address.isEmpty() ? '?' : '&')
-                .append(encoded(name))
+    String pageUrl(String table, int page, String section) {
+        Map<String, String> parameters = new TreeMap<>(query);
+        parameters.remove("lang");
+        parameters.put(table, Integer.toString(page));
+        StringBuilder pageUrl = new StringBuilder();
+        parameters.forEach((name, value) -> pageUrl.append(pageUrl.isEmpty() ? '?' : '&')
+                .append(urlEncode(name))
                 .append('=')
-                .append(encoded(value)));
-        return address + "#" + section;
+                .append(urlEncode(value)));
+        return pageUrl + "#" + section;
     }
 
-    private static String encoded(String text) {
+    private static String urlEncode(String text) {
         return URLEncoder.encode(text, StandardCharsets.UTF_8);
     }
 }

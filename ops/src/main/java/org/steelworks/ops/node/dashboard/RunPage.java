@@ -73,7 +73,7 @@ final class RunPage {
      * @param events the run's events, newest first
      * @param operators the operator counts of a preprocessing job
      * @param scores the evaluation scores of the run's checkpoints
-     * @param answers the GRPO completions, filtered as {@code request} specifies
+     * @param completions the GRPO completions, filtered as {@code request} specifies
      */
     static String render(
             Language language,
@@ -84,14 +84,14 @@ final class RunPage {
             List<OperatorCounts.Count> operators,
             List<ScoreCurve> scores,
             PageRequest request,
-            Completions answers,
-            ForkTree family) {
+            Completions completions,
+            ForkTree forkTree) {
         Words words = new Words(language);
         String path = "/ui/runs/" + job.id();
         return new Frame(language, path).live(job.name(), html -> {
             RunPage page = new RunPage(words, job, snapshot, points, events, html);
             new AlertSection(html, words, snapshot).renderForJob(job);
-            page.head();
+            page.renderHeader();
             if (RunKind.ofJob(job.kind()) == RunKind.PIPELINE) {
                 page.sections.stages(snapshot, job);
                 page.sections.events(events, Page.ROWS, false, request);
@@ -103,11 +103,11 @@ final class RunPage {
                 page.sections.events(events, Page.ROWS, false, request);
                 return;
             }
-            page.tiles();
-            page.charts(scores);
-            new AnswersSection(html, words).of(job.id(), AnswersSection.Options.of(request.query()), answers);
-            new ForksSection(html, words).render(job, family, snapshot);
-            page.timeline();
+            page.renderTiles();
+            page.renderCharts(scores);
+            new AnswersSection(html, words).of(job.id(), AnswersSection.Options.of(request.query()), completions);
+            new ForksSection(html, words).render(job, forkTree, snapshot);
+            page.renderTimeline();
             List<WorkerView> workers = snapshot.workers().stream()
                     .filter(worker -> job.id().value().equals(worker.job()))
                     .toList();
@@ -121,7 +121,7 @@ final class RunPage {
      *
      * @param scores the scores by task and metric, or empty if there are none yet
      */
-    static String evaluation(
+    static String renderEvaluation(
             Language language,
             JobView job,
             ClusterSnapshot snapshot,
@@ -132,7 +132,7 @@ final class RunPage {
         return new Frame(language, "/ui/runs/" + job.id()).live(job.name(), html -> {
             RunPage page = new RunPage(words, job, snapshot, List.of(), events, html);
             new AlertSection(html, words, snapshot).renderForJob(job);
-            page.head();
+            page.renderHeader();
             page.progressTiles("tile.questions", "tile.units.under");
             page.scores(scores);
             ComparisonPage.renderJobPicker(html, words, job, snapshot, "");
@@ -145,7 +145,7 @@ final class RunPage {
      *
      * @param verdicts the verdicts so far, in step order
      */
-    static String verification(
+    static String renderVerification(
             Language language,
             JobView job,
             ClusterSnapshot snapshot,
@@ -156,7 +156,7 @@ final class RunPage {
         return new Frame(language, "/ui/runs/" + job.id()).live(job.name(), html -> {
             RunPage page = new RunPage(words, job, snapshot, List.of(), events, html);
             new AlertSection(html, words, snapshot).renderForJob(job);
-            page.head();
+            page.renderHeader();
             page.progressTiles("tile.step", "tile.step.under");
             page.verdicts(verdicts);
             page.sections.events(events, Page.ROWS, false, request);
@@ -211,7 +211,7 @@ final class RunPage {
         html.close("section");
     }
 
-    private void head() {
+    private void renderHeader() {
         html.open("section", "id", "head", "data-section", "", "class", "head");
         html.open("h1").text(job.name()).text(" ").raw(words.badge(job.state())).close("h1");
         html.open("p", "class", "note");
@@ -227,13 +227,13 @@ final class RunPage {
                     .close("div");
         }
         html.open("p", "class", "actions");
-        actions();
+        renderActions();
         html.element("a", words.translate("action.log"), "href", path() + "/logs", "class", "button");
         DownloadButton.render(html, words, job);
         html.close("p").close("section");
     }
 
-    private void actions() {
+    private void renderActions() {
         JobState state = job.state();
         if (state == JobState.QUEUED || (state.active() && state != JobState.STOPPING)) {
             Action.post(path() + "/stop", null, words.translate("action.stop"), words.translate("action.stop.sure"))
@@ -293,10 +293,10 @@ final class RunPage {
         return "/api/v1/jobs/" + job.id();
     }
 
-    private void tiles() {
+    private void renderTiles() {
         StepMetrics last = points.isEmpty() ? null : points.get(points.size() - 1);
         Double loss = job.loss() != null ? job.loss() : last == null ? null : (Double) last.loss();
-        Double rate = job.tokensPerSecond() != null
+        Double tokensPerSecond = job.tokensPerSecond() != null
                 ? job.tokensPerSecond()
                 : last == null ? null : (Double) last.tokensPerSecond();
         List<RunEvent> recoveries =
@@ -310,7 +310,7 @@ final class RunPage {
         sections.tile(
                 words.translate("tile.left"), Sections.timeLeft(snapshot, job), words.translate("tile.left.under"));
         sections.tile(words.translate("tile.loss"), Words.number(loss, 4), words.translate("tile.loss.under"));
-        sections.tile(words.translate("tile.rate"), Words.number(rate, 0), words.translate("tile.rate.under"));
+        sections.tile(words.translate("tile.rate"), Words.number(tokensPerSecond, 0), words.translate("tile.rate.under"));
         sections.tile(
                 words.translate("tile.workers"),
                 Integer.toString(job.workers()),
@@ -344,7 +344,7 @@ final class RunPage {
                 words.translate("tile.bytes.under", progress == null ? "–" : megabytes(progress.bytesTotal())));
         sections.tile(
                 words.translate("tile.left"),
-                progress == null || progress.secondsLeft() == null ? "–" : Eta.text(progress.secondsLeft()),
+                progress == null || progress.secondsLeft() == null ? "–" : Eta.format(progress.secondsLeft()),
                 words.translate("tile.left.under"));
         sections.tile(
                 words.translate("tile.documents"),
@@ -389,7 +389,7 @@ final class RunPage {
         return Words.number(bytes / 1e6, 1) + " MB";
     }
 
-    private void charts(List<ScoreCurve> scores) {
+    private void renderCharts(List<ScoreCurve> scores) {
         html.open("div", "class", "charts");
         chart("loss", words.translate("chart.loss"), points, StepMetrics::loss, 4);
         List<StepMetrics> validated = StepMetrics.validations(points);
@@ -402,7 +402,7 @@ final class RunPage {
         for (ScoreCurve score : scores) {
             chart(
                     "eval-" + score.task(),
-                    score.line(words.translate("chart.score", score.task(), score.metric())),
+                    score.toChartCurve(words.translate("chart.score", score.task(), score.metric())),
                     4,
                     false);
         }
@@ -458,7 +458,7 @@ final class RunPage {
     }
 
     /** Renders a horizontal timeline of generations and their causes, oldest first. */
-    private void timeline() {
+    private void renderTimeline() {
         sections.open("timeline", words.translate("timeline.title"));
         List<RunEvent> timelineEvents = events.stream()
                 .filter(event -> TIMELINE_TYPES.contains(event.type()))
@@ -486,7 +486,7 @@ final class RunPage {
     }
 
     private void timelineEntry(RunEvent event) {
-        html.open("li").raw(words.event(event.type()));
+        html.open("li").raw(words.eventBadge(event.type()));
         if (event.generation() != null) {
             html.element("strong", words.translate("timeline.generation", event.generation()));
         }

@@ -22,7 +22,7 @@ import org.steelworks.ops.run.history.RunComparison;
 record RunsPage(Html html, Words words, List<JobView> jobs) {
 
     /** The query parameter with the IDs of the other jobs, separated by commas. */
-    static final String WITH = "with";
+    static final String WITH_PARAMETER = "with";
 
     private static final Map<Metric, String> TITLES = new EnumMap<>(Map.of(
             Metric.LOSS, "chart.loss",
@@ -31,7 +31,7 @@ record RunsPage(Html html, Words words, List<JobView> jobs) {
             Metric.LR, "chart.lr"));
 
     static String path(JobView job, List<JobView> others) {
-        return "/ui/runs/" + job.id() + "/compare?" + WITH + "="
+        return "/ui/runs/" + job.id() + "/compare?" + WITH_PARAMETER + "="
                 + others.stream().map(other -> other.id().value()).collect(Collectors.joining(","));
     }
 
@@ -45,24 +45,24 @@ record RunsPage(Html html, Words words, List<JobView> jobs) {
             List<JobView> jobs,
             List<List<StepMetrics>> points,
             RunComparison comparison,
-            ForkTree family) {
+            ForkTree forkTree) {
         Words words = new Words(language);
         String title = words.translate("runs.title");
         return new Frame(language, path(jobs.get(0), jobs.subList(1, jobs.size()))).live(title, html -> {
             RunsPage page = new RunsPage(html, words, jobs);
             html.element("h1", title);
-            page.legend(comparison);
-            page.charts(points);
-            page.keys(comparison);
-            if (!family.children().isEmpty()) {
+            page.renderLegend(comparison);
+            page.renderCharts(points);
+            page.renderRecipeDiff(comparison);
+            if (!forkTree.children().isEmpty()) {
                 new Sections(html, words).open("forks", words.translate("forks.title"));
-                new ForksSection(html, words).tree(jobs.get(0), family);
+                new ForksSection(html, words).tree(jobs.get(0), forkTree);
                 html.close("section");
             }
         });
     }
 
-    private void legend(RunComparison comparison) {
+    private void renderLegend(RunComparison comparison) {
         html.open("section", "id", "legend", "data-section", "").open("ul", "class", "panel legend");
         for (int i = 0; i < jobs.size(); i++) {
             html.open("li").element("span", "", "class", "swatch series-" + i, "aria-hidden", "true");
@@ -73,9 +73,9 @@ record RunsPage(Html html, Words words, List<JobView> jobs) {
                 String first = jobs.get(0).id().value();
                 html.element(
                         "span",
-                        ledgers.parted()
-                                ? words.translate("runs.parted", first, Words.count(ledgers.shared() + 1))
-                                : words.translate("runs.equal", first, Words.count(ledgers.shared())),
+                        ledgers.diverged()
+                                ? words.translate("runs.parted", first, Words.count(ledgers.lastCommonStep() + 1))
+                                : words.translate("runs.equal", first, Words.count(ledgers.lastCommonStep())),
                         "class",
                         "note");
             }
@@ -84,7 +84,7 @@ record RunsPage(Html html, Words words, List<JobView> jobs) {
         html.close("ul").close("section");
     }
 
-    private void charts(List<List<StepMetrics>> points) {
+    private void renderCharts(List<List<StepMetrics>> points) {
         html.open("div", "class", "charts");
         TITLES.forEach((metric, key) -> {
             List<LineChart.Curve> curves = IntStream.range(0, jobs.size())
@@ -100,7 +100,7 @@ record RunsPage(Html html, Words words, List<JobView> jobs) {
         html.close("div");
     }
 
-    private void keys(RunComparison comparison) {
+    private void renderRecipeDiff(RunComparison comparison) {
         new Sections(html, words).open("keys", words.translate("runs.keys"));
         List<String> headings = new ArrayList<>(List.of(words.translate("runs.key")));
         jobs.forEach(job -> headings.add(job.id().value()));

@@ -14,29 +14,29 @@ final class SamplesPage {
         return "/ui/runs/" + job.id() + "/samples?step=" + step + (offset > 0 ? "&offset=" + offset : "");
     }
 
-    static String render(Language language, HistoryRoutes.Samples found) {
+    static String render(Language language, HistoryRoutes.Samples page) {
         Words words = new Words(language);
-        JobView job = found.job();
-        String title = words.translate("samples.title", Words.count(found.step()));
-        return new Frame(language, path(job, found.step(), found.offset())).plain(title, html -> {
+        JobView job = page.job();
+        String title = words.translate("samples.title", Words.count(page.step()));
+        return new Frame(language, path(job, page.step(), page.offset())).renderStatic(title, html -> {
             html.element("h1", title).open("p", "class", "pages contents");
             html.element("a", RunsPage.label(job), "href", "/ui/runs/" + job.id());
-            if (found.step() > 1) {
-                html.element("a", words.translate("samples.previous"), "href", path(job, found.step() - 1, 0));
+            if (page.step() > 1) {
+                html.element("a", words.translate("samples.previous"), "href", path(job, page.step() - 1, 0));
             }
-            if (found.step() < found.lastStep()) {
-                html.element("a", words.translate("samples.next"), "href", path(job, found.step() + 1, 0));
+            if (page.step() < page.lastStep()) {
+                html.element("a", words.translate("samples.next"), "href", path(job, page.step() + 1, 0));
             }
             html.close("p").open("ol", "id", "samples", "class", "questions");
-            found.samples().forEach(sample -> sample(html, words, sample));
+            page.samples().forEach(sample -> sample(html, words, sample));
             html.close("ol");
-            int end = found.offset() + found.samples().size();
-            if (end < found.total()) {
+            int end = page.offset() + page.samples().size();
+            if (end < page.total()) {
                 html.element(
                         "a",
-                        words.translate("samples.more", Words.count(found.total() - end)),
+                        words.translate("samples.more", Words.count(page.total() - end)),
                         "href",
-                        path(job, found.step(), end));
+                        path(job, page.step(), end));
             }
         });
     }

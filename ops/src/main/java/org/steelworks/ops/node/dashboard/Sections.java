@@ -35,7 +35,7 @@ record Sections(Html html, Words words) {
                 NeedsAttention::worker);
         open("workers", words.translate("workers.title"));
         workers(page.rows(), emptyText(request, "workers.none"));
-        pages(page, "workers", "workers", request);
+        renderPagination(page, "workers", "workers", request);
         close();
     }
 
@@ -135,7 +135,7 @@ record Sections(Html html, Words words) {
                     code(actor.path()));
         }
         table.end();
-        pages(page, "actors", "actors", request);
+        renderPagination(page, "actors", "actors", request);
         close();
     }
 
@@ -144,7 +144,7 @@ record Sections(Html html, Words words) {
         Page<JobView> page = JobListSection.of(snapshot.jobs(), JobListSection.Options.of(request));
         open("jobs", words.translate("jobs.title"));
         table(snapshot, page.rows(), words.translate(snapshot.jobs().isEmpty() ? "jobs.none" : "jobs.none_such"));
-        pages(page, JobListSection.PAGE, "jobs", request);
+        renderPagination(page, JobListSection.PAGE, "jobs", request);
         close();
     }
 
@@ -162,7 +162,7 @@ record Sections(Html html, Words words) {
     }
 
     private void table(ClusterSnapshot snapshot, List<JobView> jobs, String emptyText) {
-        Table table = new Table(
+        Table jobTable = new Table(
                 html,
                 words.translate("jobs.caption"),
                 List.of(
@@ -181,7 +181,7 @@ record Sections(Html html, Words words) {
             String name = job.name().equals(job.id().value())
                     ? ""
                     : new Html().element("div", job.name(), "class", "sub").toString();
-            table.row(
+            jobTable.row(
                     job.id().value(),
                     jobLink(job.id().value()) + name,
                     words.badge(job.state()),
@@ -194,14 +194,14 @@ record Sections(Html html, Words words) {
                     "#" + job.priority(),
                     words.age(job.changedMs()));
         }
-        table.end();
+        jobTable.end();
     }
 
     /** Formats a job's remaining time at the current rate, or a dash if it is unknown. */
     static String timeLeft(ClusterSnapshot snapshot, JobView job) {
         RunFacts run = snapshot.runs().get(job.id().value());
         Double seconds = run == null ? null : run.secondsLeft(job);
-        return seconds == null ? "–" : Eta.text(seconds);
+        return seconds == null ? "–" : Eta.format(seconds);
     }
 
     /**
@@ -209,8 +209,8 @@ record Sections(Html html, Words words) {
      *
      * @param key the query parameter with the table's page number
      */
-    void pages(Page<?> page, String key, String section, PageRequest request) {
-        if (page.pages() == 1) {
+    void renderPagination(Page<?> page, String key, String section, PageRequest request) {
+        if (page.pageCount() == 1) {
             return;
         }
         html.open(
@@ -224,19 +224,19 @@ record Sections(Html html, Words words) {
                     "a",
                     words.translate("pages.before"),
                     "href",
-                    request.address(key, page.number() - 1, section),
+                    request.pageUrl(key, page.number() - 1, section),
                     "rel",
                     "prev");
         }
         html.element(
                 "span",
-                words.translate("pages.here", page.number(), Words.count(page.pages()), Words.count(page.all())));
-        if (page.number() < page.pages()) {
+                words.translate("pages.here", page.number(), Words.count(page.pageCount()), Words.count(page.totalRows())));
+        if (page.number() < page.pageCount()) {
             html.element(
                     "a",
                     words.translate("pages.next"),
                     "href",
-                    request.address(key, page.number() + 1, section),
+                    request.pageUrl(key, page.number() + 1, section),
                     "rel",
                     "next");
         }
@@ -252,11 +252,11 @@ record Sections(Html html, Words words) {
         for (JobListSection.Group group : JobListSection.Group.values()) {
             html.element(
                     "option",
-                    words.translate("filter." + group.word()),
+                    words.translate("filter." + group.key()),
                     "value",
-                    group.word(),
+                    group.key(),
                     "selected",
-                    group.word().equals(options.state()) ? "" : null);
+                    group.key().equals(options.state()) ? "" : null);
         }
         html.close("select").close("label");
         html.element("button", words.translate("filter.go"), "type", "submit").close("form");
@@ -294,7 +294,7 @@ record Sections(Html html, Words words) {
         for (RunEvent event : page.rows()) {
             List<String> cells = new ArrayList<>(List.of(
                     words.age(event.timeMs()),
-                    words.event(event.type()),
+                    words.eventBadge(event.type()),
                     event.worker() == null ? "–" : text(event.worker()),
                     "#" + (event.generation() == null ? "–" : event.generation().toString()),
                     "#" + (event.step() == null ? "–" : Words.count(event.step())),
@@ -305,7 +305,7 @@ record Sections(Html html, Words words) {
             table.row(event.timeMs() + event.type(), cells.toArray(new String[0]));
         }
         table.end();
-        pages(page, "events", "events", request);
+        renderPagination(page, "events", "events", request);
         close();
     }
 

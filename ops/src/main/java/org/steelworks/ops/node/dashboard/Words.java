@@ -23,8 +23,8 @@ record Words(Language language) {
         return language.translate(key, arguments);
     }
 
-    AlertMessages attention() {
-        return language.attention();
+    AlertMessages alertMessages() {
+        return language.alertMessages();
     }
 
     /** Renders a reason as a sentence with collapsible details. Text without a code is marked as English. */
@@ -44,7 +44,7 @@ record Words(Language language) {
     private String sentence(Reason reason) {
         String text = language.translate(reason);
         if (reason.is(ReasonCode.TEXT)) {
-            return english(text);
+            return markAsEnglish(text);
         }
         return Sections.text(
                 beginsWithArgument(reason) ? text : Character.toUpperCase(text.charAt(0)) + text.substring(1));
@@ -70,10 +70,10 @@ record Words(Language language) {
      */
     String name(String kind, String name) {
         String key = kind + "." + name.replace(' ', '_');
-        return language.keys().contains(key) ? Sections.text(translate(key)) : english(name);
+        return language.keys().contains(key) ? Sections.text(translate(key)) : markAsEnglish(name);
     }
 
-    private String english(String text) {
+    private String markAsEnglish(String text) {
         return language == Language.EN || text.isEmpty()
                 ? Sections.text(text)
                 : new Html().element("span", text, "lang", "en").toString();
@@ -104,15 +104,15 @@ record Words(Language language) {
     }
 
     /** Returns the badge for a correct or wrong answer. */
-    String verdict(boolean correct) {
+    String verdictBadge(boolean correct) {
         return correct ? badge("good", "✓", "verdict.right") : badge("bad", "✕", "verdict.wrong");
     }
 
     /** Returns the badge for the verdict of a GRPO completion. */
-    String verdict(String key) {
+    String verdictBadge(String key) {
         return switch (key) {
-            case "right" -> verdict(true);
-            case "wrong" -> verdict(false);
+            case "right" -> verdictBadge(true);
+            case "wrong" -> verdictBadge(false);
             default -> badge("calm", "⋯", "verdict." + key);
         };
     }
@@ -127,7 +127,7 @@ record Words(Language language) {
     }
 
     /** Returns the badge for a cluster member's status. Being unreachable overrides the status. */
-    String member(String status, boolean reachable) {
+    String memberBadge(String status, boolean reachable) {
         if (!reachable) {
             return badge("bad", "✕", "member.unreachable");
         }
@@ -147,7 +147,7 @@ record Words(Language language) {
     }
 
     /** Returns the badge for a node whose build differs from the control node's. */
-    String otherBuild() {
+    String buildMismatchBadge() {
         return badge("busy", "◑", "node.other_build");
     }
 
@@ -162,7 +162,7 @@ record Words(Language language) {
     }
 
     /** Returns the badge for an event type. A type without a translation is shown verbatim. */
-    String event(String type) {
+    String eventBadge(String type) {
         String tone =
                 switch (type) {
                     case "lost",
@@ -224,11 +224,11 @@ record Words(Language language) {
         return badgeOf(tone, icon, translate(key));
     }
 
-    private static String badgeOf(String tone, String icon, String word) {
+    private static String badgeOf(String tone, String icon, String label) {
         return new Html()
                 .open("span", "class", "badge " + tone)
                 .element("span", icon, "class", "icon", "aria-hidden", "true")
-                .text(word)
+                .text(label)
                 .close("span")
                 .toString();
     }
@@ -238,9 +238,9 @@ record Words(Language language) {
         if (ms == 0) {
             return "–";
         }
-        Instant at = Instant.ofEpochMilli(ms);
+        Instant instant = Instant.ofEpochMilli(ms);
         return new Html()
-                .element("time", TIME.format(at), "datetime", at.toString(), "title", TIME.format(at), "data-age", "")
+                .element("time", TIME.format(instant), "datetime", instant.toString(), "title", TIME.format(instant), "data-age", "")
                 .toString();
     }
 

@@ -63,22 +63,22 @@ public final class ApiRoutes {
         Executor blocking = system.dispatchers().lookup(DispatcherSelector.blocking());
         // requests that wait for a child process must not occupy the dispatcher of the job scheduler
         Executor threadPerRequest = work -> Daemons.start("steel-request", work);
-        Confinement confinement = new Confinement(access, jobs, threadPerRequest);
-        SubmitRoute submit = new SubmitRoute(jobs, nodeDir, check, confinement, threadPerRequest);
-        endpoints.addAll(new JobRoutes(jobs, submit, confinement, blocking).endpoints());
-        this.history = new HistoryRoutes(jobs, submit, confinement, blocking);
+        Confinement accessGuard = new Confinement(access, jobs, threadPerRequest);
+        SubmitRoute submit = new SubmitRoute(jobs, nodeDir, check, accessGuard, threadPerRequest);
+        endpoints.addAll(new JobRoutes(jobs, submit, accessGuard, blocking).endpoints());
+        this.history = new HistoryRoutes(jobs, submit, accessGuard, blocking);
         endpoints.addAll(history.endpoints());
-        endpoints.addAll(new DataRoutes(jobs, confinement).endpoints());
-        endpoints.addAll(new UploadRoutes(uploads, tokens, confinement).endpoints());
+        endpoints.addAll(new DataRoutes(jobs, accessGuard).endpoints());
+        endpoints.addAll(new UploadRoutes(uploads, tokens, accessGuard).endpoints());
         endpoints.addAll(new RunRoutes(jobs, curves, system).endpoints());
         endpoints.addAll(new WorkerRoutes(system, state).endpoints());
         endpoints.addAll(new TokenRoutes(tokens, blocking).endpoints());
         endpoints.add(Endpoint.get("/api/v1/status", Role.VIEWER, call -> status()));
         endpoints.add(Endpoint.get("/api/v1/actors", Role.VIEWER, call -> actors()));
         endpoints.add(Endpoint.get("/api/v1/events", Role.VIEWER, this::events));
-        HttpResponse document =
+        HttpResponse openApiResponse =
                 Responses.bytes(200, ContentTypes.APPLICATION_JSON, Resources.bytes(ApiRoutes.class, "openapi.json"));
-        endpoints.add(Endpoint.get("/api/v1/openapi.json", null, call -> completed(document)));
+        endpoints.add(Endpoint.get("/api/v1/openapi.json", null, call -> completed(openApiResponse)));
         endpoints.add(Endpoint.get("/metrics", Role.VIEWER, call -> scrape()));
         endpoints.add(Endpoint.get("/healthz", null, call -> completed(Responses.text(200, "ok\n"))));
         endpoints.add(Endpoint.get(
@@ -111,15 +111,15 @@ public final class ApiRoutes {
     private CompletionStage<HttpResponse> events(Call call) {
         return state.snapshot().thenApply(snapshot -> {
             long after = EventStream.lastEventId(call, snapshot.changeId());
-            long intervalMs = call.number("every", 0, 0, 60_000);
+            long intervalMs = call.longQueryParameter("every", 0, 0, 60_000);
             if (intervalMs > 0) {
                 return EventStream.of(
-                        EventStream.merged(state.changes(after), Duration.ofMillis(intervalMs), openPages));
+                        EventStream.coalesced(state.changes(after), Duration.ofMillis(intervalMs), openPages));
             }
             return EventStream.of(state.changes(after)
                     .map(change -> new EventStream.Event(
                             change.id(),
-                            change.subject().word(),
+                            change.subject().eventName(),
                             StatusJson.change(change).toString())));
         });
     }

@@ -65,7 +65,7 @@ public final class AuditLog implements Closeable {
         ObjectNode line = JsonNodeFactory.instance.objectNode();
         line.put("time", clock.instant().truncatedTo(ChronoUnit.MILLIS).toString());
         line.put("token", principal == null ? null : principal.name());
-        line.put("role", principal == null ? null : principal.role().word());
+        line.put("role", principal == null ? null : principal.role().key());
         line.put("method", method).put("path", path).put("status", status).put("request", requestId);
         writer.execute(() -> write(line + "\n"));
     }

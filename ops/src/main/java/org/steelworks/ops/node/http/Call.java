@@ -55,7 +55,7 @@ public record Call(
     }
 
     /** Returns an integer query parameter after checking its range, or {@code fallback} if it is absent. */
-    public long number(String name, long fallback, long min, long max) {
+    public long longQueryParameter(String name, long fallback, long min, long max) {
         String text = query.get(name);
         if (text == null) {
             return fallback;

@@ -23,25 +23,25 @@ final class DataRoutes {
     private static final Duration SHARD_READ_TIMEOUT = Duration.ofHours(2);
 
     private final JobClient jobs;
-    private final Confinement confinement;
+    private final Confinement accessGuard;
     private final SlowChanges changes = new SlowChanges();
 
-    DataRoutes(JobClient jobs, Confinement confinement) {
-        this.confinement = confinement;
+    DataRoutes(JobClient jobs, Confinement accessGuard) {
+        this.accessGuard = accessGuard;
         this.jobs = jobs;
     }
 
     List<Endpoint> endpoints() {
         return List.of(
-                Endpoint.post(JOB + "/data", Role.OPERATOR, this::data),
-                Endpoint.post(JOB + "/mixture", Role.OPERATOR, this::mixture),
+                Endpoint.post(JOB + "/data", Role.OPERATOR, this::addData),
+                Endpoint.post(JOB + "/mixture", Role.OPERATOR, this::setMixtureWeights),
                 Endpoint.get(
                         JOB + "/changes/{change}",
                         Role.VIEWER,
                         call -> CompletableFuture.completedFuture(changes.state(call))));
     }
 
-    private CompletionStage<HttpResponse> data(Call call) {
+    private CompletionStage<HttpResponse> addData(Call call) {
         JsonBody body = JsonBody.of(call);
         List<String> paths = new ArrayList<>();
         for (JsonNode path : body.path("paths")) {
@@ -54,7 +54,7 @@ final class DataRoutes {
         }
         String set = body.text("set");
         call.setTimeout(SHARD_READ_TIMEOUT);
-        return confinement
+        return accessGuard
                 .check(call, () -> paths, access -> {
                     paths.forEach(path -> access.reads().require("paths", Path.of(path)));
                     return paths;
@@ -74,7 +74,7 @@ final class DataRoutes {
                 }));
     }
 
-    private CompletionStage<HttpResponse> mixture(Call call) {
+    private CompletionStage<HttpResponse> setMixtureWeights(Call call) {
         JsonNode weightsJson = JsonBody.of(call).path("weights");
         Map<String, Double> weights = new TreeMap<>();
         weightsJson.fields().forEachRemaining(field -> {

@@ -39,8 +39,8 @@ import org.steelworks.ops.transfer.download.DownloadProtocol.Refused;
 /** Streams a job's model or results as a tar archive, to the job's owner and to operators. */
 public final class DownloadRoute {
     private static final Logger LOG = LoggerFactory.getLogger(DownloadRoute.class);
-    private static final int BLOCK = DownloadProtocol.BLOCK_BYTES;
-    private static final int BLOCKS_AHEAD = 4;
+    private static final int BLOCK_BYTES = DownloadProtocol.BLOCK_BYTES;
+    private static final int PREFETCH_BLOCKS = 4;
     private static final int MAX_STREAMS = 16;
     private static final int MAX_NOTES = 30;
     private static final int MAX_NOTE_CHARS = 600;
@@ -52,21 +52,21 @@ public final class DownloadRoute {
     private final ActorSystem<?> system;
     private final JobClient jobs;
     private final ActorRef<DownloadProtocol.Command> host;
-    private final AtomicInteger streams = new AtomicInteger();
+    private final AtomicInteger activeStreams = new AtomicInteger();
 
     /** @param checksums whether each block is followed by its checksum */
     private record Query(String name, DType dtype, String version, long offset, boolean checksums) {
         static Query of(Call call) {
             String name = call.query().getOrDefault("name", call.job().value());
             String version = call.query().get("version");
-            long offset = call.number("offset", 0, 0, Long.MAX_VALUE);
+            long offset = call.longQueryParameter("offset", 0, 0, Long.MAX_VALUE);
             if (!name.matches("\\P{Cntrl}{1,255}")) {
                 throw JsonBody.malformed("the query parameter name is invalid", "Give one line of 1 to 255 characters");
             }
-            if (offset % BLOCK != 0 || (offset > 0 && version == null)) {
+            if (offset % BLOCK_BYTES != 0 || (offset > 0 && version == null)) {
                 throw JsonBody.malformed(
                         "a download cannot resume at offset " + offset,
-                        "Give a multiple of " + BLOCK + ", and the version from the header X-Archive-Version");
+                        "Give a multiple of " + BLOCK_BYTES + ", and the version from the header X-Archive-Version");
             }
             DType dtype = ExportDetails.dtype(call.query().getOrDefault("dtype", "float32"))
                     .orElseThrow(() ->
@@ -96,14 +96,14 @@ public final class DownloadRoute {
     private CompletionStage<HttpResponse> download(Call call) {
         Query query = Query.of(call);
         return jobs.job(call.job())
-                .thenCompose(job -> open(permitted(job, call.principal()), query))
+                .thenCompose(job -> open(requireAccess(job, call.principal()), query))
                 .thenCompose(answer -> answer instanceof Opened archive
                         ? begin(call, query, archive)
-                        : CompletableFuture.completedFuture(withoutArchive(answer)));
+                        : CompletableFuture.completedFuture(pendingOrError(answer)));
     }
 
-    private static JobView permitted(JobView job, Tokens.Principal principal) {
-        if (!principal.owner().owns(job) && !principal.role().covers(Role.OPERATOR)) {
+    private static JobView requireAccess(JobView job, Tokens.Principal principal) {
+        if (!principal.owner().owns(job) && !principal.role().includes(Role.OPERATOR)) {
             throw ErrorCode.FORBIDDEN.exception(
                     "the token '" + principal.name() + "' did not submit job " + job.id(),
                     "Use the token that submitted it, or a token with the role operator");
@@ -112,7 +112,7 @@ public final class DownloadRoute {
     }
 
     private CompletionStage<Answer> open(JobView job, Query query) {
-        if (streams.get() >= MAX_STREAMS) {
+        if (activeStreams.get() >= MAX_STREAMS) {
             return CompletableFuture.completedFuture(
                     new Pending("this node is busy with " + MAX_STREAMS + " other downloads"));
         }
@@ -144,7 +144,7 @@ public final class DownloadRoute {
                 .completeOnTimeout(
                         new Pending("the cluster is reading the files"), FIRST_BLOCK_TIMEOUT_S, TimeUnit.SECONDS)
                 .thenApply(answer ->
-                        answer instanceof Block first ? stream(call, query, archive, first) : withoutArchive(answer));
+                        answer instanceof Block first ? stream(call, query, archive, first) : pendingOrError(answer));
     }
 
     private HttpResponse stream(Call call, Query query, Opened archive, Block first) {
@@ -155,16 +155,16 @@ public final class DownloadRoute {
                 query.offset(),
                 call.requestId());
         long remainingBytes = archive.bytes() - query.offset();
-        long blocks = (remainingBytes + BLOCK - 1) / BLOCK;
+        long blocks = (remainingBytes + BLOCK_BYTES - 1) / BLOCK_BYTES;
         Source<ByteString, ?> body = Source.fromIterator(
                         () -> LongStream.range(1, blocks).iterator())
-                .mapAsync(BLOCKS_AHEAD, index -> read(archive, query.offset() + index * BLOCK))
+                .mapAsync(PREFETCH_BLOCKS, index -> read(archive, query.offset() + index * BLOCK_BYTES))
                 .map(DownloadRoute::block)
                 .prepend(Source.single(first))
                 .mapConcat(block -> bytes(block, query.checksums()))
                 .watchTermination((unused, ended) -> {
-                    streams.incrementAndGet();
-                    return ended.whenComplete((done, failure) -> streams.decrementAndGet());
+                    activeStreams.incrementAndGet();
+                    return ended.whenComplete((done, failure) -> activeStreams.decrementAndGet());
                 });
         ContentType type = query.checksums()
                 ? ContentTypes.APPLICATION_OCTET_STREAM
@@ -177,9 +177,9 @@ public final class DownloadRoute {
                 .addHeader(RawHeader.create("X-Archive-Version", archive.version()))
                 .addHeader(RawHeader.create("X-Archive-Bytes", Long.toString(archive.bytes())));
         for (String note : archive.notes().stream().limit(MAX_NOTES).toList()) {
-            String shown = note.substring(0, Math.min(note.length(), MAX_NOTE_CHARS));
+            String truncatedNote = note.substring(0, Math.min(note.length(), MAX_NOTE_CHARS));
             response = response.addHeader(
-                    RawHeader.create("X-Archive-Note", URLEncoder.encode(shown, StandardCharsets.UTF_8)));
+                    RawHeader.create("X-Archive-Note", URLEncoder.encode(truncatedNote, StandardCharsets.UTF_8)));
         }
         return response;
     }
@@ -196,7 +196,7 @@ public final class DownloadRoute {
         return checksums ? List.of(bytes, ByteString.fromString(block.checksum())) : List.of(bytes);
     }
 
-    private static HttpResponse withoutArchive(Answer answer) {
+    private static HttpResponse pendingOrError(Answer answer) {
         if (answer instanceof Refused refused) {
             ErrorCode code =
                     switch (refused.cause()) {

@@ -24,7 +24,7 @@ import org.steelworks.ops.node.status.StatusChange;
 final class EventStream {
     static final Duration HEARTBEAT = Duration.ofSeconds(15);
 
-    private static final int READS_PER_SECOND = 100;
+    private static final int MAX_RELOADS_PER_SECOND = 100;
 
     private static final ByteString KEEP_ALIVE = ByteString.fromString(": still here\n\n");
     private static final ByteString TOO_SLOW =
@@ -66,13 +66,13 @@ final class EventStream {
      * Merges all changes within {@code interval} into one event without data, for clients that reload everything on a
      * change.
      *
-     * <p>The interval grows with the number of clients, so that together they reload at most {@link #READS_PER_SECOND}
+     * <p>The interval grows with the number of clients, so that together they reload at most {@link #MAX_RELOADS_PER_SECOND}
      * times a second. This limits the load on a machine that may also be training. At most one event is buffered for a
      * stalled client.
      *
      * @param clients the shared count of connected clients
      */
-    static Source<Event, NotUsed> merged(
+    static Source<Event, NotUsed> coalesced(
             Source<StatusChange, NotUsed> changes, Duration interval, AtomicInteger clients) {
         int millis = Math.toIntExact(interval.toMillis());
         return changes.conflate((older, newer) -> newer)
@@ -87,7 +87,7 @@ final class EventStream {
 
     /** Returns the interval between one client's events in milliseconds, given the number of clients. */
     static int intervalMs(int requestedMs, int clients) {
-        return Math.max(requestedMs, clients * 1000 / READS_PER_SECOND);
+        return Math.max(requestedMs, clients * 1000 / MAX_RELOADS_PER_SECOND);
     }
 
     /** Returns the id after which the client resumes, or {@code fallback} if it sent no valid id. */

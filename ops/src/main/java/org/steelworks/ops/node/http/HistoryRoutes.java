@@ -27,11 +27,11 @@ public final class HistoryRoutes {
     /** The number of samples per response. Each may be in a different shard, which is read in full. */
     public static final int PAGE_SIZE = 16;
 
-    private static final Set<String> FIELDS = Set.of("at", "set", "skip", "cooldown", "dir", "name", "priority");
+    private static final Set<String> FORK_FIELDS = Set.of("at", "set", "skip", "cooldown", "dir", "name", "priority");
 
     private final JobClient jobs;
     private final SubmitRoute submit;
-    private final Confinement confinement;
+    private final Confinement accessGuard;
     private final Executor blocking;
     private final ChildTasks tasks;
 
@@ -44,10 +44,10 @@ public final class HistoryRoutes {
      */
     public record Samples(JobView job, long step, int offset, int total, long lastStep, List<Sample> samples) {}
 
-    HistoryRoutes(JobClient jobs, SubmitRoute submit, Confinement confinement, Executor blocking) {
+    HistoryRoutes(JobClient jobs, SubmitRoute submit, Confinement accessGuard, Executor blocking) {
         this.jobs = jobs;
         this.submit = submit;
-        this.confinement = confinement;
+        this.accessGuard = accessGuard;
         this.blocking = blocking;
         this.tasks = ChildTasks.of(jobs.system());
     }
@@ -60,10 +60,10 @@ public final class HistoryRoutes {
     }
 
     private CompletionStage<HttpResponse> fork(Call call) {
-        JsonBody body = JsonBody.of(call).only(FIELDS);
+        JsonBody body = JsonBody.of(call).rejectUnknownFields(FORK_FIELDS);
         ForkRequest request = request(body);
         return jobs.job(call.job())
-                .thenCompose(job -> confinement.check(call, () -> job, access -> {
+                .thenCompose(job -> accessGuard.check(call, () -> job, access -> {
                     access.requireRun("job " + job.id(), folder(job));
                     return job;
                 }))
@@ -81,7 +81,7 @@ public final class HistoryRoutes {
     }
 
     private static ForkRequest request(JsonBody body) {
-        List<String> sets = list(body, "set", JsonNode::isTextual, "[\"train.optimizer.lr=1e-4\"]").stream()
+        List<String> overrides = list(body, "set", JsonNode::isTextual, "[\"train.optimizer.lr=1e-4\"]").stream()
                 .map(JsonNode::textValue)
                 .toList();
         List<Long> skip =
@@ -89,7 +89,7 @@ public final class HistoryRoutes {
                         .map(JsonNode::longValue)
                         .toList();
         try {
-            return new ForkRequest(body.integer("at"), sets, skip, body.integer("cooldown", 0));
+            return new ForkRequest(body.integer("at"), overrides, skip, body.integer("cooldown", 0));
         } catch (IllegalArgumentException e) {
             throw ErrorCode.HISTORY_REFUSED.exception(e.getMessage(), "Nothing was submitted");
         }
@@ -112,31 +112,31 @@ public final class HistoryRoutes {
      * caller may read the run's data.
      */
     public CompletionStage<Samples> samples(Call call) {
-        long step = call.number("step", 1, 1, Long.MAX_VALUE);
-        int offset = (int) call.number("offset", 0, 0, Integer.MAX_VALUE);
+        long step = call.longQueryParameter("step", 1, 1, Long.MAX_VALUE);
+        int offset = (int) call.longQueryParameter("offset", 0, 0, Integer.MAX_VALUE);
         return jobs.job(call.job())
-                .thenCompose(job -> requireData(call, job))
+                .thenCompose(job -> requireDataAccess(call, job))
                 .thenCompose(job -> read(new RunQuery.SamplePage(folder(job), step, offset, PAGE_SIZE))
                         .thenApply(
                                 page -> new Samples(job, step, offset, page.total(), page.lastStep(), page.samples())));
     }
 
-    private CompletionStage<JobView> requireData(Call call, JobView job) {
+    private CompletionStage<JobView> requireDataAccess(Call call, JobView job) {
         if (!call.principal().owner().confined()) {
             return CompletableFuture.completedFuture(job);
         }
         return read(new RunQuery.DataPaths(folder(job)))
-                .thenCompose(paths -> confinement.check(call, () -> job, access -> {
+                .thenCompose(paths -> accessGuard.check(call, () -> job, access -> {
                     paths.forEach(path -> access.requireData("the data of job " + job.id(), path));
                     return job;
                 }));
     }
 
-    private static HttpResponse json(Samples found) {
+    private static HttpResponse json(Samples page) {
         ObjectNode body = JsonNodeFactory.instance.objectNode();
-        body.put("job", found.job().id().value()).put("step", found.step()).put("total", found.total());
+        body.put("job", page.job().id().value()).put("step", page.step()).put("total", page.total());
         ArrayNode list = body.putArray("samples");
-        found.samples().forEach(sample -> list.add(sample.json()));
+        page.samples().forEach(sample -> list.add(sample.json()));
         return Responses.json(200, body);
     }
 

@@ -28,7 +28,7 @@ record JobClient(ActorRef<JobScheduler.Command> scheduler, ActorSystem<?> system
     static final int MAX_PAGE = 200;
 
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
-    private static final long LAST_KNOWN_AFTER_S = 3;
+    private static final long FALLBACK_DELAY_SECONDS = 3;
 
     CompletionStage<JobAnswer> ask(Function<ActorRef<JobAnswer>, JobScheduler.Command> command) {
         return ask(command, TIMEOUT);
@@ -36,7 +36,7 @@ record JobClient(ActorRef<JobScheduler.Command> scheduler, ActorSystem<?> system
 
     /** Sends a request with a custom timeout. */
     CompletionStage<JobAnswer> ask(Function<ActorRef<JobAnswer>, JobScheduler.Command> command, Duration timeout) {
-        return orProblem(send(command, timeout));
+        return throwOnError(send(command, timeout));
     }
 
     private CompletionStage<JobAnswer> send(
@@ -44,10 +44,10 @@ record JobClient(ActorRef<JobScheduler.Command> scheduler, ActorSystem<?> system
         return AskPattern.ask(scheduler, command::apply, timeout, system.scheduler());
     }
 
-    private static CompletionStage<JobAnswer> orProblem(CompletionStage<JobAnswer> reply) {
+    private static CompletionStage<JobAnswer> throwOnError(CompletionStage<JobAnswer> reply) {
         return reply.handle((answer, failure) -> {
             if (failure != null) {
-                throw failed(Futures.cause(failure));
+                throw toException(Futures.cause(failure));
             }
             if (answer instanceof JobAnswer.Refused refused) {
                 throw Problem.of(refused).exception();
@@ -56,7 +56,7 @@ record JobClient(ActorRef<JobScheduler.Command> scheduler, ActorSystem<?> system
         });
     }
 
-    private static RuntimeException failed(Throwable failure) {
+    private static RuntimeException toException(Throwable failure) {
         return failure instanceof TimeoutException
                 ? ErrorCode.UNAVAILABLE.exception(
                         "the job scheduler does not answer: its node or the job database is unavailable, and"
@@ -111,9 +111,9 @@ record JobClient(ActorRef<JobScheduler.Command> scheduler, ActorSystem<?> system
             Function<ActorRef<JobAnswer>, JobScheduler.Command> query,
             Function<List<JobView>, Optional<JobAnswer>> lastKnown) {
         CompletionStage<JobAnswer> reply = send(query, TIMEOUT);
-        return orProblem(reply.toCompletableFuture()
+        return throwOnError(reply.toCompletableFuture()
                 .handle((answer, failure) -> Optional.ofNullable(answer))
-                .completeOnTimeout(Optional.empty(), LAST_KNOWN_AFTER_S, TimeUnit.SECONDS)
+                .completeOnTimeout(Optional.empty(), FALLBACK_DELAY_SECONDS, TimeUnit.SECONDS)
                 .thenCompose(answer -> answer.isPresent()
                         ? CompletableFuture.completedFuture(answer)
                         : state.snapshot().thenApply(known -> lastKnown.apply(known.jobs())))
@@ -125,14 +125,14 @@ record JobClient(ActorRef<JobScheduler.Command> scheduler, ActorSystem<?> system
      *
      * @param key the submission's idempotency key, or null
      */
-    CompletionStage<Optional<JobAnswer>> recall(String key, Function<ActorRef<JobAnswer>, JobScheduler.Submit> submit) {
+    CompletionStage<Optional<JobAnswer>> findByIdempotencyKey(String key, Function<ActorRef<JobAnswer>, JobScheduler.Submit> submit) {
         if (key == null) {
             return CompletableFuture.completedFuture(Optional.empty());
         }
         return send(replyTo -> new JobScheduler.Recall(submit.apply(replyTo)), TIMEOUT)
                 .handle((answer, failure) -> {
                     if (failure != null) {
-                        throw failed(Futures.cause(failure));
+                        throw toException(Futures.cause(failure));
                     }
                     if (answer instanceof JobAnswer.Refused refused && refused.cause() != JobAnswer.Cause.KEY_REUSED) {
                         if (refused.cause() == JobAnswer.Cause.NOT_FOUND) {

@@ -22,7 +22,7 @@ record JobList(JobClient jobs) {
     private static final String JOBS = "/api/v1/jobs";
 
     CompletionStage<HttpResponse> list(Call call) {
-        int limit = (int) call.number("limit", 50, 1, JobClient.MAX_PAGE);
+        int limit = (int) call.longQueryParameter("limit", 50, 1, JobClient.MAX_PAGE);
         String after = call.query().get("after");
         if (after != null && !after.matches("[a-z0-9-]{1,64}")) {
             throw JsonBody.malformed(
@@ -35,40 +35,40 @@ record JobList(JobClient jobs) {
         }
         String stateFilter = call.query().get("state");
         JobId cursor = after == null ? null : new JobId(after);
-        boolean newest = order.equals("newest");
+        boolean newestFirst = order.equals("newest");
         Set<JobState> states = states(stateFilter);
-        String baseQuery = "limit=" + limit + (newest ? "&order=newest" : "")
+        String baseQuery = "limit=" + limit + (newestFirst ? "&order=newest" : "")
                 + (stateFilter == null ? "" : "&state=" + stateFilter);
         // The scheduler can only continue after an existing job, and the cursor's job may have been deleted.
-        CompletionStage<Boolean> schedulerCanPage = stateFilter != null || newest
+        CompletionStage<Boolean> schedulerCanPage = stateFilter != null || newestFirst
                 ? CompletableFuture.completedFuture(false)
                 : cursor == null
                         ? CompletableFuture.completedFuture(true)
                         : jobs.job(cursor).handle((job, failure) -> failure == null);
         return schedulerCanPage.thenCompose(useScheduler -> useScheduler
                 ? jobs.page(cursor, limit).thenApply(page -> response(page.jobs(), page.next(), baseQuery))
-                : jobs.all().thenApply(all -> filteredPage(all, cursor, newest, states, limit, baseQuery)));
+                : jobs.all().thenApply(all -> filteredPage(all, cursor, newestFirst, states, limit, baseQuery)));
     }
 
     private static HttpResponse filteredPage(
-            List<JobView> all, JobId cursor, boolean newest, Set<JobState> states, int limit, String query) {
-        long from = cursor == null ? 0 : number(cursor);
+            List<JobView> all, JobId cursor, boolean newestFirst, Set<JobState> states, int limit, String query) {
+        long from = cursor == null ? 0 : submissionNumber(cursor);
         List<JobView> matching = new ArrayList<>(all.stream()
-                .filter(job -> from == 0 || (newest ? number(job.id()) < from : number(job.id()) > from))
+                .filter(job -> from == 0 || (newestFirst ? submissionNumber(job.id()) < from : submissionNumber(job.id()) > from))
                 .filter(job -> states.contains(job.state()))
                 .toList());
-        if (newest) {
+        if (newestFirst) {
             Collections.reverse(matching);
         }
-        List<JobView> shown = matching.subList(0, Math.min(limit, matching.size()));
-        String next = shown.size() == matching.size()
+        List<JobView> page = matching.subList(0, Math.min(limit, matching.size()));
+        String next = page.size() == matching.size()
                 ? null
-                : shown.get(shown.size() - 1).id().value();
-        return response(shown, next, query);
+                : page.get(page.size() - 1).id().value();
+        return response(page, next, query);
     }
 
     /** Returns the submission number at the end of an id, or 0 if there is none. */
-    private static long number(JobId id) {
+    private static long submissionNumber(JobId id) {
         String digits = id.value().substring(id.value().lastIndexOf('-') + 1);
         return digits.matches("[0-9]{1,18}") ? Long.parseLong(digits) : 0;
     }

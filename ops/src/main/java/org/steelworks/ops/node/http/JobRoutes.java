@@ -21,7 +21,7 @@ import org.steelworks.ops.jobs.eval.VerifyFolder;
 import org.steelworks.ops.run.replay.VerifiedPart;
 
 /** Routes that submit, list, get, stop, resume, scale, reprioritize and delete jobs. */
-record JobRoutes(JobClient jobs, SubmitRoute submit, Confinement confinement, Executor blocking) {
+record JobRoutes(JobClient jobs, SubmitRoute submit, Confinement accessGuard, Executor blocking) {
     private static final Logger LOG = LoggerFactory.getLogger(JobRoutes.class);
     private static final String JOBS = "/api/v1/jobs";
 
@@ -68,7 +68,7 @@ record JobRoutes(JobClient jobs, SubmitRoute submit, Confinement confinement, Ex
                             .put("to", part.to())
                             .put("base", part.base())
                             .put("difference", part.difference())
-                            .put("verdict", part.sentence().english());
+                            .put("verdict", part.summary().english());
                     part.notes().forEach(verdict.putArray("notes")::add);
                 }
             } catch (IOException e) {
@@ -94,7 +94,7 @@ record JobRoutes(JobClient jobs, SubmitRoute submit, Confinement confinement, Ex
 
     private CompletionStage<HttpResponse> priority(Call call) {
         int priority = JsonBody.of(call).integer("priority");
-        confinement.requirePriority(call, priority);
+        accessGuard.requirePriority(call, priority);
         return change(replyTo -> new JobScheduler.SetPriority(call.job(), priority, replyTo));
     }
 

@@ -29,10 +29,10 @@ record JsonBody(JsonNode object) {
     }
 
     /** Rejects unknown fields. */
-    JsonBody only(Set<String> known) {
+    JsonBody rejectUnknownFields(Set<String> knownFields) {
         object.fieldNames().forEachRemaining(field -> {
-            if (!known.contains(field)) {
-                throw malformed("the field " + field + " is unknown", "Known: " + String.join(", ", known));
+            if (!knownFields.contains(field)) {
+                throw malformed("the field " + field + " is unknown", "Known: " + String.join(", ", knownFields));
             }
         });
         return this;

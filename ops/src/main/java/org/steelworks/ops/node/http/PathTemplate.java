@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
  * slash.
  */
 final class PathTemplate {
-    private static final Pattern PART = Pattern.compile("\\{([a-z]+)}");
+    private static final Pattern PLACEHOLDER = Pattern.compile("\\{([a-z]+)}");
     private static final String NAME = "([a-z0-9-]{1,64})";
     private static final String WORKER = "([a-z0-9-]{1,64}(?:/|%2[Ff])w[0-9]{1,4})";
 
@@ -22,13 +22,13 @@ final class PathTemplate {
 
     PathTemplate(String template) {
         StringBuilder regex = new StringBuilder();
-        Matcher part = PART.matcher(template);
+        Matcher placeholder = PLACEHOLDER.matcher(template);
         int from = 0;
-        while (part.find()) {
-            regex.append(Pattern.quote(template.substring(from, part.start())));
-            regex.append(part.group(1).equals("worker") ? WORKER : NAME);
-            names.add(part.group(1));
-            from = part.end();
+        while (placeholder.find()) {
+            regex.append(Pattern.quote(template.substring(from, placeholder.start())));
+            regex.append(placeholder.group(1).equals("worker") ? WORKER : NAME);
+            names.add(placeholder.group(1));
+            from = placeholder.end();
         }
         this.pattern = Pattern.compile(
                 regex.append(Pattern.quote(template.substring(from))).toString());
@@ -40,10 +40,10 @@ final class PathTemplate {
         if (!matcher.matches()) {
             return null;
         }
-        Map<String, String> parts = new HashMap<>();
+        Map<String, String> parameters = new HashMap<>();
         for (int i = 0; i < names.size(); i++) {
-            parts.put(names.get(i), matcher.group(i + 1).replaceFirst("%2[Ff]", "/"));
+            parameters.put(names.get(i), matcher.group(i + 1).replaceFirst("%2[Ff]", "/"));
         }
-        return parts;
+        return parameters;
     }
 }

@@ -38,7 +38,7 @@ public record Problem(int status, String code, String title, String detail, Stri
                     case OTHER_SCIENCE -> "The job has another recipe";
                     case DATA_REFUSED -> "Data refused";
                 };
-        return new Problem(status, refused.cause().number(), title, refused.reason(), refused.hint());
+        return new Problem(status, refused.cause().errorCode(), title, refused.reason(), refused.hint());
     }
 
     ObjectNode json(String instance, String requestId) {

@@ -13,13 +13,13 @@ public enum Role {
     /** Make and revoke tokens. */
     ADMIN;
 
-    /** Whether this role has all permissions of {@code needed}. */
-    public boolean covers(Role needed) {
-        return compareTo(needed) >= 0;
+    /** Whether this role has all permissions of {@code required}. */
+    public boolean includes(Role required) {
+        return compareTo(required) >= 0;
     }
 
     /** The role's name in files and responses. */
-    public String word() {
+    public String key() {
         return name().toLowerCase(Locale.ROOT);
     }
 }

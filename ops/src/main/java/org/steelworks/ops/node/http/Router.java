@@ -102,14 +102,14 @@ public final class Router {
             request.discardEntityBytes(materializer);
             result = CompletableFuture.failedFuture(e);
         }
-        return result.exceptionally(failure -> failed(request, id, failure))
-                .thenApply(response -> audited(request, id, response))
+        return result.exceptionally(failure -> errorResponse(request, id, failure))
+                .thenApply(response -> recordAudit(request, id, response))
                 .thenApply(response -> response.addHeader(RawHeader.create("X-Request-Id", id))
                         .addHeader(RawHeader.create("X-Content-Type-Options", "nosniff"))
                         .addHeader(RawHeader.create("Referrer-Policy", "no-referrer")));
     }
 
-    private HttpResponse audited(HttpRequest request, String id, HttpResponse response) {
+    private HttpResponse recordAudit(HttpRequest request, String id, HttpResponse response) {
         String method = request.method().value();
         if (!READ_METHODS.contains(method)) {
             audit.add(
@@ -208,11 +208,11 @@ public final class Router {
                     "Send 'Authorization: Bearer TOKEN'; the file named token in the node's folder contains a"
                             + " token");
         }
-        if (!principal.get().role().covers(endpoint.role())) {
+        if (!principal.get().role().includes(endpoint.role())) {
             throw ErrorCode.FORBIDDEN.exception(
                     "the token '" + principal.get().name() + "' has the role "
-                            + principal.get().role().word() + ", and this request needs "
-                            + endpoint.role().word(),
+                            + principal.get().role().key() + ", and this request needs "
+                            + endpoint.role().key(),
                     "Ask an administrator for a token with that role");
         }
         return principal.get();
@@ -225,7 +225,7 @@ public final class Router {
                 .map(value -> value.substring(BEARER.length()).strip());
     }
 
-    private HttpResponse failed(HttpRequest request, String id, Throwable failure) {
+    private HttpResponse errorResponse(HttpRequest request, String id, Throwable failure) {
         Throwable cause = Futures.cause(failure);
         Problem problem = problem(cause);
         if (problem.status() == 500) {

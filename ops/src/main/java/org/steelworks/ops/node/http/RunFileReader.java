@@ -30,7 +30,7 @@ final class RunFileReader {
     record Part(byte[] bytes, long next, long size) {}
 
     /** A line without its terminator, and the offset of the next line. */
-    record Line(String text, long next) {}
+    record Line(String text, long nextOffset) {}
 
     /** Reads at most {@code limit} bytes. Returns no bytes if the file is missing or ends before the offset. */
     static Part read(Path file, long offset, int limit) {
@@ -54,18 +54,18 @@ final class RunFileReader {
      * so that it cannot block the following lines.
      */
     static List<Line> lines(Path file, long offset, int limit) {
-        Part part = read(file, offset, limit);
+        Part chunk = read(file, offset, limit);
         List<Line> lines = new ArrayList<>();
         int start = 0;
-        for (int i = 0; i < part.bytes().length; i++) {
-            if (part.bytes()[i] == '\n') {
-                boolean carriage = i > start && part.bytes()[i - 1] == '\r';
-                lines.add(new Line(text(part.bytes(), start, carriage ? i - 1 : i), offset + i + 1));
+        for (int i = 0; i < chunk.bytes().length; i++) {
+            if (chunk.bytes()[i] == '\n') {
+                boolean hasCarriageReturn = i > start && chunk.bytes()[i - 1] == '\r';
+                lines.add(new Line(text(chunk.bytes(), start, hasCarriageReturn ? i - 1 : i), offset + i + 1));
                 start = i + 1;
             }
         }
-        if (lines.isEmpty() && part.bytes().length == limit) {
-            lines.add(new Line(text(part.bytes(), 0, limit), part.next()));
+        if (lines.isEmpty() && chunk.bytes().length == limit) {
+            lines.add(new Line(text(chunk.bytes(), 0, limit), chunk.next()));
         }
         return lines;
     }

@@ -34,12 +34,12 @@ final class RunRoutes {
 
     private final JobClient jobs;
     private final RunCurves curves;
-    private final Executor blocking;
+    private final Executor blockingExecutor;
 
     RunRoutes(JobClient jobs, RunCurves curves, ActorSystem<?> system) {
         this.jobs = jobs;
         this.curves = curves;
-        this.blocking = system.dispatchers().lookup(DispatcherSelector.blocking());
+        this.blockingExecutor = system.dispatchers().lookup(DispatcherSelector.blocking());
     }
 
     List<Endpoint> endpoints() {
@@ -50,12 +50,12 @@ final class RunRoutes {
     }
 
     private CompletionStage<HttpResponse> logs(Call call) {
-        long offset = call.number("offset", 0, 0, Long.MAX_VALUE);
+        long offset = call.longQueryParameter("offset", 0, 0, Long.MAX_VALUE);
         if (call.header("Accept").orElse("").contains("text/event-stream")
                 || "true".equals(call.query().get("follow"))) {
             return follow(call, EventStream.lastEventId(call, offset));
         }
-        int limit = (int) call.number("limit", LOG_LIMIT, 1, LOG_LIMIT);
+        int limit = (int) call.longQueryParameter("limit", LOG_LIMIT, 1, LOG_LIMIT);
         return jobs.job(call.job())
                 .thenApplyAsync(
                         job -> {
@@ -65,7 +65,7 @@ final class RunRoutes {
                                     .addHeader(RawHeader.create("X-Next-Offset", Long.toString(part.next())))
                                     .addHeader(RawHeader.create("X-Size", Long.toString(part.size())));
                         },
-                        blocking);
+                        blockingExecutor);
     }
 
     /**
@@ -96,9 +96,9 @@ final class RunRoutes {
                             List<RunFileReader.Line> lines = RunFileReader.lines(file, cursor.offset(), LINE_LIMIT);
                             if (!lines.isEmpty()) {
                                 List<EventStream.Event> events = lines.stream()
-                                        .map(line -> new EventStream.Event(line.next(), "line", line.text()))
+                                        .map(line -> new EventStream.Event(line.nextOffset(), "line", line.text()))
                                         .toList();
-                                long next = lines.get(lines.size() - 1).next();
+                                long next = lines.get(lines.size() - 1).nextOffset();
                                 return emit(new LogCursor(next, false), events);
                             }
                             if (job.state().ended()) {
@@ -107,12 +107,12 @@ final class RunRoutes {
                                         new LogCursor(cursor.offset(), true),
                                         List.of(new EventStream.Event(cursor.offset(), "end", state)));
                             }
-                            Executor later = CompletableFuture.delayedExecutor(
-                                    POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS, blocking);
+                            Executor delayedExecutor = CompletableFuture.delayedExecutor(
+                                    POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS, blockingExecutor);
                             return CompletableFuture.supplyAsync(
-                                    () -> Optional.of(Pair.create(cursor, List.<EventStream.Event>of())), later);
+                                    () -> Optional.of(Pair.create(cursor, List.<EventStream.Event>of())), delayedExecutor);
                         },
-                        blocking);
+                        blockingExecutor);
     }
 
     private static CompletionStage<Optional<Pair<LogCursor, List<EventStream.Event>>>> emit(
@@ -121,7 +121,7 @@ final class RunRoutes {
     }
 
     private CompletionStage<HttpResponse> metrics(Call call) {
-        long after = call.number("after", 0, 0, Long.MAX_VALUE);
+        long after = call.longQueryParameter("after", 0, 0, Long.MAX_VALUE);
         return jobs.job(call.job())
                 .thenApplyAsync(
                         job -> {
@@ -135,11 +135,11 @@ final class RunRoutes {
                             }
                             return Responses.json(200, body);
                         },
-                        blocking);
+                        blockingExecutor);
     }
 
     private CompletionStage<HttpResponse> events(Call call) {
-        long offset = call.number("offset", 0, 0, Long.MAX_VALUE);
+        long offset = call.longQueryParameter("offset", 0, 0, Long.MAX_VALUE);
         return jobs.job(call.job())
                 .thenApplyAsync(
                         job -> {
@@ -158,10 +158,10 @@ final class RunRoutes {
                                     "next_offset",
                                     lines.isEmpty()
                                             ? offset
-                                            : lines.get(lines.size() - 1).next());
+                                            : lines.get(lines.size() - 1).nextOffset());
                             body.put("ended", job.state().ended());
                             return Responses.json(200, body);
                         },
-                        blocking);
+                        blockingExecutor);
     }
 }

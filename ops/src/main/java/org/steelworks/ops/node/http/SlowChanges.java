@@ -55,20 +55,20 @@ final class SlowChanges {
         boolean async = ASYNC.matcher(preferences).find();
         Matcher wait = WAIT.matcher(preferences);
         long seconds =
-                !async ? KEEP_ALIVE_INTERVAL.toSeconds() : wait.find() ? Math.min(MAX_WAIT_SECONDS, number(wait)) : 0;
+                !async ? KEEP_ALIVE_INTERVAL.toSeconds() : wait.find() ? Math.min(MAX_WAIT_SECONDS, waitSeconds(wait)) : 0;
         return completesWithin(change.end(), seconds).thenCompose(done -> {
             if (done) {
                 return change.end().thenApply(value -> Responses.json(202, value));
             }
             HttpResponse pendingResponse = async
                     ? Responses.json(202, json(change))
-                    : whenDone(change.end()).withStatus(202);
+                    : keepAliveResponse(change.end()).withStatus(202);
             return CompletableFuture.completedFuture(
                     pendingResponse.addHeader(RawHeader.create("Location", location(change))));
         });
     }
 
-    private static long number(Matcher wait) {
+    private static long waitSeconds(Matcher wait) {
         return Long.parseLong(wait.group(2));
     }
 
@@ -79,7 +79,7 @@ final class SlowChanges {
                 : result.handle((value, failure) -> true).completeOnTimeout(false, seconds, TimeUnit.SECONDS);
     }
 
-    private static HttpResponse whenDone(CompletableFuture<ObjectNode> result) {
+    private static HttpResponse keepAliveResponse(CompletableFuture<ObjectNode> result) {
         Source<ByteString, NotUsed> body = Source.single(SPACE)
                 .concat(Source.completionStage(result.thenApply(
                         value -> ByteString.fromArray(value.toString().getBytes(StandardCharsets.UTF_8)))))

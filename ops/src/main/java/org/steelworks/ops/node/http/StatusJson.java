@@ -104,7 +104,7 @@ final class StatusJson {
     static ObjectNode status(ClusterSnapshot snapshot) {
         Map<String, String> addresses = new HashMap<>();
         snapshot.members().forEach(member -> addresses.put(member.node(), member.address()));
-        Set<String> otherBuilds = BuildRule.others(snapshot.members(), snapshot.nodes());
+        Set<String> otherBuilds = BuildRule.mismatchedNodes(snapshot.members(), snapshot.nodes());
         return Mappers.JSON.valueToTree(new Status(
                 map(snapshot.members(), StatusJson::member),
                 map(snapshot.workers(), StatusJson::worker),
@@ -144,7 +144,7 @@ final class StatusJson {
                 .put("severity", lowercaseName(alert.kind().severity()))
                 .put("subject", alert.subject())
                 .put("since", time(alert.sinceMs()))
-                .put("message", AlertMessages.ENGLISH.sentence(alert))
+                .put("message", AlertMessages.ENGLISH.description(alert))
                 .put("reason", alert.detail().english())
                 .put("hint", AlertMessages.ENGLISH.advice(alert));
         return ReasonJson.put(entry, alert.detail());

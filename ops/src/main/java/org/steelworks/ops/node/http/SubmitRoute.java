@@ -27,7 +27,7 @@ import org.steelworks.ops.node.access.AllowedRecipe;
  *
  * @param nodeDir the folder against which relative paths of inline recipes are resolved
  */
-record SubmitRoute(JobClient jobs, Path nodeDir, RecipeCheck check, Confinement confinement, Executor blocking) {
+record SubmitRoute(JobClient jobs, Path nodeDir, RecipeCheck check, Confinement confinement, Executor blockingExecutor) {
     private static final Set<String> FIELDS = Set.of("recipe", "folder", "dir", "name", "priority");
     /** A submit may wait for several child processes. Clients wait for 60 s. */
     private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(55);
@@ -62,7 +62,7 @@ record SubmitRoute(JobClient jobs, Path nodeDir, RecipeCheck check, Confinement 
     }
 
     CompletionStage<HttpResponse> submit(Call call) {
-        JsonBody body = JsonBody.of(call).only(FIELDS);
+        JsonBody body = JsonBody.of(call).rejectUnknownFields(FIELDS);
         String recipe = body.text("recipe");
         if (recipe == null || recipe.isBlank()) {
             throw JsonBody.malformed(
@@ -80,9 +80,9 @@ record SubmitRoute(JobClient jobs, Path nodeDir, RecipeCheck check, Confinement 
         JobOwner owner = call.principal().owner();
         CompletionStage<String> text = isText
                 ? CompletableFuture.completedFuture(recipe)
-                : confinement.check(call, () -> content(file), access -> access.recipeText(file));
+                : confinement.check(call, () -> recipeText(file), access -> access.recipeText(file));
         return text.thenCompose(
-                content -> submit(call, new Request(key, content, recipeName, base, dir, name, priority, owner)));
+                recipeText -> submit(call, new Request(key, recipeText, recipeName, base, dir, name, priority, owner)));
     }
 
     /**
@@ -91,20 +91,20 @@ record SubmitRoute(JobClient jobs, Path nodeDir, RecipeCheck check, Confinement 
      */
     CompletionStage<HttpResponse> submit(Call call, Request request) {
         call.setTimeout(RESPONSE_TIMEOUT);
-        return jobs.recall(request.key(), replyTo -> request.submit(request.unrestricted(), replyTo))
-                .thenCompose(earlier -> {
-                    if (earlier.orElse(null) instanceof JobAnswer.Accepted existing) {
+        return jobs.findByIdempotencyKey(request.key(), replyTo -> request.submit(request.unrestricted(), replyTo))
+                .thenCompose(priorSubmission -> {
+                    if (priorSubmission.orElse(null) instanceof JobAnswer.Accepted existing) {
                         return CompletableFuture.completedFuture(
                                 accepted(existing, new RecipeCheck.Result(List.of(), List.of())));
                     }
-                    return authorized(call, request)
+                    return authorize(call, request)
                             .exceptionally(refusal -> {
-                                throw earlier.isPresent() && !isTemporary(refusal)
-                                        ? Problem.of((JobAnswer.Refused) earlier.get())
+                                throw priorSubmission.isPresent() && !isTemporary(refusal)
+                                        ? Problem.of((JobAnswer.Refused) priorSubmission.get())
                                                 .exception()
                                         : new CompletionException(Futures.cause(refusal));
                             })
-                            .thenComposeAsync(allowed -> send(request, allowed, earlier.isPresent()), blocking);
+                            .thenComposeAsync(allowed -> send(request, allowed, priorSubmission.isPresent()), blockingExecutor);
                 });
     }
 
@@ -112,7 +112,7 @@ record SubmitRoute(JobClient jobs, Path nodeDir, RecipeCheck check, Confinement 
      * Checks that the caller's token may use everything that the recipe refers to. None of those resources is opened
      * before this check passes.
      */
-    private CompletionStage<AllowedRecipe> authorized(Call call, Request request) {
+    private CompletionStage<AllowedRecipe> authorize(Call call, Request request) {
         return confinement.check(call, request::unrestricted, access -> {
             confinement.requirePriority(call, request.priority());
             return access.requireRecipe(request.text(), request.called(), request.folder(), jobFolder(request.dir()));
@@ -178,7 +178,7 @@ record SubmitRoute(JobClient jobs, Path nodeDir, RecipeCheck check, Confinement 
         return file.getParent() == null ? file.getRoot() : file.getParent();
     }
 
-    private static String content(Path file) {
+    private static String recipeText(Path file) {
         try {
             if (!Files.isRegularFile(file) || Files.size(file) > RecipeReader.MAX_BYTES) {
                 throw JsonBody.malformed(

@@ -44,7 +44,7 @@ final class TokenDatabase {
     /** An operation on a database connection. */
     @FunctionalInterface
     private interface Work<T> {
-        T with(Connection connection) throws SQLException;
+        T execute(Connection connection) throws SQLException;
     }
 
     /**
@@ -124,7 +124,7 @@ final class TokenDatabase {
     }
 
     /** Returns the cluster's key for dashboard cookies. Stores {@code localKey} as that key if there is none yet. */
-    String pageKey(String localKey) throws SQLException {
+    String cookieKey(String localKey) throws SQLException {
         return withConnection(connection -> {
             String found = secret(connection);
             if (found != null) {
@@ -163,7 +163,7 @@ final class TokenDatabase {
                 ensureSchema(connection);
                 hasTables = true;
             }
-            return work.with(connection);
+            return work.execute(connection);
         }
     }
 

@@ -18,7 +18,7 @@ import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 import org.steelworks.core.job.JobOwner;
 
 /** Admin routes that create, list and revoke API tokens. */
-record TokenRoutes(Tokens tokens, Executor blocking) {
+record TokenRoutes(Tokens tokens, Executor blockingExecutor) {
     private static final String TOKENS = "/api/v1/tokens";
     private static final Set<String> FIELDS =
             Set.of("name", "role", "expires_seconds", "jobs", "workers", "upload_bytes");
@@ -28,7 +28,7 @@ record TokenRoutes(Tokens tokens, Executor blocking) {
     /** An operation that blocks on the disk and the database. */
     @FunctionalInterface
     private interface Work {
-        HttpResponse answer() throws IOException;
+        HttpResponse handle() throws IOException;
     }
 
     List<Endpoint> endpoints() {
@@ -46,7 +46,7 @@ record TokenRoutes(Tokens tokens, Executor blocking) {
     }
 
     private CompletionStage<HttpResponse> create(Call call) {
-        JsonBody body = JsonBody.of(call).only(FIELDS);
+        JsonBody body = JsonBody.of(call).rejectUnknownFields(FIELDS);
         String name = body.text("name");
         // letters of every language, and no control characters
         if (name == null || !name.matches("[\\P{C}&&\\P{Z}][\\P{C}]{0,99}")) {
@@ -78,16 +78,16 @@ record TokenRoutes(Tokens tokens, Executor blocking) {
                 () -> Responses.json(200, json(tokens.revoke(call.params().get("id")))));
     }
 
-    private CompletionStage<HttpResponse> runBlocking(Work work) {
+    private CompletionStage<HttpResponse> runBlocking(Work handler) {
         return CompletableFuture.supplyAsync(
                 () -> {
                     try {
-                        return work.answer();
+                        return handler.handle();
                     } catch (IOException e) {
                         throw new UncheckedIOException("the token file cannot be written", e);
                     }
                 },
-                blocking);
+                blockingExecutor);
     }
 
     /** Reads a concurrency limit. Returns 0, meaning no limit, if the field is absent. */
@@ -99,23 +99,23 @@ record TokenRoutes(Tokens tokens, Executor blocking) {
         return limit;
     }
 
-    private static long uploadBytes(JsonNode given) {
-        boolean absent = given.isMissingNode() || given.isNull();
-        if (!absent && !(given.isIntegralNumber() && given.canConvertToLong() && given.longValue() > 0)) {
+    private static long uploadBytes(JsonNode value) {
+        boolean absent = value.isMissingNode() || value.isNull();
+        if (!absent && !(value.isIntegralNumber() && value.canConvertToLong() && value.longValue() > 0)) {
             throw JsonBody.malformed(
                     "upload_bytes is not a whole number above 0", "Give one, or leave it out for steel.uploads.quota");
         }
-        return given.asLong();
+        return value.asLong();
     }
 
-    private static Role role(String word) {
+    private static Role role(String roleName) {
         for (Role role : Role.values()) {
-            if (role.word().equals(word)) {
+            if (role.key().equals(roleName)) {
                 return role;
             }
         }
         throw JsonBody.malformed(
-                "the role is " + (word == null ? "missing" : "'" + word + "'"),
+                "the role is " + (roleName == null ? "missing" : "'" + roleName + "'"),
                 "Give viewer, submitter, operator or admin");
     }
 
@@ -124,7 +124,7 @@ record TokenRoutes(Tokens tokens, Executor blocking) {
                 .objectNode()
                 .put("id", entry.id())
                 .put("name", entry.name())
-                .put("role", entry.role().word())
+                .put("role", entry.role().key())
                 .put("created", entry.createdMs() == 0 ? null : time(entry.createdMs()))
                 .put("expires", entry.expiresMs() == Long.MAX_VALUE ? null : time(entry.expiresMs()))
                 .put("made_by", entry.madeBy())

@@ -245,7 +245,7 @@ public final class Tokens {
                     .filter(entry -> !entry.purgeable(clock.millis()))
                     .forEach(entries::add);
             entries.sort(Comparator.comparingLong(TokenEntry::createdMs).thenComparing(TokenEntry::sha256));
-            String pageKey = database.shared() ? database.pageKey(stored.pageKey()) : stored.pageKey();
+            String pageKey = database.shared() ? database.cookieKey(stored.pageKey()) : stored.pageKey();
             persist(new TokenFile.Stored(pageKey, List.copyOf(entries)));
             if (databaseDown) {
                 LOG.info("The token database answers again");

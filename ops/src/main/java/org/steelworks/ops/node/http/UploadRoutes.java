@@ -52,7 +52,7 @@ final class UploadRoutes {
 
     @FunctionalInterface
     private interface Work {
-        ObjectNode answer(Call call) throws IOException;
+        ObjectNode respond(Call call) throws IOException;
     }
 
     private final Map<String, AtomicInteger> requests = new ConcurrentHashMap<>();
@@ -64,10 +64,10 @@ final class UploadRoutes {
     private final Confinement confinement;
 
     UploadRoutes(Uploads uploads, Tokens tokens, Confinement confinement) {
-        this.system = uploads.users().system();
+        this.system = uploads.references().system();
         this.store = uploads.store();
-        this.users = uploads.users();
-        this.copies = uploads.copies();
+        this.users = uploads.references();
+        this.copies = uploads.replicator();
         this.tokens = tokens;
         this.confinement = confinement;
     }
@@ -75,28 +75,28 @@ final class UploadRoutes {
     List<Endpoint> endpoints() {
         return List.of(
                 Endpoint.get(UPLOADS, Role.SUBMITTER, blocking(this::list)),
-                Endpoint.streamed("POST", UPLOADS, Role.SUBMITTER, blocking(this::declare)),
-                Endpoint.get(UPLOADS + "/in-place", Role.SUBMITTER, this::inPlace),
+                Endpoint.streamed("POST", UPLOADS, Role.SUBMITTER, blocking(this::registerUpload)),
+                Endpoint.get(UPLOADS + "/in-place", Role.SUBMITTER, this::checkPath),
                 Endpoint.streamed("PUT", UPLOADS + "/{id}/files/{hash}", Role.SUBMITTER, blocking(this::receive)),
                 Endpoint.delete(UPLOADS + "/{id}", Role.SUBMITTER, blocking(this::remove)));
     }
 
-    private Endpoint.Handler blocking(Work work) {
+    private Endpoint.Handler blocking(Work handler) {
         return call -> {
-            AtomicInteger openRequests = requests.computeIfAbsent(space(call), first -> new AtomicInteger());
+            AtomicInteger openRequests = requests.computeIfAbsent(namespace(call), key -> new AtomicInteger());
             if (openRequests.incrementAndGet() > REQUESTS_PER_TOKEN) {
                 openRequests.decrementAndGet();
                 throw ErrorCode.UNAVAILABLE.exception(
                         "this token has " + REQUESTS_PER_TOKEN + " open upload requests", "Try again later");
             }
-            CompletionStage<HttpResponse> answer = CompletableFuture.supplyAsync(() -> answer(work, call), THREADS);
-            return answer.whenComplete((response, failure) -> openRequests.decrementAndGet());
+            CompletionStage<HttpResponse> responseFuture = CompletableFuture.supplyAsync(() -> respond(handler, call), THREADS);
+            return responseFuture.whenComplete((response, failure) -> openRequests.decrementAndGet());
         };
     }
 
-    private static HttpResponse answer(Work work, Call call) {
+    private static HttpResponse respond(Work handler, Call call) {
         try {
-            return Responses.json(200, work.answer(call));
+            return Responses.json(200, handler.respond(call));
         } catch (UploadRefused e) {
             ErrorCode code =
                     switch (e.reason()) {
@@ -115,8 +115,8 @@ final class UploadRoutes {
         }
     }
 
-    private static String space(Call call) {
-        return UploadId.spaceOf(call.principal().owner().token());
+    private static String namespace(Call call) {
+        return UploadId.namespaceOf(call.principal().owner().token());
     }
 
     private static UploadId upload(Call call) throws UploadRefused {
@@ -124,7 +124,7 @@ final class UploadRoutes {
         if (!UploadId.isId(id)) {
             throw UploadStore.unknown(id);
         }
-        return new UploadId(space(call), id);
+        return new UploadId(namespace(call), id);
     }
 
     private long quota(Call call) {
@@ -144,18 +144,18 @@ final class UploadRoutes {
         return JsonNodeFactory.instance.objectNode();
     }
 
-    private ObjectNode declare(Call call) throws IOException {
+    private ObjectNode registerUpload(Call call) throws IOException {
         UploadManifest manifest;
         try (InputStream body = body(call)) {
             manifest = UploadManifest.read(body);
         }
-        UploadState state = store.declare(space(call), manifest, quota(call));
-        boolean arrived = state.missing().isEmpty();
-        boolean complete = arrived && copies.replicate(state.upload());
+        UploadState state = store.declare(namespace(call), manifest, quota(call));
+        boolean allFilesReceived = state.missing().isEmpty();
+        boolean complete = allFilesReceived && copies.replicate(state.upload());
         ObjectNode result = object().put("id", state.upload().id())
                 .put("path", state.path().toString())
                 .put("complete", complete)
-                .put("busy", state.busy() || (arrived && !complete));
+                .put("busy", state.busy() || (allFilesReceived && !complete));
         ArrayNode missing = result.putArray("missing");
         state.missing().forEach(entry -> missing.addObject()
                 .put("path", entry.file().path())
@@ -168,7 +168,7 @@ final class UploadRoutes {
     private ObjectNode receive(Call call) throws IOException {
         try (InputStream body = body(call)) {
             UploadId upload = upload(call);
-            long offset = call.number("offset", 0, 0, Long.MAX_VALUE / 2);
+            long offset = call.longQueryParameter("offset", 0, 0, Long.MAX_VALUE / 2);
             long length = call.request()
                     .entity()
                     .getContentLengthOption()
@@ -185,7 +185,7 @@ final class UploadRoutes {
      * Reports whether the token's jobs can read a path without an upload. A forbidden path gets the same response as a
      * missing one.
      */
-    private CompletionStage<HttpResponse> inPlace(Call call) {
+    private CompletionStage<HttpResponse> checkPath(Call call) {
         if (!call.query().containsKey("path")) {
             throw JsonBody.malformed("the query parameter path is missing", "Give an absolute path");
         }
@@ -193,22 +193,22 @@ final class UploadRoutes {
         return confinement
                 .check(call, () -> true, access -> access.reads().allows(path))
                 .thenCompose(allowed ->
-                        blocking(same -> describePath(same, path, allowed)).handle(call));
+                        blocking(sameCall -> describePath(sameCall, path, allowed)).handle(call));
     }
 
     private ObjectNode describePath(Call call, Path path, boolean allowed) {
         boolean readable = allowed && Files.isReadable(path);
         String identity = readable ? LocalFiles.identity(path) : "";
-        boolean same = !identity.isEmpty() && identity.equals(call.query().get("identity"));
+        boolean sameFile = !identity.isEmpty() && identity.equals(call.query().get("identity"));
         return object().put("readable", readable)
-                .put("same_file", same)
-                .put("listing", readable && !same ? listing(path) : null)
+                .put("same_file", sameFile)
+                .put("listing", readable && !sameFile ? listing(path) : null)
                 .put("quota_bytes", quota(call));
     }
 
     private static String listing(Path path) {
         try {
-            return LocalFiles.list(path, UploadManifest.MAX_FILES).listing();
+            return LocalFiles.list(path, UploadManifest.MAX_FILES).listingDigest();
         } catch (IOException e) {
             // the client then has nothing to compare, and uploads its own files
             return null;
@@ -216,7 +216,7 @@ final class UploadRoutes {
     }
 
     private ObjectNode list(Call call) throws IOException {
-        UploadStore.Usage usage = store.usage(space(call));
+        UploadStore.Usage usage = store.usage(namespace(call));
         Map<UploadId, List<JobId>> jobsByUpload = usage.uploads().isEmpty() ? Map.of() : users.find();
         ObjectNode result = object().put("quota_bytes", quota(call)).put("used_bytes", usage.bytes());
         ArrayNode list = result.putArray("uploads");

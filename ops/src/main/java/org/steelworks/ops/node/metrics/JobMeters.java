@@ -42,7 +42,7 @@ public final class JobMeters extends AbstractBehavior<JobMeters.Command> {
 
     private final Meters meters;
     private final long startedMs;
-    private final Map<String, Long> queuedMs = new HashMap<>();
+    private final Map<String, Long> queuedSinceMs = new HashMap<>();
     private final Map<String, JobState> states = new HashMap<>();
     private final Map<String, Path> dirs = new HashMap<>();
     private final Map<String, CountTracker> trackers = new HashMap<>();
@@ -71,20 +71,20 @@ public final class JobMeters extends AbstractBehavior<JobMeters.Command> {
     private Behavior<Command> onChanged(Changed changed) {
         JobView job = changed.job();
         String id = job.id().value();
-        JobState before = job.deleted() ? states.remove(id) : states.put(id, job.state());
+        JobState previousState = job.deleted() ? states.remove(id) : states.put(id, job.state());
         if (job.state() == JobState.QUEUED) {
-            queuedMs.putIfAbsent(id, job.changedMs());
+            queuedSinceMs.putIfAbsent(id, job.changedMs());
         } else {
-            Long since = queuedMs.remove(id);
-            boolean unseen = before == null && job.submittedMs() >= startedMs;
+            Long since = queuedSinceMs.remove(id);
+            boolean unseen = previousState == null && job.submittedMs() >= startedMs;
             if (job.state().active() && (since != null || unseen)) {
-                meters.queued(Math.max(0, job.changedMs() - (since == null ? job.submittedMs() : since)) / 1000.0);
+                meters.recordQueueTime(Math.max(0, job.changedMs() - (since == null ? job.submittedMs() : since)) / 1000.0);
             }
         }
         if (job.state().active()) {
             dirs.put(id, Path.of(job.dir()));
         } else if (dirs.remove(id) != null && trackers.containsKey(id)) {
-            count(id);
+            recordCounts(id);
             trackers.remove(id);
         }
         return this;
@@ -94,12 +94,12 @@ public final class JobMeters extends AbstractBehavior<JobMeters.Command> {
         Path dir = dirs.get(progress.job());
         if (dir != null) {
             trackers.computeIfAbsent(progress.job(), job -> new CountTracker(dir));
-            count(progress.job());
+            recordCounts(progress.job());
         }
         return this;
     }
 
-    private void count(String job) {
+    private void recordCounts(String job) {
         CountTracker tracker = trackers.get(job);
         try {
             List<OperatorCounts.Count> current = tracker.counts.current();

@@ -42,8 +42,8 @@ import org.steelworks.ops.run.curves.StepMetrics;
  */
 public final class Meters implements StepListener {
     private static final int MAX_ACTORS = 20_000;
-    private static final String DEAD = "Messages without a receiver";
-    private static final String UNHANDLED = "Messages that their actor did not handle";
+    private static final String DEAD_LETTER_HELP = "Messages without a receiver";
+    private static final String UNHANDLED_HELP = "Messages that their actor did not handle";
 
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     private final Map<String, MultiGauge> gauges = new HashMap<>();
@@ -57,12 +57,12 @@ public final class Meters implements StepListener {
     private final Map<String, Goodput> goodputByJob = new ConcurrentHashMap<>();
     private final Map<String, Double> nativeArrays = new ConcurrentHashMap<>();
     private final Map<String, ActorView> previousViews = new HashMap<>();
-    private final Map<Tags, Work> work = new HashMap<>();
+    private final Map<Tags, Work> processingByRole = new HashMap<>();
     private final AtomicReference<PeerSuspicion> peers = new AtomicReference<>();
 
     /** Tracks goodput: the fraction of a run's time spent on steps that were kept. */
     private static final class Goodput {
-        private long beganNs = Long.MAX_VALUE;
+        private long startNs = Long.MAX_VALUE;
         private double seconds;
 
         /**
@@ -71,11 +71,11 @@ public final class Meters implements StepListener {
          */
         synchronized void recordWork(double stepSeconds, long nowNs) {
             seconds += stepSeconds;
-            beganNs = Math.min(beganNs, nowNs - Math.round(seconds * 1e9));
+            startNs = Math.min(startNs, nowNs - Math.round(seconds * 1e9));
         }
 
         synchronized double ratio(long nowNs) {
-            return Math.min(1, seconds * 1e9 / Math.max(1, nowNs - beganNs));
+            return Math.min(1, seconds * 1e9 / Math.max(1, nowNs - startNs));
         }
     }
 
@@ -91,8 +91,8 @@ public final class Meters implements StepListener {
         new ProcessorMetrics().bindTo(registry);
         // Register these counters now, because monitoring does not treat an absent counter as zero.
         staleFrames(0);
-        counter("steel.dead.letters", DEAD, Tags.empty()).increment(0);
-        counter("steel.unhandled", UNHANDLED, Tags.empty()).increment(0);
+        counter("steel.dead.letters", DEAD_LETTER_HELP, Tags.empty()).increment(0);
+        counter("steel.unhandled", UNHANDLED_HELP, Tags.empty()).increment(0);
     }
 
     /** Sets the source of the failure detector's phi values. */
@@ -102,7 +102,7 @@ public final class Meters implements StepListener {
 
     /** Records a stable step of a job's run. */
     @Override
-    public void step(String job, StepMetrics metrics) {
+    public void onStep(String job, StepMetrics metrics) {
         goodputByJob.computeIfAbsent(job, key -> new Goodput()).recordWork(metrics.seconds(), System.nanoTime());
         Counter.builder("steel.train.tokens")
                 .description("Tokens trained in stable steps")
@@ -128,7 +128,7 @@ public final class Meters implements StepListener {
 
     /** Removes the meters of a run that has ended. */
     @Override
-    public void ended(String job) {
+    public void onEnded(String job) {
         goodputByJob.remove(job);
         lastSteps.updateAndGet(before -> {
             Map<String, StepMetrics> next = new TreeMap<>(before);
@@ -141,17 +141,17 @@ public final class Meters implements StepListener {
     }
 
     /** Records the time from a worker's exit to the next decided step. */
-    public void recovery(double seconds) {
+    public void recordRecovery(double seconds) {
         timer("steel.recovery", "Time from a worker's exit to the next decided step", seconds);
     }
 
     /** Records the time from the start of a checkpoint to its manifest. */
-    public void checkpoint(double seconds) {
+    public void recordCheckpoint(double seconds) {
         timer("steel.checkpoint", "Time from the start of a checkpoint to its manifest", seconds);
     }
 
     /** Records the time from a job's submission or resumption to its start. */
-    public void queued(double seconds) {
+    public void recordQueueTime(double seconds) {
         timer("steel.job.queue", "Time that jobs waited in the queue before they started", seconds);
     }
 
@@ -190,12 +190,12 @@ public final class Meters implements StepListener {
 
     /** Counts a message without a receiver. */
     public void deadLetter() {
-        counter("steel.dead.letters", DEAD, Tags.empty()).increment();
+        counter("steel.dead.letters", DEAD_LETTER_HELP, Tags.empty()).increment();
     }
 
     /** Counts a message that an actor did not handle. */
     public void unhandled() {
-        counter("steel.unhandled", UNHANDLED, Tags.empty()).increment();
+        counter("steel.unhandled", UNHANDLED_HELP, Tags.empty()).increment();
     }
 
     /**
@@ -239,12 +239,12 @@ public final class Meters implements StepListener {
                 "steel.cluster.lost", "Nodes that disappeared without leaving the cluster", Map.of(Tags.empty(), lost));
         Map<Tags, Double> jobs = new HashMap<>();
         for (JobState state : JobState.values()) {
-            jobs.put(Tags.of("state", word(state)), 0.0);
+            jobs.put(Tags.of("state", label(state)), 0.0);
         }
         Map<Tags, Double> generations = new HashMap<>();
         Map<Tags, Double> lostSteps = new HashMap<>();
         for (JobView job : snapshot.jobs()) {
-            jobs.merge(Tags.of("state", word(job.state())), 1.0, Double::sum);
+            jobs.merge(Tags.of("state", label(job.state())), 1.0, Double::sum);
             if (job.state().active()) {
                 generations.put(Tags.of("job", job.id().value()), (double) job.generation());
                 lostSteps.put(Tags.of("job", job.id().value()), (double) job.lostSteps());
@@ -255,7 +255,7 @@ public final class Meters implements StepListener {
         setGauge("steel.train.lost.steps", "Steps that a job lost in rollbacks", lostSteps);
         Map<Tags, Double> workers = new HashMap<>();
         for (WorkerView worker : snapshot.workers()) {
-            workers.merge(Tags.of("node", worker.node(), "state", word(worker.state())), 1.0, Double::sum);
+            workers.merge(Tags.of("node", worker.node(), "state", label(worker.state())), 1.0, Double::sum);
         }
         setGauge("steel.workers", "Workers by node and state", workers);
     }
@@ -276,18 +276,18 @@ public final class Meters implements StepListener {
     }
 
     private static Tags kind(Alert.Kind kind) {
-        return Tags.of("kind", kind.key(), "severity", word(kind.severity()));
+        return Tags.of("kind", kind.key(), "severity", label(kind.severity()));
     }
 
     private void nodes(List<NodeFigures> nodes) {
-        Map<Tags, Double> busy = new HashMap<>();
+        Map<Tags, Double> cpuUtilization = new HashMap<>();
         Map<Tags, Double> memory = new HashMap<>();
         Map<Tags, Double> disks = new HashMap<>();
         Map<Tags, Double> gpus = new HashMap<>();
         Map<Tags, Double> gpuMemory = new HashMap<>();
         for (NodeFigures node : nodes) {
             if (node.busy() != null) {
-                busy.put(Tags.of("node", node.node()), node.busy());
+                cpuUtilization.put(Tags.of("node", node.node()), node.busy());
             }
             memory.put(Tags.of("node", node.node()), (double) node.memoryFree());
             node.disks()
@@ -299,7 +299,7 @@ public final class Meters implements StepListener {
                 gpuMemory.put(tags, (double) device.memoryUsed());
             });
         }
-        setGauge("steel.node.cpu.ratio", "CPU utilization of a machine, as a share of its cores", busy);
+        setGauge("steel.node.cpu.ratio", "CPU utilization of a machine, as a share of its cores", cpuUtilization);
         setGauge("steel.node.memory.free.bytes", "Memory available to programs", memory);
         setGauge("steel.node.disk.free.bytes", "Free space on the file systems of a node and its runs", disks);
         setGauge("steel.gpu.utilization.ratio", "GPU utilization, as a share of time", gpus);
@@ -310,8 +310,8 @@ public final class Meters implements StepListener {
         Map<Tags, Double> ages = new HashMap<>();
         for (JobView job : snapshot.jobs()) {
             RunFacts run = snapshot.runs().get(job.id().value());
-            if (run != null && run.checkpointMs() != 0 && job.state().active()) {
-                ages.put(Tags.of("job", job.id().value()), (snapshot.takenMs() - run.checkpointMs()) / 1000.0);
+            if (run != null && run.lastCheckpointAtMs() != 0 && job.state().active()) {
+                ages.put(Tags.of("job", job.id().value()), (snapshot.takenAtMs() - run.lastCheckpointAtMs()) / 1000.0);
             }
         }
         setGauge("steel.checkpoint.age.seconds", "Time since a run's newest checkpoint", ages);
@@ -343,7 +343,7 @@ public final class Meters implements StepListener {
     /** Adds an actor's work since the last scrape, so that the total of its role never decreases. */
     private void recordWork(Tags tags, ActorView actor) {
         ActorView before = previousViews.put(actor.node() + actor.path(), actor);
-        Work sum = work.computeIfAbsent(tags, key -> {
+        Work sum = processingByRole.computeIfAbsent(tags, key -> {
             Work created = new Work();
             FunctionTimer.builder(
                             "steel.actor.processing",
@@ -404,13 +404,13 @@ public final class Meters implements StepListener {
     private void setGauge(String name, String description, Map<Tags, Double> values) {
         MultiGauge gauge = gauges.computeIfAbsent(
                 name, key -> MultiGauge.builder(key).description(description).register(registry));
-        List<MultiGauge.Row<?>> setGauge = values.entrySet().stream()
+        List<MultiGauge.Row<?>> rows = values.entrySet().stream()
                 .<MultiGauge.Row<?>>map(entry -> MultiGauge.Row.of(entry.getKey(), entry.getValue()))
                 .toList();
-        gauge.register(setGauge, true);
+        gauge.register(rows, true);
     }
 
-    private static String word(Enum<?> state) {
+    private static String label(Enum<?> state) {
         return state.name().toLowerCase(Locale.ROOT);
     }
 }

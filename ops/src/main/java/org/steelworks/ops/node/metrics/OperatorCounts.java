@@ -24,7 +24,7 @@ public final class OperatorCounts {
     public static final String READ = "read";
 
     private static final YAMLMapper YAML = new YAMLMapper();
-    private static final int MAX_READ = 8 << 20;
+    private static final int MAX_READ_BYTES = 8 << 20;
 
     /**
      * The counts of one operator.
@@ -41,8 +41,8 @@ public final class OperatorCounts {
 
     private final Path jobDir;
     private final Map<String, Count> counts = new LinkedHashMap<>();
-    private Path units;
-    private long read;
+    private Path unitLedger;
+    private long readOffset;
     private boolean ended;
 
     /** @param jobDir the job's folder */
@@ -64,12 +64,12 @@ public final class OperatorCounts {
     }
 
     private void refresh(Path out) throws IOException {
-        Path found = unitsIn(out);
-        if (found != null) {
-            if (!found.equals(units) || Files.size(found) < read) {
+        Path ledgerFile = findUnitLedger(out);
+        if (ledgerFile != null) {
+            if (!ledgerFile.equals(unitLedger) || Files.size(ledgerFile) < readOffset) {
                 counts.clear();
-                units = found;
-                read = 0;
+                unitLedger = ledgerFile;
+                readOffset = 0;
             }
             readNewLines();
         } else if (Files.exists(out.resolve("report.json"))) {
@@ -84,7 +84,7 @@ public final class OperatorCounts {
         }
     }
 
-    private static Path unitsIn(Path out) throws IOException {
+    private static Path findUnitLedger(Path out) throws IOException {
         if (!Files.isDirectory(out)) {
             return null;
         }
@@ -97,19 +97,19 @@ public final class OperatorCounts {
         }
     }
 
-    /** Reads the new complete lines, up to {@link #MAX_READ} bytes per call. */
+    /** Reads the new complete lines, up to {@link #MAX_READ_BYTES} bytes per call. */
     private void readNewLines() throws IOException {
         byte[] bytes;
-        try (RandomAccessFile file = new RandomAccessFile(units.toFile(), "r")) {
-            file.seek(read);
-            bytes = new byte[(int) Math.min(MAX_READ, file.length() - read)];
+        try (RandomAccessFile file = new RandomAccessFile(unitLedger.toFile(), "r")) {
+            file.seek(readOffset);
+            bytes = new byte[(int) Math.min(MAX_READ_BYTES, file.length() - readOffset)];
             file.readFully(bytes);
         }
         int end = bytes.length;
         while (end > 0 && bytes[end - 1] != '\n') {
             end--;
         }
-        read += end;
+        readOffset += end;
         for (String line : new String(bytes, 0, end, StandardCharsets.UTF_8).split("\n")) {
             if (!line.isBlank()) {
                 JsonNode tally = JSON.readTree(line).path("tally");
@@ -144,11 +144,11 @@ public final class OperatorCounts {
 
     /** Returns the increase from {@code before} to {@code current} for each operator. */
     static List<Count> deltas(List<Count> before, List<Count> current) {
-        Map<String, Count> known = new LinkedHashMap<>();
-        before.forEach(count -> known.put(count.name(), count));
+        Map<String, Count> previousByName = new LinkedHashMap<>();
+        before.forEach(count -> previousByName.put(count.name(), count));
         List<Count> deltas = new ArrayList<>();
         for (Count count : current) {
-            Count previous = known.getOrDefault(count.name(), new Count(count.name(), 0, 0, 0, 0));
+            Count previous = previousByName.getOrDefault(count.name(), new Count(count.name(), 0, 0, 0, 0));
             deltas.add(new Count(
                     count.name(),
                     Math.max(0, count.in() - previous.in()),

@@ -23,12 +23,12 @@ final class GpuFaults {
 
     private int errors;
     private long lastErrorNs;
-    private Reason retired = Reason.NONE;
+    private Reason exclusionReason = Reason.NONE;
 
     private int oomCount;
     private long lastOomNs;
     private RunId oomRun;
-    private Reason tooSmall = Reason.NONE;
+    private Reason oomRefusal = Reason.NONE;
 
     /**
      * Records a process exit that was caused by a GPU fault.
@@ -40,26 +40,26 @@ final class GpuFaults {
         if (!fault.outOfMemory()) {
             errors = nowNs - lastErrorNs < FAULT_WINDOW_NS ? errors + 1 : 1;
             lastErrorNs = nowNs;
-            retired = errors < FAULT_THRESHOLD ? Reason.NONE : ReasonCode.GPU_RETIRED.of(reason, errors);
+            exclusionReason = errors < FAULT_THRESHOLD ? Reason.NONE : ReasonCode.GPU_RETIRED.of(reason, errors);
         } else if (run != null) {
             oomCount = run.equals(oomRun) && nowNs - lastOomNs < FAULT_WINDOW_NS ? oomCount + 1 : 1;
             lastOomNs = nowNs;
             oomRun = run;
-            tooSmall = oomCount < FAULT_THRESHOLD ? Reason.NONE : ReasonCode.GPU_TOO_SMALL.of(reason, oomCount);
+            oomRefusal = oomCount < FAULT_THRESHOLD ? Reason.NONE : ReasonCode.GPU_TOO_SMALL.of(reason, oomCount);
         }
     }
 
     /** Returns why the slot's process may not join a run, or an empty reason if it may. */
     Reason refusal(RunSetup setup) {
-        if (!retired.isEmpty() && setup.train().device() == TrainSpec.Device.CUDA) {
-            return retired;
+        if (!exclusionReason.isEmpty() && setup.train().device() == TrainSpec.Device.CUDA) {
+            return exclusionReason;
         }
         if (!setup.run().equals(oomRun)) {
             return Reason.NONE;
         }
         // Refuse only once. The run remembers the refusal until it is resumed, and by then the memory may be free.
-        Reason refusal = tooSmall;
-        tooSmall = Reason.NONE;
+        Reason refusal = oomRefusal;
+        oomRefusal = Reason.NONE;
         return refusal;
     }
 }

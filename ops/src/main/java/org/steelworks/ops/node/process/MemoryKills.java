@@ -17,8 +17,8 @@ final class MemoryKills {
     /** A process that lived this long had enough memory, so the count restarts. */
     private static final long STABLE_UPTIME_MS = 600_000;
 
-    private static final Path COUNTERS = Path.of("/proc/vmstat");
-    private static final String KILLS = "oom_kill ";
+    private static final Path VMSTAT = Path.of("/proc/vmstat");
+    private static final String OOM_KILL_PREFIX = "oom_kill ";
 
     private RunId run;
     private int killCount;
@@ -26,10 +26,10 @@ final class MemoryKills {
     /** Returns the kernel's count of OOM kills since boot, or 0 if it is unavailable. */
     static long kernelKillCount() {
         try {
-            return Files.readAllLines(COUNTERS).stream()
-                    .filter(line -> line.startsWith(KILLS))
+            return Files.readAllLines(VMSTAT).stream()
+                    .filter(line -> line.startsWith(OOM_KILL_PREFIX))
                     .mapToLong(line ->
-                            Long.parseLong(line.substring(KILLS.length()).strip()))
+                            Long.parseLong(line.substring(OOM_KILL_PREFIX.length()).strip()))
                     .findFirst()
                     .orElse(0);
         } catch (IOException e) {
@@ -43,7 +43,7 @@ final class MemoryKills {
      * @param killedRun the process's run, or null
      * @return why the worker should not rejoin the run, or an empty reason if it may
      */
-    Reason refusal(RunId killedRun, long uptimeMs) {
+    Reason recordKill(RunId killedRun, long uptimeMs) {
         if (killedRun == null) {
             return Reason.NONE;
         }

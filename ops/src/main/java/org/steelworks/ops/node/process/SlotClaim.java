@@ -12,7 +12,7 @@ import org.steelworks.core.reason.Reason;
 /** Tracks the run that has claimed a slot, and that run's coordinator. Confined to the slot's thread. */
 final class SlotClaim {
     /** If a run's coordinator has been gone this long, another run may take over the slot. */
-    static final long ORPHAN_NS = 30_000_000_000L;
+    static final long ORPHAN_TIMEOUT_NS = 30_000_000_000L;
 
     /** What to do with a claim. */
     enum Decision {
@@ -27,7 +27,7 @@ final class SlotClaim {
     private RunSetup setup;
     private ActorRef<SlotProtocol.FromSlot> coordinator;
     private boolean usesCopies;
-    private boolean orphan;
+    private boolean orphaned;
     private long orphanedAtNs;
 
     /** @param runsMayMove whether a run may move from this node to one that does not share its folders */
@@ -41,13 +41,13 @@ final class SlotClaim {
         if (setup == null || serves(requested.setup().run())) {
             return Decision.TAKE;
         }
-        if (coordinator == null && !orphan) {
+        if (coordinator == null && !orphaned) {
             // Start the timeout only now. The coordinator could not renew its claim while the node was outside the
             // cluster.
-            orphan = true;
+            orphaned = true;
             orphanedAtNs = nowNs;
         }
-        return orphan && nowNs - orphanedAtNs >= ORPHAN_NS ? Decision.TAKE_OVER : Decision.BUSY;
+        return orphaned && nowNs - orphanedAtNs >= ORPHAN_TIMEOUT_NS ? Decision.TAKE_OVER : Decision.BUSY;
     }
 
     void take(SlotProtocol.Claim requested) {
@@ -56,13 +56,13 @@ final class SlotClaim {
         }
         setup = requested.setup();
         coordinator = requested.coordinator();
-        orphan = false;
+        orphaned = false;
         coordinator.tell(new SlotProtocol.Claimed(worker, slot));
     }
 
     /** Takes over the claim of the slot's previous actor. No coordinator is known until the run claims the slot again. */
-    void resume(RunSetup kept, boolean keptUsesCopies) {
-        setup = kept;
+    void resume(RunSetup retainedSetup, boolean keptUsesCopies) {
+        setup = retainedSetup;
         usesCopies = keptUsesCopies;
     }
 
@@ -86,12 +86,12 @@ final class SlotClaim {
     void clear() {
         setup = null;
         coordinator = null;
-        orphan = false;
+        orphaned = false;
     }
 
     void coordinatorGone(ActorRef<SlotProtocol.FromSlot> gone, long nowNs) {
         if (gone.equals(coordinator)) {
-            orphan = true;
+            orphaned = true;
             orphanedAtNs = nowNs;
         }
     }
@@ -104,14 +104,14 @@ final class SlotClaim {
 
     /** Asks the run to release the slot. Returns false if no coordinator can answer. */
     boolean askToLeave() {
-        if (coordinator == null || orphan) {
+        if (coordinator == null || orphaned) {
             return false;
         }
         coordinator.tell(new SlotProtocol.Leaving(slot));
         return true;
     }
 
-    void exited(long incarnation, Reason reason, boolean crashed) {
+    void reportExit(long incarnation, Reason reason, boolean crashed) {
         if (coordinator != null) {
             coordinator.tell(new SlotProtocol.Exited(new Member(worker, incarnation), reason, crashed));
         }

@@ -28,7 +28,7 @@ final class SlotProcess {
 
     private static final Duration REATTACH_INTERVAL = Duration.ofMillis(250);
     private static final String REATTACH_TIMER = "reattach";
-    private static final String UP_TIMER = "up";
+    private static final String STARTUP_TIMER = "up";
     private static final String START_TIMER = "start";
 
     record Ended(long incarnation, int exitCode) implements Command {}
@@ -64,13 +64,13 @@ final class SlotProcess {
     private WorkerProcess process;
     private ActorRef<WorkerProtocol.ToWorker> processRef;
     /** Serialized path of the process's actor, or null until the process has first been up. */
-    private String processActor;
+    private String processActorPath;
 
     private SlotStatus.State state = SlotStatus.State.STARTING;
     private RestartSchedule.History history = RestartSchedule.History.NONE;
     private long incarnation;
     private int starts;
-    private Reason killedBecause = Reason.NONE;
+    private Reason killReason = Reason.NONE;
     private Reason lastFailure = Reason.NONE;
     private Instant lastProgress;
     /**
@@ -107,7 +107,7 @@ final class SlotProcess {
         return new Member(worker, incarnation);
     }
 
-    boolean runs(Member member) {
+    boolean isRunning(Member member) {
         return process != null && member.incarnation() == incarnation;
     }
 
@@ -117,7 +117,7 @@ final class SlotProcess {
 
     /** Whether the process has been up, perhaps only under the slot's previous actor. */
     boolean wasUp() {
-        return processActor != null;
+        return processActorPath != null;
     }
 
     boolean isGivenUp() {
@@ -133,13 +133,13 @@ final class SlotProcess {
         lastProgress = clock.instant();
     }
 
-    void failed(Reason reason) {
+    void recordFailure(Reason reason) {
         lastFailure = reason;
     }
 
     void start() {
         incarnation = Math.max(incarnation + 1, clock.millis());
-        killedBecause = Reason.NONE;
+        killReason = Reason.NONE;
         staleFrames = 0;
         nativeArrays = 0;
         listener.starting();
@@ -165,13 +165,13 @@ final class SlotProcess {
     private void watchProcess() {
         long watchedIncarnation = incarnation;
         context.pipeToSelf(
-                process.ended(), (code, failure) -> new Ended(watchedIncarnation, failure == null ? code : -1));
-        timers.startSingleTimer(UP_TIMER, new NotUp(watchedIncarnation), STARTUP_TIMEOUT);
+                process.onExit(), (code, failure) -> new Ended(watchedIncarnation, failure == null ? code : -1));
+        timers.startSingleTimer(STARTUP_TIMER, new NotUp(watchedIncarnation), STARTUP_TIMEOUT);
     }
 
     void adopt(KeptWorkers.Kept kept) {
         process = kept.process();
-        processActor = kept.actor();
+        processActorPath = kept.actor();
         incarnation = process.incarnation();
         starts = kept.starts();
         watchProcess();
@@ -181,11 +181,11 @@ final class SlotProcess {
     }
 
     void reattach() {
-        if (processRef != null || processActor == null) {
+        if (processRef != null || processActorPath == null) {
             timers.cancel(REATTACH_TIMER);
         } else {
             ActorRefResolver.get(context.getSystem())
-                    .<WorkerProtocol.ToWorker>resolveActorRef(processActor)
+                    .<WorkerProtocol.ToWorker>resolveActorRef(processActorPath)
                     .tell(new WorkerProtocol.Reattach(inbox));
         }
     }
@@ -201,8 +201,8 @@ final class SlotProcess {
             return false;
         }
         processRef = report.worker();
-        processActor = ActorRefResolver.get(context.getSystem()).toSerializationFormat(processRef);
-        timers.cancel(UP_TIMER);
+        processActorPath = ActorRefResolver.get(context.getSystem()).toSerializationFormat(processRef);
+        timers.cancel(STARTUP_TIMER);
         clearGivenUp();
         return true;
     }
@@ -215,7 +215,7 @@ final class SlotProcess {
         }
     }
 
-    void onNotUp(NotUp timeout) {
+    void onStartupTimeout(NotUp timeout) {
         if (process != null && process.incarnation() == timeout.incarnation() && processRef == null) {
             kill(ReasonCode.NOT_UP.of(STARTUP_TIMEOUT.toSeconds()));
         }
@@ -224,7 +224,7 @@ final class SlotProcess {
     void kill(Reason reason) {
         if (process != null) {
             context.getLog().warn("worker {} pid {} is killed: {}", worker, process.pid(), reason);
-            killedBecause = reason;
+            killReason = reason;
             process.kill();
         }
     }
@@ -233,31 +233,31 @@ final class SlotProcess {
         if (process == null || process.incarnation() != ended.incarnation()) {
             return;
         }
-        timers.cancel(UP_TIMER);
-        if (ended.exitCode() == WorkerProcess.OTHER_LIBTORCH && wasUp()) {
+        timers.cancel(STARTUP_TIMER);
+        if (ended.exitCode() == WorkerProcess.EXIT_SWITCH_LIBTORCH && wasUp()) {
             // The process has not registered with its run yet, so no training state is lost.
             context.getLog().info("worker {} restarts to load another build of libtorch", worker);
             processRef = null;
-            processActor = null;
+            processActorPath = null;
             start();
             return;
         }
         boolean wasUp = wasUp();
-        Reason reason = process.describe(ended.exitCode(), killedBecause);
+        Reason reason = process.describe(ended.exitCode(), killReason);
         long uptimeMs = process.uptimeMs(System.nanoTime());
-        listener.ended(process, ended.exitCode(), reason, !killedBecause.isEmpty());
+        listener.ended(process, ended.exitCode(), reason, !killReason.isEmpty());
         process = null;
         processRef = null;
-        processActor = null;
-        String kind = killedBecause.isEmpty() ? WorkerProcess.kind(ended.exitCode()) : killedBecause.english();
+        processActorPath = null;
+        String kind = killReason.isEmpty() ? WorkerProcess.failureSignature(ended.exitCode()) : killReason.english();
         scheduleRestart(new RestartSchedule.Exit(kind, wasUp, uptimeMs), reason);
     }
 
-    private void scheduleRestart(RestartSchedule.Exit end, Reason reason) {
-        RestartSchedule.Decision decision = schedule.decide(history, end);
+    private void scheduleRestart(RestartSchedule.Exit exit, Reason reason) {
+        RestartSchedule.Decision decision = schedule.decide(history, exit);
         history = decision.history();
         lastFailure = decision.restart()
-                ? reason.with(ReasonCode.PROCESS_RESTARTS.of(decision.pauseMs()))
+                ? reason.withDetail(ReasonCode.PROCESS_RESTARTS.of(decision.pauseMs()))
                 : ReasonCode.GIVEN_UP.of(history.same(), reason);
         if (decision.restart()) {
             context.getLog().warn("worker {}: {}", worker, lastFailure);
@@ -295,16 +295,16 @@ final class SlotProcess {
      * Hands a running process over to the slot's next actor. Kills the process instead if it was never up or is being
      * killed.
      */
-    void keep(KeptWorkers kept, SlotClaim claim) {
-        if (processActor == null || !killedBecause.isEmpty()) {
-            end();
+    void handOver(KeptWorkers kept, SlotClaim claim) {
+        if (processActorPath == null || !killReason.isEmpty()) {
+            terminate();
             return;
         }
         kept.keep(
-                worker.slot(), new KeptWorkers.Kept(process, processActor, starts, claim.setup(), claim.usesCopies()));
+                worker.slot(), new KeptWorkers.Kept(process, processActorPath, starts, claim.setup(), claim.usesCopies()));
     }
 
-    void end() {
+    void terminate() {
         if (process != null) {
             process.kill();
         }

@@ -23,13 +23,13 @@ import org.steelworks.ops.transfer.copy.RunCopies;
  */
 final class SlotRun {
     /** A process that opens a run is killed after this long without progress. */
-    private static final Duration OFFER_TIMEOUT = Duration.ofMinutes(2);
+    private static final Duration OPEN_RUN_TIMEOUT = Duration.ofMinutes(2);
 
     private static final Duration ENTER_RETRY_INTERVAL = Duration.ofSeconds(1);
     /** A live process sends several messages a second. */
     private static final Duration LIVENESS_TIMEOUT = Duration.ofSeconds(2);
 
-    private static final String SILENT_TIMER = "silent";
+    private static final String LIVENESS_TIMER = "silent";
     private static final String ENTER_TIMER = "enter";
 
     record EnterAgain() implements Command {}
@@ -47,7 +47,7 @@ final class SlotRun {
     private final SlotClaim claim;
     private final RunCopies copies;
     private final SlotTransfers transfers;
-    private final Runnable changed;
+    private final Runnable onStatusChanged;
     private final MemoryKills memoryKills = new MemoryKills();
     private GpuFaults gpuFaults = new GpuFaults();
     /**
@@ -56,15 +56,15 @@ final class SlotRun {
      */
     private Reason linkFailure;
 
-    private boolean offered;
+    private boolean enterRunAnswered;
     private long generation;
     private long step;
     /** When the process was asked to open its run, or last made progress in opening it. */
-    private long enteredNs;
+    private long lastOpenProgressNs;
 
-    private Progress opening = Progress.NONE;
+    private Progress openProgress = Progress.NONE;
 
-    /** @param changed called when the slot's status has changed */
+    /** @param onStatusChanged called when the slot's status has changed */
     SlotRun(
             ActorContext<Command> context,
             TimerScheduler<Command> timers,
@@ -72,14 +72,14 @@ final class SlotRun {
             SlotProcess process,
             SlotClaim claim,
             RunCopies copies,
-            Runnable changed) {
+            Runnable onStatusChanged) {
         this.context = context;
         this.timers = timers;
         this.worker = worker;
         this.process = process;
         this.claim = claim;
         this.copies = copies;
-        this.changed = changed;
+        this.onStatusChanged = onStatusChanged;
         this.transfers = new SlotTransfers(worker, copies);
     }
 
@@ -92,25 +92,25 @@ final class SlotRun {
     }
 
     /** Continues the run of the slot's previous actor. */
-    void adopt(KeptWorkers.Kept before) {
-        claim.resume(before.setup(), before.elsewhere());
+    void adopt(KeptWorkers.Kept retained) {
+        claim.resume(retained.setup(), retained.elsewhere());
         if (claim.usesCopies()) {
             copies.retain(claim.run(), worker);
         }
     }
 
     void onProcessStarting() {
-        offered = false;
+        enterRunAnswered = false;
         generation = 0;
     }
 
     void onProcessEnded(WorkerProcess ended, int exitCode, Reason reason, boolean killed) {
         timers.cancel(ENTER_TIMER);
-        timers.cancel(SILENT_TIMER);
+        timers.cancel(LIVENESS_TIMER);
         boolean oomKilled = !killed && ended.wasOomKilled(exitCode);
-        Reason refusal = oomKilled ? memoryKills.refusal(claim.run(), ended.uptimeMs(System.nanoTime())) : Reason.NONE;
+        Reason refusal = oomKilled ? memoryKills.recordKill(claim.run(), ended.uptimeMs(System.nanoTime())) : Reason.NONE;
         ended.gpuFault(exitCode).ifPresent(gpu -> gpuFaults.recordFault(gpu, reason, claim.run(), System.nanoTime()));
-        claim.exited(ended.incarnation(), reason, !killed && WorkerProcess.isCrash(exitCode));
+        claim.reportExit(ended.incarnation(), reason, !killed && WorkerProcess.isCrash(exitCode));
         reportRefusal(refusal);
     }
 
@@ -124,27 +124,27 @@ final class SlotRun {
         if (message instanceof SlotProtocol.Claim request) {
             onClaim(request);
         } else if (message instanceof SlotProtocol.Deliver deliver) {
-            if (process.isUp() && process.runs(deliver.member()) && hasFiles(deliver.message())) {
+            if (process.isUp() && process.isRunning(deliver.member()) && hasFiles(deliver.message())) {
                 trackProgress(deliver.message());
                 process.tell(deliver.message());
             }
         } else if (message instanceof SlotProtocol.Expel expel) {
-            if (process.runs(expel.member())) {
+            if (process.isRunning(expel.member())) {
                 process.kill(expel.reason());
             }
         } else if (message instanceof SlotProtocol.ExpelIfSilent expel) {
-            if (process.runs(expel.member())) {
-                timers.startSingleTimer(SILENT_TIMER, new WorkerActor.Kill(expel.reason()), LIVENESS_TIMEOUT);
+            if (process.isRunning(expel.member())) {
+                timers.startSingleTimer(LIVENESS_TIMER, new WorkerActor.Kill(expel.reason()), LIVENESS_TIMEOUT);
             }
         } else if (message instanceof SlotProtocol.Release release && claim.serves(release.run())) {
             if (linkFailure != null && release.reason().equals(linkFailure.english())) {
-                process.failed(linkFailure);
+                process.recordFailure(linkFailure);
                 logExclusion(release.run(), release.reason());
             } else if (generation == 0) {
                 logExclusion(release.run(), release.reason());
             }
             leave(release.reason());
-            changed.run();
+            onStatusChanged.run();
         }
     }
 
@@ -160,7 +160,7 @@ final class SlotRun {
             generation = enter.plan().generation().number();
             step = Math.max(step, enter.plan().base().step());
             if (newGeneration) {
-                changed.run();
+                onStatusChanged.run();
             }
         } else if (message instanceof WorkerProtocol.Recorded recorded) {
             step = recorded.step();
@@ -175,7 +175,7 @@ final class SlotRun {
         if (!(message instanceof WorkerProtocol.Enter enter) || !claim.usesCopies()) {
             return true;
         }
-        if (copies.has(claim.setup(), enter.plan())) {
+        if (copies.hasFilesFor(claim.setup(), enter.plan())) {
             return true;
         }
         if (!transfers.isFetching()) {
@@ -185,26 +185,26 @@ final class SlotRun {
     }
 
     void onFetched(Fetched fetched) {
-        transfers.fetched(fetched.failure());
+        transfers.onFetched(fetched.failure());
     }
 
     private void onClaim(SlotProtocol.Claim request) {
-        SlotClaim.Decision answer = claim.decide(request, System.nanoTime());
-        if (answer == SlotClaim.Decision.BUSY) {
+        SlotClaim.Decision decision = claim.decide(request, System.nanoTime());
+        if (decision == SlotClaim.Decision.BUSY) {
             claim.refuse(request);
             return;
         }
-        if (answer == SlotClaim.Decision.TAKE_OVER) {
+        if (decision == SlotClaim.Decision.TAKE_OVER) {
             leave("run " + request.setup().run()
                     + " takes the slot, because the previous coordinator has been gone too long");
         } else if (claim.isOutdatedBy(request.setup())) {
             leave("the recipe of run " + claim.run() + " has changed");
         }
-        ActorRef<SlotProtocol.FromSlot> before = claim.coordinator();
-        if (before != null && !before.equals(request.coordinator())) {
-            context.unwatch(before);
+        ActorRef<SlotProtocol.FromSlot> previousCoordinator = claim.coordinator();
+        if (previousCoordinator != null && !previousCoordinator.equals(request.coordinator())) {
+            context.unwatch(previousCoordinator);
         }
-        if (!request.coordinator().equals(before)) {
+        if (!request.coordinator().equals(previousCoordinator)) {
             context.watchWith(request.coordinator(), new CoordinatorGone(request.coordinator()));
         }
         claim.take(request);
@@ -212,12 +212,12 @@ final class SlotRun {
             copies.retain(claim.run(), worker);
         }
         enterRun();
-        changed.run();
+        onStatusChanged.run();
     }
 
     void leave(String reason) {
         timers.cancel(ENTER_TIMER);
-        timers.cancel(SILENT_TIMER);
+        timers.cancel(LIVENESS_TIMER);
         if (process.isUp()) {
             process.tell(new WorkerProtocol.Leave(claim.run(), reason));
         } else if (process.wasUp()) {
@@ -235,22 +235,22 @@ final class SlotRun {
 
     void enterRun() {
         if (process.isUp() && claim.run() != null && !reportRefusal(gpuFaults.refusal(claim.setup()))) {
-            offered = false;
-            enteredNs = System.nanoTime();
+            enterRunAnswered = false;
+            lastOpenProgressNs = System.nanoTime();
             process.tell(new WorkerProtocol.EnterRun(setup(), process.member()));
             timers.startTimerWithFixedDelay(ENTER_TIMER, new EnterAgain(), ENTER_RETRY_INTERVAL);
         }
     }
 
     private RunSetup setup() {
-        return claim.usesCopies() ? copies.local(claim.setup()) : claim.setup();
+        return claim.usesCopies() ? copies.withLocalPaths(claim.setup()) : claim.setup();
     }
 
     void onEnterAgain() {
-        if (!process.isUp() || claim.run() == null || offered) {
+        if (!process.isUp() || claim.run() == null || enterRunAnswered) {
             timers.cancel(ENTER_TIMER);
-        } else if (System.nanoTime() - enteredNs > OFFER_TIMEOUT.toNanos()) {
-            process.kill(ReasonCode.NO_RUN_ANSWER.of(claim.run(), OFFER_TIMEOUT.toSeconds()));
+        } else if (System.nanoTime() - lastOpenProgressNs > OPEN_RUN_TIMEOUT.toNanos()) {
+            process.kill(ReasonCode.NO_RUN_ANSWER.of(claim.run(), OPEN_RUN_TIMEOUT.toSeconds()));
         } else {
             process.tell(new WorkerProtocol.EnterRun(setup(), process.member()));
         }
@@ -264,19 +264,19 @@ final class SlotRun {
 
     void onFromProcess(WorkerProtocol.FromWorker message) {
         Member member = message instanceof WorkerProtocol.FromMember from ? from.member() : null;
-        if (member == null || !process.runs(member)) {
+        if (member == null || !process.isRunning(member)) {
             context.getLog()
                     .debug("worker {}: a message of {} is dropped, because that process is gone", worker, member);
             return;
         }
-        timers.cancel(SILENT_TIMER);
+        timers.cancel(LIVENESS_TIMER);
         if (message instanceof WorkerProtocol.Opening report) {
-            enteredNs = report.progress().equals(opening) ? enteredNs : System.nanoTime();
-            opening = report.progress();
+            lastOpenProgressNs = report.progress().equals(openProgress) ? lastOpenProgressNs : System.nanoTime();
+            openProgress = report.progress();
             return;
         }
-        if (!offered && (message instanceof WorkerProtocol.Offered || message instanceof WorkerProtocol.Refused)) {
-            offered = true;
+        if (!enterRunAnswered && (message instanceof WorkerProtocol.Offered || message instanceof WorkerProtocol.Refused)) {
+            enterRunAnswered = true;
             timers.cancel(ENTER_TIMER);
         }
         if (message instanceof WorkerProtocol.Unreached unreached) {
@@ -285,15 +285,15 @@ final class SlotRun {
         if (message instanceof WorkerProtocol.Saved part && claim.usesCopies()) {
             context.pipeToSelf(transfers.send(part), (done, failure) -> new Sent(part, failure));
         } else if (message instanceof WorkerProtocol.Notified notified
-                && notified.notice() instanceof StepNotice.Heartbeat beat) {
-            claim.forwardToCoordinator(new WorkerProtocol.Notified(notified.run(), member, transfers.addTo(beat)));
+                && notified.notice() instanceof StepNotice.Heartbeat heartbeat) {
+            claim.forwardToCoordinator(new WorkerProtocol.Notified(notified.run(), member, transfers.adjustHeartbeat(heartbeat)));
         } else {
             claim.forwardToCoordinator(message);
         }
     }
 
     void onSent(Sent sent) {
-        WorkerProtocol.PartReport report = transfers.sent(sent.part(), sent.failure());
+        WorkerProtocol.PartReport report = transfers.onSent(sent.part(), sent.failure());
         if (claim.serves(sent.part().run())) {
             claim.forwardToCoordinator(report);
         }
@@ -302,7 +302,7 @@ final class SlotRun {
     /** Reports a non-empty refusal to the slot's run, and returns whether there was one. */
     private boolean reportRefusal(Reason refusal) {
         if (!refusal.isEmpty()) {
-            process.failed(refusal);
+            process.recordFailure(refusal);
             logExclusion(claim.run(), refusal.english());
             claim.forwardToCoordinator(new WorkerProtocol.Refused(claim.run(), process.member(), refusal));
         }

@@ -26,7 +26,7 @@ final class SlotTransfers {
     private final WorkerId worker;
     private final RunCopies copies;
     /** Steps whose checkpoint parts are on their way to the coordinator's machine. */
-    private final List<Long> sending = new ArrayList<>();
+    private final List<Long> uploadingSteps = new ArrayList<>();
 
     private boolean fetching;
 
@@ -39,14 +39,14 @@ final class SlotTransfers {
         return fetching;
     }
 
-    /** Starts downloading the files that the plan starts from. Call {@link #fetched} when the result completes. */
+    /** Starts downloading the files that the plan starts from. Call {@link #onFetched} when the result completes. */
     CompletionStage<Done> fetch(RunSetup setup, GenerationPlan plan) {
         fetching = true;
         return copies.fetch(setup, plan, worker.node());
     }
 
     /** @param failure null after a success */
-    void fetched(Throwable failure) {
+    void onFetched(Throwable failure) {
         fetching = false;
         if (failure != null) {
             LOG.warn(
@@ -56,9 +56,9 @@ final class SlotTransfers {
         }
     }
 
-    /** Starts uploading a checkpoint part. Call {@link #sent} when the result completes. */
+    /** Starts uploading a checkpoint part. Call {@link #onSent} when the result completes. */
     CompletionStage<Done> send(WorkerProtocol.Saved part) {
-        sending.add(part.step());
+        uploadingSteps.add(part.step());
         return copies.send(part);
     }
 
@@ -67,8 +67,8 @@ final class SlotTransfers {
      *
      * @param failure the error, or null on success
      */
-    WorkerProtocol.PartReport sent(WorkerProtocol.Saved part, Throwable failure) {
-        sending.remove(Long.valueOf(part.step()));
+    WorkerProtocol.PartReport onSent(WorkerProtocol.Saved part, Throwable failure) {
+        uploadingSteps.remove(Long.valueOf(part.step()));
         return failure == null
                 ? part
                 : new WorkerProtocol.SaveFailed(
@@ -83,13 +83,13 @@ final class SlotTransfers {
      * Adjusts a heartbeat for transfers. Downloaded bytes count as progress, and a checkpoint part counts as saved only
      * after its upload completes.
      */
-    StepNotice.Heartbeat addTo(StepNotice.Heartbeat beat) {
-        Progress progress = fetching ? beat.progress().plusReceived(copies.fetched()) : beat.progress();
-        long savedThrough = beat.savedThrough();
-        if (!sending.isEmpty()) {
-            savedThrough = Math.min(savedThrough, Collections.min(sending) - 1);
+    StepNotice.Heartbeat adjustHeartbeat(StepNotice.Heartbeat heartbeat) {
+        Progress progress = fetching ? heartbeat.progress().plusReceived(copies.fetchedBytes()) : heartbeat.progress();
+        long savedThrough = heartbeat.savedThrough();
+        if (!uploadingSteps.isEmpty()) {
+            savedThrough = Math.min(savedThrough, Collections.min(uploadingSteps) - 1);
         }
-        return new StepNotice.Heartbeat(beat.generation(), progress, savedThrough, beat.missing());
+        return new StepNotice.Heartbeat(heartbeat.generation(), progress, savedThrough, heartbeat.missing());
     }
 
     private static String causeMessage(Throwable failure) {

@@ -68,7 +68,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
         void changed(SlotStatus status);
     }
 
-    private final KeptWorkers kept;
+    private final KeptWorkers retainedWorkers;
     private final WorkerId worker;
     private final StatusListener listener;
     private final TimerScheduler<Command> timers;
@@ -81,7 +81,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     static Behavior<Command> create(
             WorkerSettings settings,
             WorkerStreams streams,
-            KeptWorkers kept,
+            KeptWorkers retainedWorkers,
             RunCopies copies,
             int slot,
             boolean drained,
@@ -89,14 +89,14 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
             Clock clock,
             StatusListener listener) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> new WorkerActor(
-                context, settings, streams, kept, copies, slot, drained, schedule, clock, listener, timers)));
+                context, settings, streams, retainedWorkers, copies, slot, drained, schedule, clock, listener, timers)));
     }
 
     private WorkerActor(
             ActorContext<Command> context,
             WorkerSettings settings,
             WorkerStreams streams,
-            KeptWorkers kept,
+            KeptWorkers retainedWorkers,
             RunCopies copies,
             int slot,
             boolean drained,
@@ -105,7 +105,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
             StatusListener listener,
             TimerScheduler<Command> timers) {
         super(context);
-        this.kept = kept;
+        this.retainedWorkers = retainedWorkers;
         this.worker = new WorkerId(settings.node(), slot);
         this.drained = drained;
         this.listener = listener;
@@ -118,7 +118,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
                 context, timers, worker, settings, streams, inbox, schedule, clock, new ProcessEvents());
         this.run = new SlotRun(context, timers, worker, process, claim, copies, this::report);
         register();
-        KeptWorkers.Kept keptProcess = kept.take(slot);
+        KeptWorkers.Kept keptProcess = retainedWorkers.take(slot);
         if (keptProcess == null) {
             process.start();
         } else {
@@ -141,7 +141,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
                 .onMessage(FromProcess.class, wrapper -> handle(() -> onFromProcess(wrapper.message())))
                 .onMessage(SlotProcess.Ended.class, ended -> handle(() -> process.onEnded(ended)))
                 .onMessage(SlotProcess.Start.class, start -> handle(process::start))
-                .onMessage(SlotProcess.NotUp.class, late -> handle(() -> process.onNotUp(late)))
+                .onMessage(SlotProcess.NotUp.class, timeout -> handle(() -> process.onStartupTimeout(timeout)))
                 .onMessage(SlotProcess.ReattachAgain.class, again -> handle(process::reattach))
                 .onMessage(SlotRun.EnterAgain.class, again -> handle(run::onEnterAgain))
                 .onMessage(SlotRun.Fetched.class, fetched -> handle(() -> run.onFetched(fetched)))
@@ -151,8 +151,8 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
                 .onMessage(Restart.class, restart -> handle(this::onRestart))
                 .onMessage(Drain.class, this::onDrain)
                 .onMessage(DrainAgain.class, again -> continueDraining())
-                .onSignal(PostStop.class, stop -> handle(() -> process.keep(kept, claim)))
-                .onSignal(PreRestart.class, restart -> handle(process::end))
+                .onSignal(PostStop.class, stop -> handle(() -> process.handOver(retainedWorkers, claim)))
+                .onSignal(PreRestart.class, restart -> handle(process::terminate))
                 .build();
     }
 
@@ -231,9 +231,9 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
 
     private void report() {
         boolean inRun = claim.run() != null;
-        SlotStatus.State free = drained ? SlotStatus.State.DRAINED : SlotStatus.State.IDLE;
+        SlotStatus.State idleState = drained ? SlotStatus.State.DRAINED : SlotStatus.State.IDLE;
         listener.changed(process.status(
-                inRun ? SlotStatus.State.IN_RUN : free,
+                inRun ? SlotStatus.State.IN_RUN : idleState,
                 inRun ? claim.run().toString() : "",
                 run.generation(),
                 run.step(),
@@ -247,8 +247,8 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
         }
 
         @Override
-        public void ended(WorkerProcess ended, int exitCode, Reason why, boolean killed) {
-            run.onProcessEnded(ended, exitCode, why, killed);
+        public void ended(WorkerProcess ended, int exitCode, Reason reason, boolean killed) {
+            run.onProcessEnded(ended, exitCode, reason, killed);
         }
 
         @Override

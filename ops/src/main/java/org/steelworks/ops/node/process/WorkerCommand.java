@@ -71,7 +71,7 @@ record WorkerCommand(List<String> arguments, Map<String, String> environment, Pa
     ChildProcess start() throws IOException {
         Files.createDirectories(log.getParent());
         List<String> command = new ArrayList<>(arguments);
-        command.addAll(1, WorkerJvm.limitC2(log.resolveSibling("." + log.getFileName() + ".compiler")));
+        command.addAll(1, WorkerJvm.compilerDirectiveFlags(log.resolveSibling("." + log.getFileName() + ".compiler")));
         ProcessBuilder builder = new ProcessBuilder(command);
         builder.environment().putAll(environment);
         builder.redirectErrorStream(true);

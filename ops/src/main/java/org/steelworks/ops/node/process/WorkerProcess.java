@@ -57,7 +57,7 @@ public final class WorkerProcess {
     }
 
     /** Completes with the exit code once the process has ended. */
-    CompletionStage<Integer> ended() {
+    CompletionStage<Integer> onExit() {
         return process.onExit();
     }
 
@@ -68,13 +68,13 @@ public final class WorkerProcess {
     /**
      * Describes why the process exited. Includes the tail of its log for an unexpected exit.
      *
-     * @param killedBecause why its node killed it, or empty if it did not
+     * @param killReason why its node killed it, or empty if it did not
      */
-    Reason describe(int exitCode, Reason killedBecause) {
-        if (!killedBecause.isEmpty()) {
-            return killedBecause.is(ReasonCode.KILLED_ON_REQUEST)
-                    ? killedBecause
-                    : ReasonCode.PROCESS_REPLACED.of(killedBecause);
+    Reason describe(int exitCode, Reason killReason) {
+        if (!killReason.isEmpty()) {
+            return killReason.is(ReasonCode.KILLED_ON_REQUEST)
+                    ? killReason
+                    : ReasonCode.PROCESS_REPLACED.of(killReason);
         }
         if (wasOomKilled(exitCode)) {
             return ReasonCode.PROCESS_OUT_OF_MEMORY.of();
@@ -95,7 +95,7 @@ public final class WorkerProcess {
             return exitReason;
         }
         String advice = ProcessLimits.advice(logTail);
-        return exitReason.and(Reason.plain(advice)).with(ReasonCode.LOG_TAIL.of(command.log(), logTail));
+        return exitReason.and(Reason.plain(advice)).withDetail(ReasonCode.LOG_TAIL.of(command.log(), logTail));
     }
 
     /**
@@ -108,45 +108,45 @@ public final class WorkerProcess {
 
     /** Returns the GPU error that ended the process, if that was the cause. */
     Optional<DeviceFault> gpuFault(int exitCode) {
-        if (exitCode != GPU_FAULT) {
+        if (exitCode != EXIT_GPU_FAULT) {
             return Optional.empty();
         }
         String logTail = LogTail.read(command.log(), logOffset, TAIL_LINES);
-        int at = logTail.lastIndexOf(GPU_FAULT_LINE);
+        int at = logTail.lastIndexOf(GPU_FAULT_LOG_PREFIX);
         String text = at < 0
                 ? "see " + command.log()
-                : logTail.substring(at + GPU_FAULT_LINE.length()).split(" \\| ", 2)[0];
+                : logTail.substring(at + GPU_FAULT_LOG_PREFIX.length()).split(" \\| ", 2)[0];
         return Optional.of(new DeviceFault(text));
     }
 
     /** Exit code of a process whose GPU failed or ran out of memory. */
-    public static final int GPU_FAULT = 76;
+    public static final int EXIT_GPU_FAULT = 76;
 
     /** The prefix of the log line in which a process reports its GPU error before exiting. */
-    public static final String GPU_FAULT_LINE = "GPU fault: ";
+    public static final String GPU_FAULT_LOG_PREFIX = "GPU fault: ";
 
     /** Exit code of a process that lost its node, for example because the media driver stalled. */
-    public static final int NODE_LOST = 75;
+    public static final int EXIT_NODE_LOST = 75;
 
     /**
      * Exit code of a process that is replaced because its next run needs another build of libtorch. This is not a
      * failure.
      */
-    public static final int OTHER_LIBTORCH = 77;
+    public static final int EXIT_SWITCH_LIBTORCH = 77;
 
     /**
      * Whether the exit code indicates a crash of the process itself, rather than a kill, a GPU fault or a lost node.
      */
     static boolean isCrash(int exitCode) {
-        return exitCode != NODE_LOST
-                && exitCode != GPU_FAULT
+        return exitCode != EXIT_NODE_LOST
+                && exitCode != EXIT_GPU_FAULT
                 && exitCode != SIGNAL_EXIT_BASE + SIGKILL
                 && exitCode != SIGNAL_EXIT_BASE + SIGTERM
                 && exitCode != SIGNAL_EXIT_BASE + SIGINT;
     }
 
     /** Returns a description that depends only on the exit code, for detecting repeated failures. */
-    static String kind(int exitCode) {
+    static String failureSignature(int exitCode) {
         return "its process ended with code " + exitCode;
     }
 }

@@ -53,70 +53,70 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
 
     private final WorkerSettings settings;
     private final WorkerStreams streams;
-    private final KeptWorkers kept;
+    private final KeptWorkers retainedWorkers;
     private final RestartSchedule schedule;
     private final Clock clock;
-    private final Consumer<SlotStatus> watcher;
+    private final Consumer<SlotStatus> statusListener;
     private final TimerScheduler<Command> timers;
     private final PidFile pids;
     private final List<ProcessHandle> leftovers = new ArrayList<>();
     private final Map<Integer, ActorRef<WorkerActor.Command>> slots = new HashMap<>();
     private final Map<Integer, SlotStatus> statuses = new HashMap<>();
     private final RunCopies copies;
-    private final DrainMark mark;
+    private final DrainMark drainMarker;
     private boolean drained;
 
     /**
      * Creates the supervisor.
      *
      * @param streams the stream allocator of the node's media driver
-     * @param kept supplies the processes of the previous actor system, and receives those of this one when it stops
+     * @param retainedWorkers supplies the processes of the previous actor system, and receives those of this one when it stops
      * @param clock the wall clock, which keeps incarnation numbers increasing across node restarts
-     * @param watcher receives every status change on the supervisor's thread, and must not block
+     * @param statusListener receives every status change on the supervisor's thread, and must not block
      */
     public static Behavior<Command> create(
             WorkerSettings settings,
             WorkerStreams streams,
-            KeptWorkers kept,
+            KeptWorkers retainedWorkers,
             Clock clock,
-            Consumer<SlotStatus> watcher) {
-        return create(settings, streams, kept, RestartSchedule.DEFAULT, clock, watcher);
+            Consumer<SlotStatus> statusListener) {
+        return create(settings, streams, retainedWorkers, RestartSchedule.DEFAULT, clock, statusListener);
     }
 
     static Behavior<Command> create(
             WorkerSettings settings,
             WorkerStreams streams,
-            KeptWorkers kept,
+            KeptWorkers retainedWorkers,
             RestartSchedule schedule,
             Clock clock,
-            Consumer<SlotStatus> watcher) {
+            Consumer<SlotStatus> statusListener) {
         return Behaviors.setup(context -> Behaviors.withTimers(
-                timers -> new WorkerSupervisor(context, settings, streams, kept, schedule, clock, watcher, timers)));
+                timers -> new WorkerSupervisor(context, settings, streams, retainedWorkers, schedule, clock, statusListener, timers)));
     }
 
     private WorkerSupervisor(
             ActorContext<Command> context,
             WorkerSettings settings,
             WorkerStreams streams,
-            KeptWorkers kept,
+            KeptWorkers retainedWorkers,
             RestartSchedule schedule,
             Clock clock,
-            Consumer<SlotStatus> watcher,
+            Consumer<SlotStatus> statusListener,
             TimerScheduler<Command> timers)
             throws IOException {
         super(context);
         this.settings = settings;
         this.streams = streams;
-        this.kept = kept;
+        this.retainedWorkers = retainedWorkers;
         this.schedule = schedule;
         this.clock = clock;
-        this.watcher = watcher;
+        this.statusListener = statusListener;
         this.timers = timers;
         this.pids = new PidFile(settings.dir());
-        pids.alive().stream().filter(process -> !kept.has(process.pid())).forEach(leftovers::add);
-        this.copies = new RunCopies(context.getSystem(), settings.dir().resolve("copies"), kept.anyInRun());
-        this.mark = new DrainMark(settings.dir());
-        this.drained = mark.isSet();
+        pids.alive().stream().filter(process -> !retainedWorkers.has(process.pid())).forEach(leftovers::add);
+        this.copies = new RunCopies(context.getSystem(), settings.dir().resolve("copies"), retainedWorkers.anyInRun());
+        this.drainMarker = new DrainMark(settings.dir());
+        this.drained = drainMarker.isSet();
         ActorRef<WorkerControl.Wish> controlAdapter =
                 context.messageAdapter(WorkerControl.Wish.class, ControlRequest::new);
         context.getSystem()
@@ -128,8 +128,8 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
     @Override
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
-                .onMessage(OldGone.class, this::onOldGone)
-                .onMessage(KillOld.class, this::onKillOld)
+                .onMessage(OldGone.class, this::onLeftoversExited)
+                .onMessage(KillOld.class, this::onKillLeftovers)
                 .onMessage(Changed.class, this::onChanged)
                 .onMessage(KillWorker.class, this::onKillWorker)
                 .onMessage(ControlRequest.class, this::onControlRequest)
@@ -150,7 +150,7 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
         timers.startSingleTimer(new KillOld(), LEFTOVER_EXIT_TIMEOUT);
     }
 
-    private Behavior<Command> onKillOld(KillOld timeout) {
+    private Behavior<Command> onKillLeftovers(KillOld timeout) {
         for (ProcessHandle process : leftovers) {
             if (process.isAlive()) {
                 getContext()
@@ -162,7 +162,7 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
         return this;
     }
 
-    private Behavior<Command> onOldGone(OldGone gone) {
+    private Behavior<Command> onLeftoversExited(OldGone gone) {
         timers.cancelAll();
         leftovers.clear();
         for (int slot = 0; slot < settings.slots(); slot++) {
@@ -176,7 +176,7 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
         Behavior<WorkerActor.Command> worker = Behaviors.supervise(WorkerActor.create(
                         settings,
                         streams,
-                        kept,
+                        retainedWorkers,
                         copies,
                         slot,
                         drained,
@@ -200,7 +200,7 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
                 .eventStream()
                 .tell(new EventStream.Publish<>(new EvalHost.SlotUse(
                         status.worker().slot(), !status.run().isEmpty())));
-        watcher.accept(status);
+        statusListener.accept(status);
         return this;
     }
 
@@ -222,10 +222,10 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
             drain.replyTo().tell(drain(drain.drained()));
         } else if (message.request() instanceof WorkerControl.Leave leave) {
             setDrained(true);
-            boolean left =
+            boolean allIdle =
                     statuses.values().stream().allMatch(status -> status.run().isEmpty());
             leave.replyTo()
-                    .tell(new WorkerControl.Answer(left, left ? "no worker is in a run" : "workers are still in runs"));
+                    .tell(new WorkerControl.Answer(allIdle, allIdle ? "no worker is in a run" : "workers are still in runs"));
         }
         return this;
     }
@@ -247,7 +247,7 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
     private WorkerControl.Answer drain(boolean shouldDrain) {
         String node = "node " + settings.node();
         try {
-            mark.set(shouldDrain);
+            drainMarker.set(shouldDrain);
         } catch (IOException e) {
             getContext().getLog().error("{} cannot record whether it is drained", node, e);
             return new WorkerControl.Answer(false, node + " cannot write to its folder: " + e.getMessage());

@@ -72,14 +72,14 @@ public final class ActorHealthReporter extends AbstractBehavior<ActorHealthRepor
     }
 
     private Behavior<Command> onTick(Tick tick) {
-        health.statsByPath().forEach((path, pulse) -> {
-            ActorView view = pulse.view(path, mailboxes.length(path), mailboxes.oldestMs(path));
+        health.statsByPath().forEach((path, stats) -> {
+            ActorView view = stats.view(path, mailboxes.length(path), mailboxes.oldestMs(path));
             if (shouldReport(lastReported.get(path), view)) {
                 lastReported.put(path, view);
                 boards.forEach(board -> board.tell(new StatusBoard.ActorChanged(view)));
             }
-            if (pulse.stopped()) {
-                health.statsByPath().remove(path, pulse);
+            if (stats.stopped()) {
+                health.statsByPath().remove(path, stats);
                 mailboxes.remove(path);
                 lastReported.remove(path);
             }
@@ -91,8 +91,8 @@ public final class ActorHealthReporter extends AbstractBehavior<ActorHealthRepor
         if (before == null || before.state() != now.state() || before.restarts() != now.restarts()) {
             return true;
         }
-        boolean moved = before.mailbox() != now.mailbox() || before.progressMs() != now.progressMs();
-        return (moved && now.progressMs() - before.progressMs() >= PROGRESS_REPORT_INTERVAL_MS)
+        boolean changed = before.mailbox() != now.mailbox() || before.progressMs() != now.progressMs();
+        return (changed && now.progressMs() - before.progressMs() >= PROGRESS_REPORT_INTERVAL_MS)
                 || Math.abs(now.mailbox() - before.mailbox()) > before.mailbox() / 2 + 1;
     }
 }

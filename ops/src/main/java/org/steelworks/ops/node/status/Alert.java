@@ -10,12 +10,12 @@ import org.steelworks.core.spec.Keyed;
  * @param kind the type of problem
  * @param subject the affected job, worker, node or path, or empty for the whole cluster
  * @param sinceMs when the problem began, in epoch milliseconds
- * @param words the arguments of the kind's message templates
+ * @param arguments the arguments of the kind's message templates
  * @param detail the cause as it was reported, possibly empty
  */
-public record Alert(Kind kind, String subject, long sinceMs, List<String> words, Reason detail) {
+public record Alert(Kind kind, String subject, long sinceMs, List<String> arguments, Reason detail) {
     public Alert {
-        words = List.copyOf(words);
+        arguments = List.copyOf(arguments);
     }
 
     /** How quickly an operator should respond. */

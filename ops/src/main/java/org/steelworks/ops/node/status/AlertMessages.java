@@ -21,7 +21,7 @@ public final class AlertMessages {
     }
 
     /** Describes the problem. */
-    public String sentence(Alert alert) {
+    public String description(Alert alert) {
         return format(alert.kind().key(), alert);
     }
 
@@ -32,7 +32,7 @@ public final class AlertMessages {
 
     private String format(String key, Alert alert) {
         return new MessageFormat(templates.getProperty(key), Locale.ROOT)
-                .format(alert.words().toArray());
+                .format(alert.arguments().toArray());
     }
 
     Set<String> keys() {

@@ -19,11 +19,11 @@ import org.steelworks.ops.platform.machine.NodeFigures;
  */
 final class AlertRule {
     /** The time without a report after which the scheduler is considered down. It normally reports every 5 s. */
-    static final long SCHEDULER_SILENT_MS = 15_000;
+    static final long SCHEDULER_TIMEOUT_MS = 15_000;
     /** How long a job may wait without an alert, for example for a worker to restart. */
     static final long MAX_WAIT_MS = 60_000;
     /** The window in which a worker's restarts are counted. */
-    static final long RESTARTS_WITHIN_MS = 600_000;
+    static final long RESTART_WINDOW_MS = 600_000;
 
     /**
      * The tolerated clock skew. It allows for message latency, and for the age of a resource sample that is replayed to
@@ -34,11 +34,11 @@ final class AlertRule {
     private static final int RESTART_ALERT_THRESHOLD = 5;
     private static final long UNREACHABLE_MS = 10_000;
     private static final long STARTUP_GRACE_MS = 30_000;
-    private static final long STUCK_MS = 120_000;
-    private static final long FIRST_STEP_MS = 600_000;
-    private static final int STUCK_STEPS = 20;
-    private static final long FAILED_FOR_MS = 24 * 3_600_000L;
-    private static final long UNKNOWN_INTERVAL_MS = 2 * 3_600_000L;
+    private static final long MIN_STALL_TIMEOUT_MS = 120_000;
+    private static final long FIRST_STEP_TIMEOUT_MS = 600_000;
+    private static final int STALL_TIMEOUT_STEPS = 20;
+    private static final long FAILURE_ALERT_DURATION_MS = 24 * 3_600_000L;
+    private static final long DEFAULT_MAX_CHECKPOINT_AGE_MS = 2 * 3_600_000L;
     private static final long GIGABYTE = 1_000_000_000L;
 
     private final List<Alert> alerts = new ArrayList<>();
@@ -53,11 +53,11 @@ final class AlertRule {
     static List<Alert> decide(ClusterFacts facts, long nowMs) {
         AlertRule rule = new AlertRule(facts, nowMs);
         rule.scheduler();
-        rule.nodes();
+        rule.checkNodes();
         facts.refused()
                 .forEach(node -> rule.add(Kind.NODE_REFUSED, node.node(), node.firstMs(), node.reason(), node.node()));
-        facts.nodes().forEach(rule::disks);
-        facts.nodes().forEach(rule::clock);
+        facts.nodes().forEach(rule::checkDisks);
+        facts.nodes().forEach(rule::checkClockSkew);
         facts.workers().forEach(rule::worker);
         facts.refusedWorkers()
                 .forEach(refused -> rule.add(
@@ -69,23 +69,23 @@ final class AlertRule {
                         refused.job()));
         facts.slowWorkers().forEach(rule::slow);
         facts.jobs().forEach(rule::job);
-        facts.jobs().forEach(rule::mirror);
+        facts.jobs().forEach(rule::checkMirror);
         rule.alerts.sort(Comparator.comparing(Alert::kind).thenComparingLong(Alert::sinceMs));
         return List.copyOf(rule.alerts);
     }
 
     /**
-     * Returns the alerts in {@code now}, keeping the earlier start time of those that were already in {@code before}.
+     * Returns the alerts in {@code current}, keeping the earlier start time of those that were already in {@code before}.
      */
-    static List<Alert> withOriginalStartTimes(List<Alert> before, List<Alert> now) {
-        return now.stream()
+    static List<Alert> withOriginalStartTimes(List<Alert> before, List<Alert> current) {
+        return current.stream()
                 .map(alert -> before.stream()
                         .filter(previous -> previous.kind() == alert.kind()
                                 && previous.subject().equals(alert.subject())
                                 && previous.sinceMs() < alert.sinceMs())
                         .findFirst()
                         .map(first -> new Alert(
-                                alert.kind(), alert.subject(), first.sinceMs(), alert.words(), alert.detail()))
+                                alert.kind(), alert.subject(), first.sinceMs(), alert.arguments(), alert.detail()))
                         .orElse(alert))
                 .toList();
     }
@@ -97,7 +97,7 @@ final class AlertRule {
 
     private void scheduler() {
         ClusterFacts.Scheduler scheduler = facts.scheduler();
-        if (now - scheduler.receivedMs() >= SCHEDULER_SILENT_MS) {
+        if (now - scheduler.receivedMs() >= SCHEDULER_TIMEOUT_MS) {
             add(Kind.NO_SCHEDULER, "", scheduler.receivedMs(), Reason.NONE);
         } else if (!scheduler.accepting()) {
             add(Kind.SCHEDULER_REFUSES, "", scheduler.sinceMs(), scheduler.reason(), scheduler.node());
@@ -106,16 +106,16 @@ final class AlertRule {
 
     // ---- nodes
 
-    private void nodes() {
+    private void checkNodes() {
 
-        int control = 0;
+        int controlNodesUp = 0;
         for (ClusterView.Member member : facts.members()) {
 
-            Long since = facts.unreachableMs().get(member.address());
+            Long since = facts.unreachableSinceMs().get(member.address());
             if (!member.reachable() && since != null && now - since >= UNREACHABLE_MS) {
                 add(Kind.NODE_UNREACHABLE, member.node(), since, Reason.NONE, member.node(), member.address());
             }
-            control += member.reachable()
+            controlNodesUp += member.reachable()
                             && member.roles().contains("control")
                             && member.status().equals("up")
                     ? 1
@@ -128,12 +128,12 @@ final class AlertRule {
         }
         int expected =
                 facts.nodes().stream().mapToInt(NodeFigures::controlNodes).max().orElse(0);
-        if (control < expected && !facts.members().isEmpty()) {
-            add(Kind.CONTROL_NODES_MISSING, "", now, Reason.NONE, control, expected);
+        if (controlNodesUp < expected && !facts.members().isEmpty()) {
+            add(Kind.CONTROL_NODES_MISSING, "", now, Reason.NONE, controlNodesUp, expected);
         }
     }
 
-    private void disks(NodeFigures node) {
+    private void checkDisks(NodeFigures node) {
         for (NodeFigures.Disk disk : node.disks()) {
             double freeFraction = disk.total() == 0 ? 1 : (double) disk.free() / disk.total();
             Kind kind = null;
@@ -145,12 +145,12 @@ final class AlertRule {
                 kind = Kind.DISK_LOW;
             }
             if (kind != null) {
-                add(kind, node.node(), node.atMs(), Reason.NONE, node.node(), disk.path(), ByteSize.text(disk.free()));
+                add(kind, node.node(), node.atMs(), Reason.NONE, node.node(), disk.path(), ByteSize.format(disk.free()));
             }
         }
     }
 
-    private void clock(NodeFigures node) {
+    private void checkClockSkew(NodeFigures node) {
         long skewMs = Math.abs(node.clockAheadMs());
         if (skewMs >= MAX_CLOCK_SKEW_MS) {
             String skewText = skewMs < 2 * 60_000 ? skewMs / 1000 + " s" : skewMs / 60_000 + " min";
@@ -179,19 +179,19 @@ final class AlertRule {
 
     private void job(JobView job) {
         RunFacts run = facts.runs().get(job.id().value());
-        if (job.state() == JobState.FAILED && now - job.changedMs() < FAILED_FOR_MS) {
+        if (job.state() == JobState.FAILED && now - job.changedMs() < FAILURE_ALERT_DURATION_MS) {
             add(Kind.JOB_FAILED, job, job.changedMs(), job.cause());
         } else if (run != null && !job.state().ended()) {
-            waiting(job, run);
-            if (run.signs().repeatingMs() != 0) {
+            checkWaiting(job, run);
+            if (run.progressSignals().repeatingSinceMs() != 0) {
                 add(
                         Kind.JOB_REPEATS,
                         job,
-                        run.signs().repeatingMs(),
-                        run.signs().repeating());
+                        run.progressSignals().repeatingSinceMs(),
+                        run.progressSignals().repeatingReason());
             }
             if (job.state().active()) {
-                checkpoints(job, run);
+                checkCheckpoints(job, run);
             }
         }
     }
@@ -202,54 +202,54 @@ final class AlertRule {
         add(kind, job.id().value(), sinceMs, detail, arguments.toArray());
     }
 
-    private void waiting(JobView job, RunFacts run) {
+    private void checkWaiting(JobView job, RunFacts run) {
         Reason reason = RunFacts.waitReason(job);
-        long waitedMs = run.waitMs() == 0 ? 0 : now - run.waitMs();
+        long waitedMs = run.waitingSinceMs() == 0 ? 0 : now - run.waitingSinceMs();
         if (job.state() == JobState.QUEUED) {
             if (reason.is(ReasonCode.CLUSTER_TOO_SMALL) && waitedMs >= STARTUP_GRACE_MS) {
                 add(
                         Kind.JOB_TOO_LARGE,
                         job,
-                        run.waitMs(),
+                        run.waitingSinceMs(),
                         Reason.NONE,
                         reason.arguments().toArray());
             }
         } else if (!reason.isEmpty()) {
             if (waitedMs >= MAX_WAIT_MS) {
-                add(Kind.JOB_WAITS, job, run.waitMs(), reason);
+                add(Kind.JOB_WAITS, job, run.waitingSinceMs(), reason);
             }
         } else if (job.cleaning() == null) {
-            stuck(job, run);
+            checkStalled(job, run);
         }
     }
 
-    private void stuck(JobView job, RunFacts run) {
-        long since = run.stepMs() == 0 ? run.sinceMs() : run.stepMs();
+    private void checkStalled(JobView job, RunFacts run) {
+        long since = run.lastStepAtMs() == 0 ? run.stateSinceMs() : run.lastStepAtMs();
         long allowedMs = Double.isNaN(run.stepSeconds())
-                ? FIRST_STEP_MS
-                : Math.max(STUCK_MS, Math.round(STUCK_STEPS * 1000 * run.stepSeconds()));
-        if (now - since >= allowedMs && now - run.signs().workingMs() >= STUCK_MS) {
+                ? FIRST_STEP_TIMEOUT_MS
+                : Math.max(MIN_STALL_TIMEOUT_MS, Math.round(STALL_TIMEOUT_STEPS * 1000 * run.stepSeconds()));
+        if (now - since >= allowedMs && now - run.progressSignals().lastWorkingAtMs() >= MIN_STALL_TIMEOUT_MS) {
             add(Kind.JOB_STUCK, job, since, Reason.NONE, run.step());
         }
     }
 
-    private void checkpoints(JobView job, RunFacts run) {
-        if (run.failingMs() != 0) {
-            add(Kind.CHECKPOINTS_FAIL, job, run.failingMs(), run.failure(), job.step() - run.checkpointStep());
+    private void checkCheckpoints(JobView job, RunFacts run) {
+        if (run.checkpointsFailingSinceMs() != 0) {
+            add(Kind.CHECKPOINTS_FAIL, job, run.checkpointsFailingSinceMs(), run.checkpointFailure(), job.step() - run.checkpointStep());
             return;
         }
-        boolean late = run.checkpointEvery() == 0
-                ? now - Math.max(run.sinceMs(), run.checkpointMs()) >= UNKNOWN_INTERVAL_MS
+        boolean checkpointOverdue = run.checkpointEvery() == 0
+                ? now - Math.max(run.stateSinceMs(), run.lastCheckpointAtMs()) >= DEFAULT_MAX_CHECKPOINT_AGE_MS
                 : job.step() - run.checkpointStep() > 2 * run.checkpointEvery() + 1;
-        if (late && job.state() == JobState.RUNNING && job.trains() && job.step() > run.checkpointStep()) {
-            long since = run.checkpointMs() == 0 ? run.sinceMs() : run.checkpointMs();
+        if (checkpointOverdue && job.state() == JobState.RUNNING && job.trains() && job.step() > run.checkpointStep()) {
+            long since = run.lastCheckpointAtMs() == 0 ? run.stateSinceMs() : run.lastCheckpointAtMs();
             add(Kind.CHECKPOINT_OLD, job, since, Reason.NONE, job.step() - run.checkpointStep());
         }
     }
 
-    private void mirror(JobView job) {
+    private void checkMirror(JobView job) {
         FailingMirrors.Failure failure = facts.mirrors().get(job.id().value());
-        if (failure != null && (!job.state().ended() || now - job.changedMs() < FAILED_FOR_MS)) {
+        if (failure != null && (!job.state().ended() || now - job.changedMs() < FAILURE_ALERT_DURATION_MS)) {
             add(Kind.MIRROR_BEHIND, job, failure.sinceMs(), failure.reason());
         }
     }

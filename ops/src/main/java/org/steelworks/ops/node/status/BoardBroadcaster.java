@@ -19,7 +19,7 @@ import org.apache.pekko.actor.typed.receptionist.Receptionist;
  * worker, and the recent events.
  */
 public final class BoardBroadcaster extends AbstractBehavior<BoardBroadcaster.Command> {
-    private static final int KEPT_EVENTS = 100;
+    private static final int MAX_EVENTS = 100;
 
     public sealed interface Command {}
 
@@ -58,9 +58,9 @@ public final class BoardBroadcaster extends AbstractBehavior<BoardBroadcaster.Co
             latestUpdates.put(changed.worker().id(), update);
         } else if (update instanceof StatusBoard.NodeRead) {
             latestUpdates.put("", update);
-        } else if (update instanceof StatusBoard.RunHappened happened) {
-            events.addLast(happened);
-            if (events.size() > KEPT_EVENTS) {
+        } else if (update instanceof StatusBoard.RunHappened eventUpdate) {
+            events.addLast(eventUpdate);
+            if (events.size() > MAX_EVENTS) {
                 events.removeFirst();
             }
         }

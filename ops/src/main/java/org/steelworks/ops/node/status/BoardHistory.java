@@ -23,7 +23,7 @@ final class BoardHistory {
 
     private final Map<String, RunFacts> runs = new HashMap<>();
     private final Map<String, Deque<Long>> workerExits = new HashMap<>();
-    private final Map<String, Long> unreachable = new HashMap<>();
+    private final Map<String, Long> unreachableSinceMs = new HashMap<>();
     private final RefusedWorkers refusedWorkers = new RefusedWorkers();
     private final SlowWorkers slowWorkers = new SlowWorkers();
     private final FailingMirrors mirrors = new FailingMirrors();
@@ -95,25 +95,25 @@ final class BoardHistory {
     }
 
     /** Updates the reachability of the members, and returns the names of the nodes that are no longer members. */
-    Set<String> members(List<ClusterView.Member> before, List<ClusterView.Member> now, long nowMs) {
-        Set<String> gone = new HashSet<>();
+    Set<String> members(List<ClusterView.Member> before, List<ClusterView.Member> current, long nowMs) {
+        Set<String> removedNodes = new HashSet<>();
         for (ClusterView.Member member : before) {
-            gone.add(member.node());
+            removedNodes.add(member.node());
         }
         Set<String> addresses = new HashSet<>();
-        for (ClusterView.Member member : now) {
-            gone.remove(member.node());
+        for (ClusterView.Member member : current) {
+            removedNodes.remove(member.node());
 
             addresses.add(member.address());
             if (member.reachable()) {
-                unreachable.remove(member.address());
+                unreachableSinceMs.remove(member.address());
             } else {
-                unreachable.putIfAbsent(member.address(), nowMs);
+                unreachableSinceMs.putIfAbsent(member.address(), nowMs);
             }
         }
-        gone.forEach(refusedWorkers::forgetNode);
-        unreachable.keySet().retainAll(addresses);
-        return gone;
+        removedNodes.forEach(refusedWorkers::forgetNode);
+        unreachableSinceMs.keySet().retainAll(addresses);
+        return removedNodes;
     }
 
     Map<String, RunFacts> runs() {
@@ -130,7 +130,7 @@ final class BoardHistory {
             long nowMs) {
         Map<String, Integer> recentExits = new HashMap<>();
         workerExits.values().forEach(exits -> {
-            while (!exits.isEmpty() && nowMs - exits.getFirst() > AlertRule.RESTARTS_WITHIN_MS) {
+            while (!exits.isEmpty() && nowMs - exits.getFirst() > AlertRule.RESTART_WINDOW_MS) {
                 exits.removeFirst();
             }
         });
@@ -141,7 +141,7 @@ final class BoardHistory {
                 members,
                 missing,
                 refused,
-                unreachable,
+                unreachableSinceMs,
                 nodes,
                 workers,
                 recentExits,

@@ -16,7 +16,7 @@ final class BoundedTable<V> {
     private final int capacity;
     private final Predicate<V> finished;
     private final Map<String, V> values = new LinkedHashMap<>();
-    private long dropped;
+    private long evictionCount;
 
     BoundedTable(int capacity, Predicate<V> finished) {
         this.capacity = capacity;
@@ -27,18 +27,18 @@ final class BoundedTable<V> {
     boolean put(String key, V value) {
         V before = values.put(key, value);
         if (values.size() > capacity) {
-            dropOne(key);
+            evictOne(key);
         }
         return !value.equals(before);
     }
 
-    private void dropOne(String spared) {
-        dropped++;
+    private void evictOne(String newKey) {
+        evictionCount++;
         Iterator<Map.Entry<String, V>> entries = values.entrySet().iterator();
         String oldest = null;
         while (entries.hasNext()) {
             Map.Entry<String, V> entry = entries.next();
-            if (entry.getKey().equals(spared)) {
+            if (entry.getKey().equals(newKey)) {
                 continue;
             }
             if (finished.test(entry.getValue())) {
@@ -67,7 +67,7 @@ final class BoundedTable<V> {
         return values.values().stream().sorted(order).toList();
     }
 
-    long dropped() {
-        return dropped;
+    long evictionCount() {
+        return evictionCount;
     }
 }

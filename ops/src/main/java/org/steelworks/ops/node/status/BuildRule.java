@@ -18,17 +18,17 @@ public final class BuildRule {
      * Returns the names of the nodes whose build differs from the control node's. Empty until a control node has
      * reported its build.
      */
-    public static Set<String> others(List<ClusterView.Member> members, List<NodeFigures> nodes) {
+    public static Set<String> mismatchedNodes(List<ClusterView.Member> members, List<NodeFigures> nodes) {
         Optional<String> build = members.stream()
                 .filter(member -> member.roles().contains(CONTROL))
                 .flatMap(member -> nodes.stream().filter(node -> node.node().equals(member.node())))
                 .map(NodeFigures::build)
                 .filter(Objects::nonNull)
                 .findFirst();
-        Set<String> others = new HashSet<>();
+        Set<String> mismatchedNodes = new HashSet<>();
         build.ifPresent(controlBuild -> nodes.stream()
                 .filter(node -> !controlBuild.equals(node.build()))
-                .forEach(node -> others.add(node.node())));
-        return others;
+                .forEach(node -> mismatchedNodes.add(node.node())));
+        return mismatchedNodes;
     }
 }

@@ -14,8 +14,8 @@ import org.steelworks.ops.platform.machine.NodeFigures;
  * @param scheduler the job scheduler's latest report
  * @param refused the nodes that the cluster refuses to admit
  * @param missing the nodes that are not members although they never left
- * @param unreachableMs when each member became unreachable, by address
- * @param workerExits the number of process exits within {@link AlertRule#RESTARTS_WITHIN_MS}, by worker
+ * @param unreachableSinceMs when each member became unreachable, by address
+ * @param workerExits the number of process exits within {@link AlertRule#RESTART_WINDOW_MS}, by worker
  * @param refusedWorkers the nodes whose workers a run has excluded
  * @param slowWorkers the workers and feeds that slow down their runs
  * @param mirrors the failing mirrors, by job
@@ -26,7 +26,7 @@ record ClusterFacts(
         List<ClusterView.Member> members,
         List<KnownNode> missing,
         List<JoinRefusals.Refusal> refused,
-        Map<String, Long> unreachableMs,
+        Map<String, Long> unreachableSinceMs,
         List<NodeFigures> nodes,
         List<WorkerView> workers,
         Map<String, Integer> workerExits,

@@ -10,7 +10,7 @@ import org.steelworks.ops.platform.machine.NodeFigures;
 /**
  * The state of the cluster at one moment, as the status pages show it.
  *
- * @param takenMs the time of the snapshot, in epoch milliseconds
+ * @param takenAtMs the time of the snapshot, in epoch milliseconds
  * @param changeId the id of the latest included change, from which a change stream can continue
  * @param members the cluster's members
  * @param workers the workers, sorted by id
@@ -23,7 +23,7 @@ import org.steelworks.ops.platform.machine.NodeFigures;
  * @param missing the nodes that are not members although they never left, sorted by name
  */
 public record ClusterSnapshot(
-        long takenMs,
+        long takenAtMs,
         long changeId,
         List<ClusterView.Member> members,
         List<WorkerView> workers,
@@ -47,7 +47,7 @@ public record ClusterSnapshot(
     }
 
     /** Returns a copy with a new time and new alerts. */
-    ClusterSnapshot at(long nowMs, List<Alert> currentAlerts) {
+    ClusterSnapshot withAlerts(long nowMs, List<Alert> currentAlerts) {
         return new ClusterSnapshot(
                 nowMs, changeId, members, workers, jobs, actors, events, nodes, runs, currentAlerts, missing);
     }

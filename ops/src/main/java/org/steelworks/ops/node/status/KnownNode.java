@@ -28,7 +28,7 @@ public record KnownNode(String name, String address, List<String> roles, long st
         roles = List.copyOf(roles);
     }
 
-    KnownNode to(State next, long atMs) {
+    KnownNode withState(State next, long atMs) {
         return new KnownNode(name, address, roles, stay, next, atMs);
     }
 

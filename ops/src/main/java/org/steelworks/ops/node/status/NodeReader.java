@@ -45,7 +45,7 @@ public final class NodeReader extends AbstractBehavior<NodeReader.Command> {
             "nvidia-smi",
             "--query-gpu=index,utilization.gpu,memory.total,memory.used",
             "--format=csv,noheader,nounits");
-    private static final long SMI_SECONDS = 4;
+    private static final long SMI_TIMEOUT_SECONDS = 4;
 
     /** Internal messages only: timer ticks and job updates. */
     public sealed interface Command {}
@@ -60,9 +60,9 @@ public final class NodeReader extends AbstractBehavior<NodeReader.Command> {
     private final ProductVersion version;
     private final Clock clock;
     private final Consumer<NodeFigures> listener;
-    private final Map<String, Path> runs = new HashMap<>();
+    private final Map<String, Path> runDirs = new HashMap<>();
     private final Processors processors = Processors.read();
-    private MachineText.Ticks ticks;
+    private MachineText.Ticks previousCpuTicks;
 
     private NodeReader(
             ActorContext<Command> context,
@@ -118,20 +118,20 @@ public final class NodeReader extends AbstractBehavior<NodeReader.Command> {
     private Behavior<Command> onJob(Job changed) {
         JobView job = changed.job();
         if (job.state().active()) {
-            runs.put(job.id().value(), Path.of(job.dir()));
+            runDirs.put(job.id().value(), Path.of(job.dir()));
         } else {
-            runs.remove(job.id().value());
+            runDirs.remove(job.id().value());
         }
         return this;
     }
 
     private NodeFigures read() {
-        Double busy = null;
-        String stat = text(Path.of("/proc/stat"));
+        Double cpuUtilization = null;
+        String stat = readOrEmpty(Path.of("/proc/stat"));
         if (!stat.isEmpty()) {
-            MachineText.Ticks now = MachineText.ticks(stat);
-            busy = ticks == null ? null : now.busySince(ticks);
-            ticks = now;
+            MachineText.Ticks cpuTicks = MachineText.ticks(stat);
+            cpuUtilization = previousCpuTicks == null ? null : cpuTicks.utilizationSince(previousCpuTicks);
+            previousCpuTicks = cpuTicks;
         }
         SystemMemory memory = SystemMemory.read();
         return new NodeFigures(
@@ -139,10 +139,10 @@ public final class NodeReader extends AbstractBehavior<NodeReader.Command> {
                 clock.millis(),
                 controlNodes,
                 Runtime.getRuntime().availableProcessors(),
-                busy,
+                cpuUtilization,
                 memory.total(),
                 memory.available(),
-                disks(dir, runs.values()),
+                disks(dir, runDirs.values()),
                 Files.exists(DEVICE) ? devices() : List.of(),
                 processors,
                 version.product(),
@@ -150,7 +150,7 @@ public final class NodeReader extends AbstractBehavior<NodeReader.Command> {
                 0);
     }
 
-    private static String text(Path file) {
+    private static String readOrEmpty(Path file) {
         try {
             return Files.readString(file);
         } catch (IOException e) {
@@ -159,9 +159,9 @@ public final class NodeReader extends AbstractBehavior<NodeReader.Command> {
     }
 
     /** Returns the usage of each distinct file system among the node's folder, the runs' folders and /dev/shm. */
-    public static List<NodeFigures.Disk> disks(Path dir, Collection<Path> runs) {
+    public static List<NodeFigures.Disk> disks(Path dir, Collection<Path> runDirs) {
         List<Path> paths = new ArrayList<>(List.of(dir));
-        runs.stream().sorted().forEach(paths::add);
+        runDirs.stream().sorted().forEach(paths::add);
         paths.add(SHARED_MEMORY);
         List<NodeFigures.Disk> disks = new ArrayList<>();
         Set<FileStore> seen = new HashSet<>();
@@ -189,7 +189,7 @@ public final class NodeReader extends AbstractBehavior<NodeReader.Command> {
         ProcessBuilder query = new ProcessBuilder(SMI).redirectErrorStream(true);
         try (ChildProcess process = ChildProcess.start(query)) {
             process.stdin().close();
-            return process.waitFor(Duration.ofSeconds(SMI_SECONDS))
+            return process.waitFor(Duration.ofSeconds(SMI_TIMEOUT_SECONDS))
                     ? MachineText.devices(new String(process.stdout().readAllBytes(), StandardCharsets.UTF_8))
                     : List.of();
         } catch (IOException e) {

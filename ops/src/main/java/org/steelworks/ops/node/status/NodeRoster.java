@@ -22,7 +22,7 @@ final class NodeRoster {
     static final int MAX_NODES = 2_000;
 
     /** The time that an expected node may be absent, as after a control node restart, before it is marked as lost. */
-    static final long REJOIN_MS = 60_000;
+    static final long REJOIN_TIMEOUT_MS = 60_000;
 
     private final String self;
     private final BoundedTable<KnownNode> nodes = new BoundedTable<>(MAX_NODES, node -> node.state() == State.RELEASED);
@@ -42,8 +42,8 @@ final class NodeRoster {
     }
 
     private void put(KnownNode entry) {
-        KnownNode before = nodes.get(entry.name());
-        if (!entry.name().equals(self) && (before == null || entry.supersedes(before))) {
+        KnownNode previous = nodes.get(entry.name());
+        if (!entry.name().equals(self) && (previous == null || entry.supersedes(previous))) {
             nodes.remove(entry.name());
             nodes.put(entry.name(), entry);
             changed = true;
@@ -55,38 +55,38 @@ final class NodeRoster {
      *
      * @param drained the names of the drained nodes
      */
-    void update(List<ClusterView.Member> now, Set<String> drained, long nowMs) {
-        List<ClusterView.Member> before = members;
-        members = now;
-        memberNames = now.stream().map(ClusterView.Member::node).collect(Collectors.toSet());
+    void update(List<ClusterView.Member> currentMembers, Set<String> drained, long nowMs) {
+        List<ClusterView.Member> previous = members;
+        members = currentMembers;
+        memberNames = currentMembers.stream().map(ClusterView.Member::node).collect(Collectors.toSet());
         // Skip the update while this node is not up: when it leaves or is downed, all other nodes appear to vanish.
-        if (now.stream().noneMatch(member -> member.node().equals(self) && isUp(member))) {
+        if (currentMembers.stream().noneMatch(member -> member.node().equals(self) && isUp(member))) {
             absentSinceMs.clear();
             return;
         }
-        Set<String> up = now.stream()
+        Set<String> up = currentMembers.stream()
                 .filter(NodeRoster::isUp)
                 .map(ClusterView.Member::node)
                 .collect(Collectors.toSet());
-        for (ClusterView.Member member : now) {
+        for (ClusterView.Member member : currentMembers) {
             if (isUp(member) && !drained.contains(member.node())) {
-                expect(member);
+                markExpected(member);
             } else if (isUp(member) || (isLeaving(member) && !up.contains(member.node()))) {
-                move(member.node(), State.RELEASED, 0);
+                setState(member.node(), State.RELEASED, 0);
             }
         }
-        for (ClusterView.Member member : before) {
+        for (ClusterView.Member member : previous) {
             boolean failed = !member.reachable() || member.status().equals("down");
             if (failed && !memberNames.contains(member.node())) {
-                move(member.node(), State.LOST, nowMs);
+                setState(member.node(), State.LOST, nowMs);
             }
         }
         Set<String> absent = missing().stream().map(KnownNode::name).collect(Collectors.toSet());
         absentSinceMs.keySet().retainAll(absent);
         for (String name : absent) {
             long sinceMs = absentSinceMs.computeIfAbsent(name, key -> nowMs);
-            if (nowMs - sinceMs >= REJOIN_MS && nodes.get(name).state() == State.EXPECTED) {
-                move(name, State.LOST, sinceMs);
+            if (nowMs - sinceMs >= REJOIN_TIMEOUT_MS && nodes.get(name).state() == State.EXPECTED) {
+                setState(name, State.LOST, sinceMs);
             }
         }
     }
@@ -100,18 +100,18 @@ final class NodeRoster {
         return member.status().equals("leaving") || member.status().equals("exiting");
     }
 
-    private void expect(ClusterView.Member member) {
+    private void markExpected(ClusterView.Member member) {
         KnownNode known = nodes.get(member.node());
         if (known == null || known.state() != State.EXPECTED) {
-            long stay = known == null ? 1 : known.stay() + 1;
-            put(new KnownNode(member.node(), member.address(), member.roles(), stay, State.EXPECTED, 0));
+            long joinCount = known == null ? 1 : known.stay() + 1;
+            put(new KnownNode(member.node(), member.address(), member.roles(), joinCount, State.EXPECTED, 0));
         }
     }
 
-    private void move(String name, State state, long sinceMs) {
+    private void setState(String name, State state, long sinceMs) {
         KnownNode known = nodes.get(name);
         if (known != null) {
-            put(known.to(state, sinceMs));
+            put(known.withState(state, sinceMs));
         }
     }
 
@@ -119,7 +119,7 @@ final class NodeRoster {
     boolean dismiss(String name) {
         boolean missing = missing().stream().anyMatch(node -> node.name().equals(name));
         if (missing) {
-            move(name, State.RELEASED, 0);
+            setState(name, State.RELEASED, 0);
         }
         return missing;
     }
@@ -141,9 +141,9 @@ final class NodeRoster {
     }
 
     /** Whether an entry has changed since the last call. */
-    boolean takeChanged() {
-        boolean was = changed;
+    boolean getAndClearChanged() {
+        boolean wasChanged = changed;
         changed = false;
-        return was;
+        return wasChanged;
     }
 }

@@ -13,7 +13,7 @@ import org.steelworks.core.reason.ReasonCode;
  */
 final class RefusedWorkers {
 
-    private final Map<String, Refused> all = new TreeMap<>();
+    private final Map<String, Refused> refusals = new TreeMap<>();
 
     /** @param sinceMs when the first worker of the node was refused */
     record Refused(String job, String node, Reason reason, long sinceMs) {}
@@ -22,12 +22,12 @@ final class RefusedWorkers {
         if (event.type().equals("chapter")) {
             forgetJob(event.job());
         } else if (event.worker() != null && event.type().equals("joined")) {
-            all.remove(key(event));
+            refusals.remove(key(event));
         } else if (event.worker() != null
                 && event.type().equals("expelled")
                 && event.reason().is(ReasonCode.REFUSED)) {
-            Reason reason = Reason.all(event.reason().arguments());
-            all.putIfAbsent(key(event), new Refused(event.job(), node(event), reason, event.timeMs()));
+            Reason reason = Reason.combine(event.reason().arguments());
+            refusals.putIfAbsent(key(event), new Refused(event.job(), node(event), reason, event.timeMs()));
         }
     }
 
@@ -40,14 +40,14 @@ final class RefusedWorkers {
     }
 
     void forgetJob(String job) {
-        all.values().removeIf(refused -> refused.job().equals(job));
+        refusals.values().removeIf(refused -> refused.job().equals(job));
     }
 
     void forgetNode(String node) {
-        all.values().removeIf(refused -> refused.node().equals(node));
+        refusals.values().removeIf(refused -> refused.node().equals(node));
     }
 
     List<Refused> current() {
-        return new ArrayList<>(all.values());
+        return new ArrayList<>(refusals.values());
     }
 }

@@ -11,30 +11,30 @@ import org.steelworks.core.reason.ReasonCode;
  * The progress and checkpoint timing of a job, as observed by a status board. Times are wall-clock milliseconds, or 0
  * if not observed.
  *
- * @param sinceMs when the board first saw the job in its current state
+ * @param stateSinceMs when the board first saw the job in its current state
  * @param step the latest step
- * @param stepMs when that step was first seen
+ * @param lastStepAtMs when that step was first seen
  * @param stepSeconds the moving average of the step duration, or NaN until two steps were seen
- * @param waitMs when the job began waiting for its current reason
- * @param checkpointMs the time of the latest checkpoint
+ * @param waitingSinceMs when the job began waiting for its current reason
+ * @param lastCheckpointAtMs the time of the latest checkpoint
  * @param checkpointStep the step of that checkpoint. If none was seen, the step from which the job resumed.
  * @param checkpointEvery the largest observed number of steps between two checkpoints
- * @param failingMs when checkpoints began to fail
- * @param failure why they fail
- * @param signs the {@code working} and {@code repeating} events since the last step
+ * @param checkpointsFailingSinceMs when checkpoints began to fail
+ * @param checkpointFailure why they fail
+ * @param progressSignals the {@code working} and {@code repeating} events since the last step
  */
 public record RunFacts(
-        long sinceMs,
+        long stateSinceMs,
         long step,
-        long stepMs,
+        long lastStepAtMs,
         double stepSeconds,
-        long waitMs,
-        long checkpointMs,
+        long waitingSinceMs,
+        long lastCheckpointAtMs,
         long checkpointStep,
         long checkpointEvery,
-        long failingMs,
-        Reason failure,
-        RunSigns signs) {
+        long checkpointsFailingSinceMs,
+        Reason checkpointFailure,
+        RunSigns progressSignals) {
     private static final double SMOOTHING = 0.2;
     /** Reasons that describe progress rather than a wait. */
     private static final List<ReasonCode> PROGRESS_REASONS =
@@ -56,57 +56,57 @@ public record RunFacts(
         boolean sameWait = sameState
                 && !waitReason(job).isEmpty()
                 && withoutNumbers(waitReason(job)).equals(withoutNumbers(waitReason(before)));
-        long waitingSinceMs = waitReason(job).isEmpty() ? 0 : sameWait ? waitMs : nowMs;
-        boolean starting = checkpointMs == 0 && stepMs == 0 && job.state() != JobState.STOPPING;
+        long waitStartMs = waitReason(job).isEmpty() ? 0 : sameWait ? waitingSinceMs : nowMs;
+        boolean starting = lastCheckpointAtMs == 0 && lastStepAtMs == 0 && job.state() != JobState.STOPPING;
         long savedStep = starting ? job.step() : checkpointStep;
         if (job.state() != JobState.RUNNING) {
             return new RunFacts(
-                    sameState ? sinceMs : nowMs,
+                    sameState ? stateSinceMs : nowMs,
                     job.step(),
                     0,
                     stepSeconds,
-                    waitingSinceMs,
-                    checkpointMs,
+                    waitStartMs,
+                    lastCheckpointAtMs,
                     savedStep,
                     checkpointEvery,
-                    job.state().active() ? failingMs : 0,
-                    failure,
-                    job.state().active() ? signs : RunSigns.NONE);
+                    job.state().active() ? checkpointsFailingSinceMs : 0,
+                    checkpointFailure,
+                    job.state().active() ? progressSignals : RunSigns.NONE);
         }
-        boolean first = stepMs == 0;
-        if (!first && job.step() == step) {
+        boolean isFirstStep = lastStepAtMs == 0;
+        if (!isFirstStep && job.step() == step) {
             return new RunFacts(
-                    sinceMs,
+                    stateSinceMs,
                     step,
-                    stepMs,
+                    lastStepAtMs,
                     stepSeconds,
-                    waitingSinceMs,
-                    checkpointMs,
+                    waitStartMs,
+                    lastCheckpointAtMs,
                     savedStep,
                     checkpointEvery,
-                    failingMs,
-                    failure,
-                    signs);
+                    checkpointsFailingSinceMs,
+                    checkpointFailure,
+                    progressSignals);
         }
         double latestStepSeconds =
-                first || job.step() < step ? Double.NaN : (nowMs - stepMs) / 1000.0 / (job.step() - step);
-        double mean = Double.isNaN(latestStepSeconds)
+                isFirstStep || job.step() < step ? Double.NaN : (nowMs - lastStepAtMs) / 1000.0 / (job.step() - step);
+        double smoothedStepSeconds = Double.isNaN(latestStepSeconds)
                 ? stepSeconds
                 : Double.isNaN(stepSeconds)
                         ? latestStepSeconds
                         : stepSeconds + SMOOTHING * (latestStepSeconds - stepSeconds);
         return new RunFacts(
-                sameState ? sinceMs : nowMs,
+                sameState ? stateSinceMs : nowMs,
                 job.step(),
                 nowMs,
-                mean,
-                waitingSinceMs,
-                checkpointMs,
+                smoothedStepSeconds,
+                waitStartMs,
+                lastCheckpointAtMs,
                 savedStep,
                 checkpointEvery,
-                failingMs,
-                failure,
-                job.step() == step ? signs : RunSigns.NONE);
+                checkpointsFailingSinceMs,
+                checkpointFailure,
+                job.step() == step ? progressSignals : RunSigns.NONE);
     }
 
     /** Returns the facts updated with an event of the run. */
@@ -115,47 +115,47 @@ public record RunFacts(
             long eventStep = event.step() == null ? 0 : event.step();
             // An unscheduled checkpoint, such as one before a restart, must not shorten the interval. A gap caused by
             // failed checkpoints must not lengthen it.
-            boolean intervalMeasurable = checkpointMs != 0 && failingMs == 0;
+            boolean intervalMeasurable = lastCheckpointAtMs != 0 && checkpointsFailingSinceMs == 0;
             long interval =
                     intervalMeasurable ? Math.max(checkpointEvery, eventStep - checkpointStep) : checkpointEvery;
             return new RunFacts(
-                    sinceMs,
+                    stateSinceMs,
                     step,
-                    stepMs,
+                    lastStepAtMs,
                     stepSeconds,
-                    waitMs,
+                    waitingSinceMs,
                     event.timeMs(),
                     eventStep,
                     interval,
                     0,
                     Reason.NONE,
-                    signs);
+                    progressSignals);
         } else if (event.type().equals("checkpoint_failed")) {
             return new RunFacts(
-                    sinceMs,
+                    stateSinceMs,
                     step,
-                    stepMs,
+                    lastStepAtMs,
                     stepSeconds,
-                    waitMs,
-                    checkpointMs,
+                    waitingSinceMs,
+                    lastCheckpointAtMs,
                     checkpointStep,
                     checkpointEvery,
-                    failingMs == 0 ? event.timeMs() : failingMs,
+                    checkpointsFailingSinceMs == 0 ? event.timeMs() : checkpointsFailingSinceMs,
                     event.reason(),
-                    signs);
+                    progressSignals);
         }
         return new RunFacts(
-                sinceMs,
+                stateSinceMs,
                 step,
-                stepMs,
+                lastStepAtMs,
                 stepSeconds,
-                waitMs,
-                checkpointMs,
+                waitingSinceMs,
+                lastCheckpointAtMs,
                 checkpointStep,
                 checkpointEvery,
-                failingMs,
-                failure,
-                signs.withEvent(event));
+                checkpointsFailingSinceMs,
+                checkpointFailure,
+                progressSignals.withEvent(event));
     }
 
     /** Masks the numbers in a reason, so that reasons compare equal if only a step or worker number differs. */

@@ -8,7 +8,7 @@ import org.steelworks.core.reason.Reason;
 
 /** Tracks the stragglers of each run: slow workers, or a slow feed. Confined to the board's thread. */
 final class SlowWorkers {
-    private final Map<String, Slow> all = new TreeMap<>();
+    private final Map<String, Slow> stragglers = new TreeMap<>();
 
     /**
      * @param worker the worker's id, or null or empty for the feed
@@ -23,8 +23,8 @@ final class SlowWorkers {
         switch (event.type()) {
             case "generation" -> forgetJob(event.job());
             case "slow", "data_slow" ->
-                all.put(key(event), new Slow(event.job(), event.worker(), event.reason(), event.timeMs()));
-            case "steady", "data_steady" -> all.remove(key(event));
+                stragglers.put(key(event), new Slow(event.job(), event.worker(), event.reason(), event.timeMs()));
+            case "steady", "data_steady" -> stragglers.remove(key(event));
             default -> {
                 // Other events do not concern speed.
             }
@@ -36,10 +36,10 @@ final class SlowWorkers {
     }
 
     void forgetJob(String job) {
-        all.values().removeIf(slow -> slow.job().equals(job));
+        stragglers.values().removeIf(slow -> slow.job().equals(job));
     }
 
     List<Slow> current() {
-        return new ArrayList<>(all.values());
+        return new ArrayList<>(stragglers.values());
     }
 }

@@ -56,7 +56,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
     private static final Duration TICK_INTERVAL = Duration.ofSeconds(2);
 
     /** The interval at which the roster is rebroadcast, because messages between nodes can be lost. */
-    private static final Duration SHARE_INTERVAL = Duration.ofSeconds(20);
+    private static final Duration ROSTER_BROADCAST_INTERVAL = Duration.ofSeconds(20);
 
     /** The maximum number of roster entries per message. */
     private static final int ROSTER_BATCH_SIZE = 200;
@@ -120,7 +120,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
     private Set<ActorRef<Command>> boards = Set.of();
     private Set<String> unreachable = Set.of();
     private List<KnownNode> missing = List.of();
-    private boolean rosterUnshared;
+    private boolean rosterBroadcastPending;
     private final Deque<RunEvent> events = new ArrayDeque<>();
     private final Deque<StatusChange> changes = new ArrayDeque<>();
     private final Set<ActorRef<StatusChange>> subscribers = new LinkedHashSet<>();
@@ -158,7 +158,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
     public static Behavior<Command> create(Clock clock, String node, Path dir) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
             timers.startTimerWithFixedDelay(new Tick(), TICK_INTERVAL);
-            timers.startTimerWithFixedDelay(new Share(), SHARE_INTERVAL);
+            timers.startTimerWithFixedDelay(new Share(), ROSTER_BROADCAST_INTERVAL);
             return new StatusBoard(context, clock, node, dir);
         }));
     }
@@ -176,14 +176,14 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
                 .onMessage(ActorChanged.class, this::onActorChanged)
                 .onMessage(ActorRemoved.class, this::onActorRemoved)
                 .onMessage(JobChanged.class, this::onJobChanged)
-                .onMessage(RunHappened.class, this::onRunHappened)
-                .onMessage(NodeRead.class, this::onNodeRead)
+                .onMessage(RunHappened.class, this::onRunEvent)
+                .onMessage(NodeRead.class, this::onNodeSampled)
                 .onMessage(Tick.class, this::onTick)
-                .onMessage(NodesKnown.class, this::onNodesKnown)
+                .onMessage(NodesKnown.class, this::onRosterBatch)
                 .onMessage(Dismiss.class, this::onDismiss)
                 .onMessage(Boards.class, this::onBoards)
-                .onMessage(Share.class, share -> shareRoster())
-                .onMessage(Noticed.class, this::onNoticed)
+                .onMessage(Share.class, share -> broadcastRoster())
+                .onMessage(Noticed.class, this::onSchedulerNotice)
                 .onMessage(MembersChanged.class, this::onMembersChanged)
                 .onMessage(GetSnapshot.class, this::onGetSnapshot)
                 .onMessage(Subscribe.class, this::onSubscribe)
@@ -196,7 +196,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
         WorkerView before = workers.get(worker.id());
         history.worker(before, worker, clock.millis());
         if (workers.put(worker.id(), worker)) {
-            publish(Subject.WORKER, worker.id(), shown(worker));
+            publish(Subject.WORKER, worker.id(), displayView(worker));
         }
         if (isDrained(worker) != (before != null && isDrained(before))) {
             updateRoster();
@@ -208,19 +208,19 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
         return worker.state() == WorkerView.State.DRAINED;
     }
 
-    private WorkerView shown(WorkerView worker) {
-        return WorkerRule.shown(
+    private WorkerView displayView(WorkerView worker) {
+        return WorkerRule.displayView(
                 worker, worker.job() == null ? null : jobs.get(worker.job()), !unreachable.contains(worker.node()));
     }
 
     private void publishWorkers(Predicate<WorkerView> affected) {
         workers.inOrder().stream()
                 .filter(affected)
-                .forEach(worker -> publish(Subject.WORKER, worker.id(), shown(worker)));
+                .forEach(worker -> publish(Subject.WORKER, worker.id(), displayView(worker)));
     }
 
-    private Behavior<Command> onNodesKnown(NodesKnown known) {
-        roster.merge(known.nodes());
+    private Behavior<Command> onRosterBatch(NodesKnown batch) {
+        roster.merge(batch.nodes());
         updateRoster();
         return this;
     }
@@ -234,7 +234,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
 
     private Behavior<Command> onBoards(Boards next) {
         boards = next.actors();
-        return shareRoster();
+        return broadcastRoster();
     }
 
     private void updateRoster() {
@@ -243,9 +243,9 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
                 .map(WorkerView::node)
                 .collect(Collectors.toSet());
         roster.update(members.members(), drained, clock.millis());
-        if (roster.takeChanged()) {
+        if (roster.getAndClearChanged()) {
             rosterFile.tell(new RosterFile.Content(roster.all()));
-            rosterUnshared = true;
+            rosterBroadcastPending = true;
         }
         if (!roster.missing().equals(missing)) {
             missing = roster.missing();
@@ -253,8 +253,8 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
         }
     }
 
-    private Behavior<Command> shareRoster() {
-        rosterUnshared = false;
+    private Behavior<Command> broadcastRoster() {
+        rosterBroadcastPending = false;
         List<KnownNode> all = roster.all();
         for (int from = 0; from < all.size(); from += ROSTER_BATCH_SIZE) {
             NodesKnown part =
@@ -278,15 +278,15 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
         }
     }
 
-    private Behavior<Command> onNodeRead(NodeRead read) {
+    private Behavior<Command> onNodeSampled(NodeRead sample) {
         // Publish no change. Resource samples arrive every few seconds, and do not justify redrawing the pages.
-        nodes.put(read.figures().node(), read.figures().receivedAt(clock.millis()));
+        nodes.put(sample.figures().node(), sample.figures().receivedAt(clock.millis()));
         snapshot = null;
         return this;
     }
 
-    private Behavior<Command> onNoticed(Noticed noticed) {
-        SchedulerNotice notice = noticed.notice();
+    private Behavior<Command> onSchedulerNotice(Noticed message) {
+        SchedulerNotice notice = message.notice();
         String node = members.members().stream()
                 .filter(member -> member.address().equals(notice.node()))
                 .map(ClusterView.Member::node)
@@ -299,14 +299,14 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
 
     private Behavior<Command> onTick(Tick tick) {
         updateRoster();
-        if (rosterUnshared) {
-            shareRoster();
+        if (rosterBroadcastPending) {
+            broadcastRoster();
         }
         List<Alert> before = alerts;
-        List<Alert> now = alerts();
-        alerts = now;
-        if (!alertKeys(now).equals(alertKeys(before))) {
-            publish(Subject.ATTENTION, "", now);
+        List<Alert> current = alerts();
+        alerts = current;
+        if (!alertKeys(current).equals(alertKeys(before))) {
+            publish(Subject.ATTENTION, "", current);
         }
         return this;
     }
@@ -370,16 +370,16 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
         return this;
     }
 
-    private Behavior<Command> onRunHappened(RunHappened happened) {
-        if (events.contains(happened.event())) {
+    private Behavior<Command> onRunEvent(RunHappened update) {
+        if (events.contains(update.event())) {
             return this;
         }
-        history.event(happened.event());
-        events.addFirst(happened.event());
+        history.event(update.event());
+        events.addFirst(update.event());
         if (events.size() > KEPT_EVENTS) {
             events.removeLast();
         }
-        publish(Subject.EVENT, happened.event().job(), happened.event());
+        publish(Subject.EVENT, update.event().job(), update.event());
         return this;
     }
 
@@ -427,7 +427,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
                     changeId,
                     members.members(),
                     workers.sorted(Comparator.comparing(WorkerView::node).thenComparing(WorkerView::id)).stream()
-                            .map(this::shown)
+                            .map(this::displayView)
                             .toList(),
                     new ArrayList<>(jobs.inOrder()),
                     actors.sorted(Comparator.comparing(ActorView::role)
@@ -439,7 +439,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
                     List.of(),
                     roster.missing());
         }
-        get.replyTo().tell(snapshot.at(clock.millis(), alerts()));
+        get.replyTo().tell(snapshot.withAlerts(clock.millis(), alerts()));
         return this;
     }
 

@@ -21,15 +21,15 @@ public record StatusChange(long id, Subject subject, String name, Object value) 
         /** The client missed more changes than are retained, and must reload everything. */
         RESET("reset");
 
-        private final String word;
+        private final String eventName;
 
-        Subject(String word) {
-            this.word = word;
+        Subject(String eventName) {
+            this.eventName = eventName;
         }
 
         /** The event name in a stream. */
-        public String word() {
-            return word;
+        public String eventName() {
+            return eventName;
         }
     }
 }

@@ -25,7 +25,7 @@ final class CheckpointSink implements SnapshotSink {
 
     @Override
     public Part write(long step, List<Bucket> buckets, Lender lender) throws IOException {
-        BucketGroup group = writer.write(step, member, buckets, (bucket, use) -> lender.lend(bucket, use::with));
+        BucketGroup group = writer.write(step, member, buckets, (bucket, use) -> lender.withBucket(bucket, use::accept));
         List<SavedBucket> saved = new ArrayList<>();
         for (BucketEntry entry : group.entries()) {
             saved.add(new SavedBucket(entry.bucket().ordinal(), entry.positions(), entry.checksums()));

@@ -28,7 +28,7 @@ import org.steelworks.ops.run.data.DataAnswers;
  * it.
  */
 final class DownloadingRun extends AbstractBehavior<DownloadingRun.Message> {
-    private static final long REPORT_NS = 1_000_000_000L;
+    private static final long REPORT_INTERVAL_NS = 1_000_000_000L;
 
     sealed interface Message {}
 
@@ -42,7 +42,7 @@ final class DownloadingRun extends AbstractBehavior<DownloadingRun.Message> {
     private final DownloadRequest request;
     private final Thread download;
     private ActorRef<RunCommand> run;
-    private RunCommand.Scale scale;
+    private RunCommand.Scale pendingScale;
     private boolean ended;
 
     static Behavior<RunCommand> launch(DownloadRequest request, HubSettings settings) {
@@ -62,20 +62,20 @@ final class DownloadingRun extends AbstractBehavior<DownloadingRun.Message> {
     }
 
     private static Downloaded download(DownloadRequest request, HubSettings settings, ActorRef<Message> self) {
-        Hub hub = new Hub(request.confined() ? settings.anonymous() : settings, new HubProgress() {
-            private long reportedNs = System.nanoTime() - REPORT_NS;
+        Hub hub = new Hub(request.withoutHubToken() ? settings.anonymous() : settings, new HubProgress() {
+            private long reportedNs = System.nanoTime() - REPORT_INTERVAL_NS;
 
             @Override
-            public void bytes(HubName model, long done, long total) {
-                if (System.nanoTime() - reportedNs >= REPORT_NS) {
+            public void onBytes(HubName model, long done, long total) {
+                if (System.nanoTime() - reportedNs >= REPORT_INTERVAL_NS) {
                     reportedNs = System.nanoTime();
-                    note("downloading " + model + ": " + Hub.size(done) + " of " + Hub.size(total));
+                    note("downloading " + model + ": " + Hub.formatSize(done) + " of " + Hub.formatSize(total));
                 }
             }
 
             @Override
-            public void note(String sentence) {
-                self.tell(new Progress(sentence));
+            public void note(String message) {
+                self.tell(new Progress(message));
             }
         });
         for (HubUse use : request.models()) {
@@ -94,7 +94,7 @@ final class DownloadingRun extends AbstractBehavior<DownloadingRun.Message> {
                 .onMessage(WrappedCommand.class, this::onCommand)
                 .onMessage(Progress.class, this::onProgress)
                 .onMessage(Downloaded.class, this::onDownloaded)
-                .onSignal(Terminated.class, this::onRunGone)
+                .onSignal(Terminated.class, this::onRunTerminated)
                 .onSignal(PostStop.class, signal -> {
                     download.interrupt();
                     return this;
@@ -107,7 +107,7 @@ final class DownloadingRun extends AbstractBehavior<DownloadingRun.Message> {
         if (run != null) {
             run.tell(command);
         } else if (command instanceof RunCommand.Scale workers) {
-            scale = workers;
+            pendingScale = workers;
         } else if (command instanceof RunCommand.ChangeData change) {
             change.replyTo()
                     .tell(DataAnswers.refused(
@@ -134,10 +134,10 @@ final class DownloadingRun extends AbstractBehavior<DownloadingRun.Message> {
             return this;
         }
         request.replyTo().tell(new RunUpdate.Waiting(""));
-        run = getContext().spawn(request.run().get(), "run", DispatcherSelector.blocking());
+        run = getContext().spawn(request.runFactory().get(), "run", DispatcherSelector.blocking());
         getContext().watch(run);
-        if (scale != null) {
-            run.tell(scale);
+        if (pendingScale != null) {
+            run.tell(pendingScale);
         }
         return this;
     }
@@ -146,7 +146,7 @@ final class DownloadingRun extends AbstractBehavior<DownloadingRun.Message> {
      * Propagates the child's termination or failure to the scheduler, which logs the cause and restarts a run that
      * ended without a result.
      */
-    private Behavior<Message> onRunGone(Terminated signal) throws Exception {
+    private Behavior<Message> onRunTerminated(Terminated signal) throws Exception {
         if (signal instanceof ChildFailed failed) {
             throw failed.getCause() instanceof Exception cause ? cause : new IllegalStateException(failed.getCause());
         }

@@ -41,7 +41,7 @@ final class HubLookups extends BehaviorInterceptor<Command, Command> {
     static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(7);
 
     /** At most 16 lookups run concurrently. Further ones are dropped, and time out. */
-    private static final Executor THREADS = new ThreadPoolExecutor(
+    private static final Executor EXECUTOR = new ThreadPoolExecutor(
             0,
             16,
             10,
@@ -51,73 +51,73 @@ final class HubLookups extends BehaviorInterceptor<Command, Command> {
             new ThreadPoolExecutor.DiscardPolicy());
 
     private final HubSettings settings;
-    private final Duration limit;
+    private final Duration timeout;
     private final Set<Command> lookedUp =
             Collections.synchronizedSet(Collections.newSetFromMap(new IdentityHashMap<>()));
 
-    private HubLookups(HubSettings settings, Duration limit) {
+    private HubLookups(HubSettings settings, Duration timeout) {
         super(Command.class);
         this.settings = settings;
-        this.limit = limit;
+        this.timeout = timeout;
     }
 
-    /** Wraps the scheduler with hub lookups, which delay a submission by at most {@code limit}. */
-    static Behavior<Command> wrap(Behavior<Command> scheduler, HubSettings settings, Duration limit) {
-        return Behaviors.intercept(() -> new HubLookups(settings, limit), scheduler);
+    /** Wraps the scheduler with hub lookups, which delay a submission by at most {@code timeout}. */
+    static Behavior<Command> wrap(Behavior<Command> scheduler, HubSettings settings, Duration timeout) {
+        return Behaviors.intercept(() -> new HubLookups(settings, timeout), scheduler);
     }
 
     /** Looks up the models, and returns whether their configurations reached the cache in time. Blocks. */
-    static boolean cached(List<HubUse> uses, HubSettings settings) {
-        return withTimeout(LOOKUP_TIMEOUT, () -> refusal(new Hub(settings, HubProgress.NONE), uses)
+    static boolean ensureCached(List<HubUse> hubReferences, HubSettings settings) {
+        return withTimeout(LOOKUP_TIMEOUT, () -> refusal(new Hub(settings, HubProgress.NONE), hubReferences)
                         .isEmpty())
                 .join()
                 .orElse(false);
     }
 
     /** Runs a hub request in the background. The result is empty if the time limit expires. */
-    private static <T> CompletableFuture<Optional<T>> withTimeout(Duration limit, Supplier<T> work) {
-        return CompletableFuture.supplyAsync(() -> Optional.of(work.get()), THREADS)
-                .completeOnTimeout(Optional.empty(), limit.toMillis(), TimeUnit.MILLISECONDS);
+    private static <T> CompletableFuture<Optional<T>> withTimeout(Duration timeout, Supplier<T> work) {
+        return CompletableFuture.supplyAsync(() -> Optional.of(work.get()), EXECUTOR)
+                .completeOnTimeout(Optional.empty(), timeout.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     @Override
     public Behavior<Command> aroundReceive(
             TypedActorContext<Command> context, Command command, ReceiveTarget<Command> scheduler) {
         if (command instanceof Submit submit && !lookedUp.remove(submit)) {
-            List<HubUse> uses =
+            List<HubUse> hubReferences =
                     RunRecipes.reader().hubNames(submit.recipe(), submit.recipeName(), Path.of(submit.folder()));
-            if (!uses.isEmpty()) {
-                lookUp(submit, uses, context.asJava().getSelf());
+            if (!hubReferences.isEmpty()) {
+                lookUp(submit, hubReferences, context.asJava().getSelf());
                 return Behaviors.same();
             }
         }
         return scheduler.apply(context, command);
     }
 
-    private void lookUp(Submit submit, List<HubUse> uses, ActorRef<Command> self) {
-        HubSettings hubSettings = JobOwner.confines(submit.owner()) ? settings.anonymous() : settings;
-        var unused = withTimeout(limit, () -> refusal(new Hub(hubSettings, HubProgress.NONE), uses))
+    private void lookUp(Submit submit, List<HubUse> hubReferences, ActorRef<Command> self) {
+        HubSettings hubSettings = JobOwner.isConfined(submit.owner()) ? settings.anonymous() : settings;
+        var unused = withTimeout(timeout, () -> refusal(new Hub(hubSettings, HubProgress.NONE), hubReferences))
                 .thenApply(answer -> answer.orElseGet(
-                        () -> refusal(Hub.cacheOnly(settings), uses).map(notCached -> timeoutRefusal())))
-                .exceptionally(bug -> Optional.of(new JobAnswer.Refused(
-                        JobAnswer.Cause.UNAVAILABLE, "the lookup on the hub failed: " + bug, "Submit it again")))
+                        () -> refusal(Hub.cacheOnly(settings), hubReferences).map(notCached -> timeoutRefusal())))
+                .exceptionally(failure -> Optional.of(new JobAnswer.Refused(
+                        JobAnswer.Cause.UNAVAILABLE, "the lookup on the hub failed: " + failure, "Submit it again")))
                 .thenAccept(refusal -> refusal.ifPresentOrElse(submit.replyTo()::tell, () -> {
                     lookedUp.add(submit);
                     self.tell(submit);
                 }));
     }
 
-    private static Optional<JobAnswer.Refused> refusal(HubModels hub, List<HubUse> uses) {
-        for (HubUse use : uses) {
+    private static Optional<JobAnswer.Refused> refusal(HubModels hub, List<HubUse> hubReferences) {
+        for (HubUse reference : hubReferences) {
             try {
-                hub.pin(use);
+                hub.pin(reference);
             } catch (HubException e) {
-                String folder = e.mayBePath(use.name()) ? "there is no such folder, and " : "";
+                String folder = e.mayBePath(reference.name()) ? "there is no such folder, and " : "";
                 return Optional.of(new JobAnswer.Refused(
-                        e.isTemporary() && !e.mayBePath(use.name())
+                        e.isTemporary() && !e.mayBePath(reference.name())
                                 ? JobAnswer.Cause.UNAVAILABLE
                                 : JobAnswer.Cause.INVALID_RECIPE,
-                        use.key() + ": " + use.name() + ": " + folder + e.reason(),
+                        reference.key() + ": " + reference.name() + ": " + folder + e.reason(),
                         e.hint()));
             }
         }
@@ -127,7 +127,7 @@ final class HubLookups extends BehaviorInterceptor<Command, Command> {
     private JobAnswer.Refused timeoutRefusal() {
         return new JobAnswer.Refused(
                 JobAnswer.Cause.UNAVAILABLE,
-                "the hub has not described the recipe's models within " + limit.toSeconds()
+                "the hub has not described the recipe's models within " + timeout.toSeconds()
                         + " s; the node keeps asking, and nothing was submitted",
                 "Submit it again in a minute, or check the node's network and HF_ENDPOINT");
     }

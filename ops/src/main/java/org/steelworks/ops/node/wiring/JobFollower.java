@@ -21,7 +21,7 @@ import org.steelworks.core.job.JobView;
 public final class JobFollower {
     private static final long POLL_MS = 100;
     /** The number of bytes of existing metrics to replay, which is about 2,000 steps. */
-    private static final int EARLIER_BYTES = 512 << 10;
+    private static final int HISTORY_BYTES = 512 << 10;
 
     /** Receives updates on the thread that called {@link JobFollower#follow}. */
     public interface Listener {
@@ -29,7 +29,7 @@ public final class JobFollower {
          * Receives one of the last existing lines of {@code metrics.jsonl}, before any new lines. Existing events are
          * not replayed.
          */
-        void earlier(JsonNode metrics);
+        void replayHistory(JsonNode metrics);
 
         /** A line of {@code metrics.jsonl}. */
         void step(JsonNode metrics);
@@ -65,8 +65,8 @@ public final class JobFollower {
      * @throws NodeFailure if the job cannot finish because none of the node's workers can start
      */
     public JobView follow(JobId job) throws InterruptedException {
-        metrics.earlier(listener::earlier);
-        events.earlier(old -> {});
+        metrics.replayHistory(listener::replayHistory);
+        events.replayHistory(old -> {});
         while (true) {
             JobView view = ((JobAnswer.Found) node.ask(replyTo -> new JobScheduler.Get(job, replyTo))).job();
             events.lines(listener::event);
@@ -75,9 +75,9 @@ public final class JobFollower {
             if (view.state().ended()) {
                 return view;
             }
-            String givenUp = node.workersGivenUp();
-            if (!givenUp.isEmpty()) {
-                throw new NodeFailure("no worker process can be started, so the run cannot continue: " + givenUp
+            String workerFailure = node.permanentWorkerFailure();
+            if (!workerFailure.isEmpty()) {
+                throw new NodeFailure("no worker process can be started, so the run cannot continue: " + workerFailure
                         + "; fix that, then resume with --resume");
             }
             synchronized (this) {
@@ -89,24 +89,24 @@ public final class JobFollower {
     /** Reads the new complete lines of a growing file. */
     private static final class Tail {
         private final Path file;
-        private final long lengthBefore;
+        private final long initialLength;
         private long offset;
-        private boolean withinLine;
+        private boolean skipPartialLine;
 
         Tail(Path file) {
             this.file = file;
             try {
-                this.lengthBefore = Files.exists(file) ? Files.size(file) : 0;
+                this.initialLength = Files.exists(file) ? Files.size(file) : 0;
             } catch (IOException e) {
                 throw new UncheckedIOException(file + " cannot be read", e);
             }
         }
 
         /** Reads the last lines that were complete when this tail was created. */
-        void earlier(Consumer<JsonNode> consumer) {
-            offset = Math.max(0, lengthBefore - EARLIER_BYTES);
-            withinLine = offset > 0;
-            lines(consumer, lengthBefore);
+        void replayHistory(Consumer<JsonNode> consumer) {
+            offset = Math.max(0, initialLength - HISTORY_BYTES);
+            skipPartialLine = offset > 0;
+            lines(consumer, initialLength);
         }
 
         void lines(Consumer<JsonNode> consumer) {
@@ -136,10 +136,10 @@ public final class JobFollower {
                 int start = 0;
                 for (int i = 0; i < bytes.length; i++) {
                     if (bytes[i] == '\n') {
-                        if (!withinLine) {
+                        if (!skipPartialLine) {
                             lines.add(new String(bytes, start, i - start, StandardCharsets.UTF_8));
                         }
-                        withinLine = false;
+                        skipPartialLine = false;
                         start = i + 1;
                     }
                 }

@@ -48,10 +48,10 @@ public final class JoinedNode implements AutoCloseable {
 
     private final Node node;
     private final NodeFeed feed;
-    private final KeptWorkers kept;
+    private final KeptWorkers keptWorkers;
 
-    private JoinedNode(Node node, NodeFeed feed, KeptWorkers kept) {
-        this.kept = kept;
+    private JoinedNode(Node node, NodeFeed feed, KeptWorkers keptWorkers) {
+        this.keptWorkers = keptWorkers;
         this.node = node;
         this.feed = feed;
     }
@@ -69,12 +69,12 @@ public final class JoinedNode implements AutoCloseable {
             feed = NodeFeed.start(config, settings, slots(config, settings));
             NodeFeed started = feed;
             WorkerStreams streams = new WorkerStreams();
-            KeptWorkers kept = new KeptWorkers();
+            KeptWorkers keptWorkers = new KeptWorkers();
             return new JoinedNode(
                     Node.start(
-                            settings, incarnation -> guardian(config, settings, started, streams, kept, incarnation)),
+                            settings, incarnation -> guardian(config, settings, started, streams, keptWorkers, incarnation)),
                     feed,
-                    kept);
+                    keptWorkers);
         } catch (IllegalStateException | UncheckedIOException | MediaDriverRefused | DataPlaneLost e) {
             if (feed != null) {
                 feed.close();
@@ -92,7 +92,7 @@ public final class JoinedNode implements AutoCloseable {
             NodeSettings settings,
             NodeFeed feed,
             WorkerStreams streams,
-            KeptWorkers kept,
+            KeptWorkers keptWorkers,
             int incarnation) {
         return Behaviors.setup(context -> {
             Clock clock = Clock.systemUTC();
@@ -100,22 +100,22 @@ public final class JoinedNode implements AutoCloseable {
             context.spawn(ActorHealthReporter.create(health), "actor-health");
             ActorRef<BoardBroadcaster.Command> broadcaster = context.spawn(BoardBroadcaster.create(), "board-post");
             context.spawn(
-                    NodeGuardian.reader(config, settings, clock, broadcaster),
+                    NodeGuardian.resourceReporter(config, settings, clock, broadcaster),
                     "node-reader",
                     DispatcherSelector.blocking());
             if (settings.roles().contains("data")) {
                 context.spawn(unitHost(config, health, null), "unit-host");
-                context.spawn(feed.host(config, settings, health), "feed-host", ActorHealth.props());
+                context.spawn(feed.feedHostBehavior(config, settings, health), "feed-host", ActorHealth.props());
             }
             if (settings.roles().contains("gpu")) {
                 context.spawn(
                         EvalHost.create(slots(config, settings), settings.dir()),
                         "evaluation-host",
                         DispatcherSelector.blocking());
-                Behavior<WorkerSupervisor.Command> workers = health.watched(
+                Behavior<WorkerSupervisor.Command> workers = health.monitored(
                         WorkerSupervisor.Command.class,
                         "worker supervisor",
-                        supervisor(config, settings, feed, streams, kept, clock, broadcaster, incarnation));
+                        supervisor(config, settings, feed, streams, keptWorkers, clock, broadcaster, incarnation));
                 Props props = DispatcherSelector.blocking().withMailboxFromConfig(ActorHealth.MAILBOX);
                 if (refusal(settings).isEmpty()) {
                     context.spawn(workers, "workers", props);
@@ -133,7 +133,7 @@ public final class JoinedNode implements AutoCloseable {
             NodeSettings settings,
             NodeFeed feed,
             WorkerStreams streams,
-            KeptWorkers kept,
+            KeptWorkers keptWorkers,
             Clock clock,
             ActorRef<BoardBroadcaster.Command> broadcaster,
             int incarnation) {
@@ -146,7 +146,7 @@ public final class JoinedNode implements AutoCloseable {
                 slots(config, settings),
                 config.getInt("steel.worker.threads"),
                 incarnation);
-        return WorkerSupervisor.create(workers, streams, kept, clock, reporter::slot);
+        return WorkerSupervisor.create(workers, streams, keptWorkers, clock, reporter::onSlotStatus);
     }
 
     private static String refusal(NodeSettings settings) {
@@ -159,7 +159,7 @@ public final class JoinedNode implements AutoCloseable {
      */
     static Behavior<Void> unitHost(Config config, ActorHealth health, UnitProcesses processes) {
         return UnitHost.supervised(
-                health.watched(UnitHost.Command.class, "unit host", UnitHost.create(threads(config), processes)),
+                health.monitored(UnitHost.Command.class, "unit host", UnitHost.create(threads(config), processes)),
                 ActorHealth.props());
     }
 
@@ -201,7 +201,7 @@ public final class JoinedNode implements AutoCloseable {
      * @return false if the wait was abandoned because the node is cut off from its cluster or does not respond
      */
     public boolean drain() throws InterruptedException {
-        while (isMember() && reachesControl()) {
+        while (isMember() && canReachControlNode()) {
             try {
                 if (WorkerControl.leave(node.system(), node.settings().name())
                         .toCompletableFuture()
@@ -217,7 +217,7 @@ public final class JoinedNode implements AutoCloseable {
         return false;
     }
 
-    private boolean reachesControl() {
+    private boolean canReachControlNode() {
         var cluster = Cluster.get(node.system()).state();
         return StreamSupport.stream(cluster.getMembers().spliterator(), false)
                 .anyMatch(member ->
@@ -228,7 +228,7 @@ public final class JoinedNode implements AutoCloseable {
     @Override
     public void close() {
         node.close();
-        kept.close();
+        keptWorkers.close();
         feed.close();
     }
 }

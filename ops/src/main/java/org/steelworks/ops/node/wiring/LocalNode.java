@@ -82,7 +82,7 @@ public final class LocalNode implements AutoCloseable {
 
     private final NodeFeed feed;
     private final Node node;
-    private final KeptWorkers kept;
+    private final KeptWorkers retainedWorkers;
     private final Tokens tokens;
     private final SlotTracker slots;
     private final AtomicReference<Started> started;
@@ -97,13 +97,13 @@ public final class LocalNode implements AutoCloseable {
     private LocalNode(
             NodeFeed feed,
             Node node,
-            KeptWorkers kept,
+            KeptWorkers retainedWorkers,
             Tokens tokens,
             SlotTracker slots,
             AtomicReference<Started> started) {
         this.feed = feed;
         this.node = node;
-        this.kept = kept;
+        this.retainedWorkers = retainedWorkers;
         this.tokens = tokens;
         this.slots = slots;
         this.started = started;
@@ -117,40 +117,40 @@ public final class LocalNode implements AutoCloseable {
     public static LocalNode start(Options options) {
         Config config = config(options);
         NodeSettings settings = NodeSettings.from(config);
-        Deque<AutoCloseable> opened = new ArrayDeque<>();
+        Deque<AutoCloseable> openResources = new ArrayDeque<>();
         try {
-            return start(options, config, settings, opened);
+            return start(options, config, settings, openResources);
         } catch (IOException e) {
             throw closeAfterFailure(
-                    opened,
+                    openResources,
                     new NodeFailure("the node's folder " + settings.dir() + " cannot be used: " + e.getMessage(), e));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw closeAfterFailure(opened, new NodeFailure("interrupted while the node started", e));
+            throw closeAfterFailure(openResources, new NodeFailure("interrupted while the node started", e));
         } catch (ExecutionException e) {
-            throw closeAfterFailure(opened, new NodeFailure(e.getCause().getMessage(), e.getCause()));
+            throw closeAfterFailure(openResources, new NodeFailure(e.getCause().getMessage(), e.getCause()));
         } catch (TimeoutException e) {
             throw closeAfterFailure(
-                    opened,
+                    openResources,
                     new NodeFailure(
                             "the node did not start within " + START_TIMEOUT.toSeconds()
                                     + " s: is this machine very busy?",
                             e));
         } catch (IllegalStateException | UncheckedIOException | MediaDriverRefused | DataPlaneLost e) {
-            throw closeAfterFailure(opened, new NodeFailure(e.getMessage(), e));
+            throw closeAfterFailure(openResources, new NodeFailure(e.getMessage(), e));
         }
     }
 
-    private static LocalNode start(Options options, Config config, NodeSettings settings, Deque<AutoCloseable> opened)
+    private static LocalNode start(Options options, Config config, NodeSettings settings, Deque<AutoCloseable> openResources)
             throws IOException, InterruptedException, ExecutionException, TimeoutException {
         NodeFeed feed = NodeFeed.start(config, settings, options.slots());
-        opened.push(feed);
+        openResources.push(feed);
         Tokens tokens = Tokens.open(settings.dir(), Clock.systemUTC(), new SecureRandom());
         CompletableFuture<Started> ready = new CompletableFuture<>();
         AtomicReference<Started> started = new AtomicReference<>();
         SlotTracker slots = new SlotTracker(options.slots());
-        KeptWorkers kept = new KeptWorkers();
-        opened.push(kept);
+        KeptWorkers retainedWorkers = new KeptWorkers();
+        openResources.push(retainedWorkers);
         NodeGuardian guardian = new NodeGuardian(
                 options,
                 config,
@@ -158,21 +158,21 @@ public final class LocalNode implements AutoCloseable {
                 feed,
                 tokens,
                 new WorkerStreams(),
-                kept,
+                retainedWorkers,
                 slots,
                 new AtomicBoolean(options.holdsJobs()),
                 ready,
                 started);
         Node node = Node.start(settings, guardian::behavior);
-        opened.push(node);
+        openResources.push(node);
         // If the cluster rejects the node, it terminates without a call to close().
-        var unused = node.closed().thenRun(kept::close);
+        var unused = node.closed().thenRun(retainedWorkers::close);
         ready.get(START_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-        return new LocalNode(feed, node, kept, tokens, slots, started);
+        return new LocalNode(feed, node, retainedWorkers, tokens, slots, started);
     }
 
-    private static NodeFailure closeAfterFailure(Deque<AutoCloseable> opened, NodeFailure failure) {
-        for (AutoCloseable resource : opened) {
+    private static NodeFailure closeAfterFailure(Deque<AutoCloseable> openResources, NodeFailure failure) {
+        for (AutoCloseable resource : openResources) {
             try {
                 resource.close();
             } catch (Exception e) {
@@ -237,8 +237,8 @@ public final class LocalNode implements AutoCloseable {
      * Returns an error message if all of this node's worker slots have failed permanently, and otherwise an empty
      * string.
      */
-    public String workersGivenUp() {
-        return slots.givenUp();
+    public String permanentWorkerFailure() {
+        return slots.permanentFailure();
     }
 
     /** Kills a slot's worker process to simulate a failure. Returns false if the slot does not exist. */
@@ -281,7 +281,7 @@ public final class LocalNode implements AutoCloseable {
     public void close() {
         suspend(LOG::info);
         node.close();
-        kept.close();
+        retainedWorkers.close();
         feed.close();
     }
 }

@@ -83,11 +83,11 @@ final class NodeApi {
         Uploads uploads = new Uploads(
                 store,
                 new UploadUsers(system, scheduler),
-                settings.jobs().copied() ? UploadPeers.start(system, store) : UploadCopies.NONE);
+                settings.jobs().replicated() ? UploadPeers.start(system, store) : UploadCopies.NONE);
         uploads.sweepRegularly();
         ChildTasks tasks = ChildTasks.of(system);
-        tasks.keepReady(ChildTask.Kind.REQUEST);
-        tasks.keepReady(ChildTask.Kind.JOB);
+        tasks.keepWarm(ChildTask.Kind.REQUEST);
+        tasks.keepWarm(ChildTask.Kind.JOB);
         RunCurves curves = new RunCurves();
         ApiRoutes api = new ApiRoutes(
                 system,
@@ -108,9 +108,9 @@ final class NodeApi {
         for (HttpSettings http : servers) {
             Dashboard dashboard = new Dashboard(
                     system, state, curves, api.history(), tokens, http.tls().isPresent());
-            bound = bound.thenCompose(before -> bind(system, http, routes, dashboard, tokens, audit)
+            bound = bound.thenCompose(boundServers -> bind(system, http, routes, dashboard, tokens, audit)
                     .thenApply(server ->
-                            Stream.concat(before.stream(), Stream.of(server)).toList()));
+                            Stream.concat(boundServers.stream(), Stream.of(server)).toList()));
         }
         return bound;
     }

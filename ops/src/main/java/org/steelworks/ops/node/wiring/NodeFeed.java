@@ -77,7 +77,7 @@ record NodeFeed(MediaDriverOwner driver, FeedAgent agent) implements AutoCloseab
     /**
      * Whether other nodes belong to the cluster, or may join it.
      */
-    static boolean joinable(NodeSettings settings) {
+    static boolean isJoinable(NodeSettings settings) {
         return settings.port() != 0 || !settings.seedNodes().isEmpty();
     }
 
@@ -93,29 +93,29 @@ record NodeFeed(MediaDriverOwner driver, FeedAgent agent) implements AutoCloseab
 
     private static String udp(NodeSettings settings, int portOffset) {
         int port = settings.dataPort() == 0 ? 0 : settings.dataPort() + portOffset;
-        return joinable(settings) ? settings.host() + ":" + port : "";
+        return isJoinable(settings) ? settings.host() + ":" + port : "";
     }
 
     /** Reads the locations of the node's local shard copies. */
-    static ShardCopies copies(Config config) {
-        List<ShardCopies.Copy> copies = new ArrayList<>();
+    static ShardCopies shardCopies(Config config) {
+        List<ShardCopies.Copy> shardCopies = new ArrayList<>();
         for (Config copy : config.getConfigList(COPIES)) {
             try {
-                copies.add(new ShardCopies.Copy(Path.of(copy.getString("of")), Path.of(copy.getString("at"))));
+                shardCopies.add(new ShardCopies.Copy(Path.of(copy.getString("of")), Path.of(copy.getString("at"))));
             } catch (IllegalArgumentException e) {
                 throw new ConfigException.BadValue(copy.origin(), COPIES, e.getMessage(), e);
             }
         }
-        return new ShardCopies(copies, FetchInputs.shards(ChildTasks.of(TaskSettings.from(config))));
+        return new ShardCopies(shardCopies, FetchInputs.shards(ChildTasks.of(TaskSettings.from(config))));
     }
 
     /**
      * Creates the actor that feeds this node's runs. With the {@code data} role, it also feeds the runs of other nodes.
      */
-    Behavior<FeedHost.Command> host(Config config, NodeSettings settings, ActorHealth health) {
-        Behavior<FeedHost.Command> host = FeedHost.create(
-                agent, copies(config), settings.name(), settings.roles().contains("data"));
-        return Behaviors.supervise(health.watched(FeedHost.Command.class, "feed host", host))
+    Behavior<FeedHost.Command> feedHostBehavior(Config config, NodeSettings settings, ActorHealth health) {
+        Behavior<FeedHost.Command> feedHostBehavior = FeedHost.create(
+                agent, shardCopies(config), settings.name(), settings.roles().contains("data"));
+        return Behaviors.supervise(health.monitored(FeedHost.Command.class, "feed host", feedHostBehavior))
                 .onFailure(SupervisorStrategy.restart());
     }
 

@@ -32,12 +32,12 @@ public final class NodeFile {
     private static final List<String> REQUIRED_KEYS = List.of("steel.node.name", DIR, "steel.node.roles");
 
     private final Config overrides;
-    private final Config all;
+    private final Config mergedConfig;
     private final NodeSettings settings;
 
     private NodeFile(Config overrides, Config merged, NodeSettings settings) {
         this.overrides = overrides;
-        this.all = merged;
+        this.mergedConfig = merged;
         this.settings = settings;
     }
 
@@ -49,26 +49,26 @@ public final class NodeFile {
     public static NodeFile read(Path file, LocalSettings local) {
         try {
             Config reference = ConfigFactory.defaultReference();
-            Config written = parse(file);
-            refuseRepeated(written, local.values());
-            Config given = written.withFallback(local.values());
+            Config joinConfig = parse(file);
+            rejectDuplicateKeys(joinConfig, local.values());
+            Config fileConfig = joinConfig.withFallback(local.values());
             for (String key : REQUIRED_KEYS) {
-                if (!given.hasPath(key)) {
+                if (!fileConfig.hasPath(key)) {
                     throw new IllegalArgumentException(
                             file + ": the key " + key + " is missing; every node of a cluster sets its own");
                 }
             }
-            Config overrides = given.withValue(
+            Config overrides = fileConfig.withValue(
                             DIR,
                             ConfigValueFactory.fromAnyRef(file.toAbsolutePath()
-                                    .resolveSibling(given.getString(DIR))
+                                    .resolveSibling(fileConfig.getString(DIR))
                                     .normalize()
                                     .toString()))
                     .resolve();
             Config merged = overrides.withFallback(ConfigFactory.load());
             merged.checkValid(reference, "steel");
             NodeSettings settings = NodeSettings.from(merged);
-            refuseUnsupported(file, overrides, merged, settings);
+            rejectUnsupportedValues(file, overrides, merged, settings);
             return new NodeFile(overrides, merged, settings);
         } catch (ConfigException e) {
             throw new IllegalArgumentException(e.getMessage(), e);
@@ -91,19 +91,19 @@ public final class NodeFile {
     }
 
     private static Config parse(Path file) {
-        Config given = ConfigFactory.parseFile(
+        Config fileConfig = ConfigFactory.parseFile(
                 file.toFile(),
                 ConfigParseOptions.defaults()
                         .setAllowMissing(false)
                         .setSyntax(ConfigSyntax.CONF)
                         .setOriginDescription(file.toString()));
-        refuseUnknown(file, given.root(), "", known(ConfigFactory.defaultReference()));
-        return given;
+        rejectUnknownKeys(file, fileConfig.root(), "", knownKeys(ConfigFactory.defaultReference()));
+        return fileConfig;
     }
 
-    private static void refuseRepeated(Config written, Config local) {
+    private static void rejectDuplicateKeys(Config joinConfig, Config local) {
         for (Map.Entry<String, ConfigValue> entry : local.entrySet()) {
-            if (written.hasPath(entry.getKey())) {
+            if (joinConfig.hasPath(entry.getKey())) {
                 throw new IllegalArgumentException(location(entry.getValue()) + ": " + entry.getKey()
                         + " comes from the join file or from --workers, --dir or --https: remove it here");
             }
@@ -116,30 +116,30 @@ public final class NodeFile {
                 + value.origin().lineNumber();
     }
 
-    private static Set<String> known(Config reference) {
-        Set<String> known = new TreeSet<>();
-        reference.getConfig("steel").entrySet().forEach(entry -> known.add("steel." + entry.getKey()));
-        return known;
+    private static Set<String> knownKeys(Config reference) {
+        Set<String> knownKeys = new TreeSet<>();
+        reference.getConfig("steel").entrySet().forEach(entry -> knownKeys.add("steel." + entry.getKey()));
+        return knownKeys;
     }
 
-    private static void refuseUnknown(Path file, ConfigObject object, String prefix, Set<String> known) {
+    private static void rejectUnknownKeys(Path file, ConfigObject object, String prefix, Set<String> knownKeys) {
         for (Map.Entry<String, ConfigValue> entry : object.entrySet()) {
             String key = prefix + ConfigUtil.quoteString(entry.getKey()).replaceAll("^\"([A-Za-z0-9-]+)\"$", "$1");
-            boolean section = known.stream().anyMatch(name -> name.startsWith(key + "."));
-            if (section && entry.getValue() instanceof ConfigObject inner) {
-                refuseUnknown(file, inner, key + ".", known);
-            } else if (!known.contains(key)) {
+            boolean isSection = knownKeys.stream().anyMatch(name -> name.startsWith(key + "."));
+            if (isSection && entry.getValue() instanceof ConfigObject inner) {
+                rejectUnknownKeys(file, inner, key + ".", knownKeys);
+            } else if (!knownKeys.contains(key)) {
                 throw new IllegalArgumentException(
                         file + " line " + entry.getValue().origin().lineNumber() + ": "
-                                + (section ? key + " is a section, not a key" : key + " is unknown")
-                                + NearestName.of(key, known)
+                                + (isSection ? key + " is a section, not a key" : key + " is unknown")
+                                + NearestName.of(key, knownKeys)
                                         .map(name -> "; did you mean " + name + "?")
                                         .orElse("; all keys are described in the reference.conf files"));
             }
         }
     }
 
-    private static void refuseUnsupported(Path file, Config overrides, Config merged, NodeSettings settings) {
+    private static void rejectUnsupportedValues(Path file, Config overrides, Config merged, NodeSettings settings) {
         boolean control = settings.roles().contains("control");
         if (!control && settings.seedNodes().isEmpty()) {
             throw unsupported(
@@ -149,19 +149,19 @@ public final class NodeFile {
                     "a node without the role control must join a control node: name one in"
                             + " steel.cluster.seed-nodes");
         }
-        String unusable = HostRule.refusal(settings.host());
-        if (!unusable.isEmpty()) {
-            throw unsupported(file, overrides, "steel.node.host", unusable);
+        String error = HostRule.validationError(settings.host());
+        if (!error.isEmpty()) {
+            throw unsupported(file, overrides, "steel.node.host", error);
         }
         try {
-            unusable = BindAddress.refusal(merged.getString(NodeSettings.BIND));
+            error = BindAddress.validationError(merged.getString(NodeSettings.BIND));
         } catch (SocketException e) {
-            unusable = "this machine's addresses cannot be listed (" + e.getMessage() + ")";
+            error = "this machine's addresses cannot be listed (" + e.getMessage() + ")";
         }
-        if (!unusable.isEmpty()) {
-            throw unsupported(file, overrides, NodeSettings.BIND, unusable);
+        if (!error.isEmpty()) {
+            throw unsupported(file, overrides, NodeSettings.BIND, error);
         }
-        NodeFeed.copies(merged);
+        NodeFeed.shardCopies(merged);
         if (merged.getInt("steel.data.threads") < 0 || merged.getInt("steel.data.threads") > 1024) {
             throw unsupported(file, overrides, "steel.data.threads", "it must be from 0 to 1024");
         }
@@ -194,7 +194,7 @@ public final class NodeFile {
 
     /** The node's complete configuration, including defaults. */
     Config config() {
-        return all;
+        return mergedConfig;
     }
 
     /** The startup options for a control node. */
@@ -205,9 +205,9 @@ public final class NodeFile {
                 .forEach(entry -> values.put(entry.getKey(), entry.getValue().unwrapped()));
         return new LocalNode.Options(
                 settings.dir(),
-                settings.roles().contains("gpu") ? all.getInt("steel.worker.slots") : 0,
-                all.getInt("steel.worker.threads"),
-                all.getInt("steel.http.port"),
+                settings.roles().contains("gpu") ? mergedConfig.getInt("steel.worker.slots") : 0,
+                mergedConfig.getInt("steel.worker.threads"),
+                mergedConfig.getInt("steel.http.port"),
                 values);
     }
 
@@ -220,7 +220,7 @@ public final class NodeFile {
     public String description() {
         return settings.name() + " " + new TreeSet<>(settings.roles()) + " at " + settings.host()
                 + (settings.port() == 0 ? ", a free port" : ":" + settings.port())
-                + (all.getString(NodeSettings.BIND).isEmpty() ? "" : ", listens at " + all.getString(NodeSettings.BIND))
+                + (mergedConfig.getString(NodeSettings.BIND).isEmpty() ? "" : ", listens at " + mergedConfig.getString(NodeSettings.BIND))
                 + (settings.seedNodes().isEmpty() ? "" : ", joins " + String.join(", ", settings.seedNodes()));
     }
 }

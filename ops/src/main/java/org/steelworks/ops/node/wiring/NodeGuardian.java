@@ -56,9 +56,9 @@ import org.steelworks.ops.transfer.standby.StandbyTracker;
 /**
  * The composition root that spawns the actors of a node's actor system.
  *
- * @param holdsJobs whether jobs from before the node's restart wait until they are requested
+ * @param deferResume whether jobs from before the node's restart wait until they are requested
  * @param ready completes when startup has finished or failed
- * @param newest the handles of the current actor system, which is replaced if the node is removed from its cluster
+ * @param currentHandles the handles of the current actor system, which is replaced if the node is removed from its cluster
  */
 record NodeGuardian(
         LocalNode.Options options,
@@ -67,11 +67,11 @@ record NodeGuardian(
         NodeFeed feed,
         Tokens tokens,
         WorkerStreams streams,
-        KeptWorkers kept,
+        KeptWorkers retainedWorkers,
         SlotTracker slots,
-        AtomicBoolean holdsJobs,
+        AtomicBoolean deferResume,
         CompletableFuture<LocalNode.Started> ready,
-        AtomicReference<LocalNode.Started> newest) {
+        AtomicReference<LocalNode.Started> currentHandles) {
 
     Behavior<Void> behavior(int incarnation) {
         return Behaviors.setup(context -> {
@@ -98,7 +98,7 @@ record NodeGuardian(
         context.spawn(ActorHealthReporter.create(health), "actor-health");
         context.spawn(LetterCounter.create(meters), "letters");
         ActorRef<StatusBoard.Command> board = context.spawn(
-                health.watched(
+                health.monitored(
                         StatusBoard.Command.class,
                         "status board",
                         StatusBoard.create(clock, settings.name(), settings.dir())),
@@ -114,7 +114,7 @@ record NodeGuardian(
                 job -> jobMeters.tell(new JobMeters.PreprocessingProgressed(job)),
                 meters,
                 clock);
-        context.spawn(reader(config, settings, clock, broadcaster), "node-reader", DispatcherSelector.blocking());
+        context.spawn(resourceReporter(config, settings, clock, broadcaster), "node-reader", DispatcherSelector.blocking());
         context.spawn(
                 MembershipWatcher.create(context.spawn(
                         Behaviors.<ClusterView>receiveMessage(view -> {
@@ -124,39 +124,39 @@ record NodeGuardian(
                         "members")),
                 "membership");
         ActorRef<WorkerSupervisor.Command> workers = context.spawn(
-                health.watched(
+                health.monitored(
                         WorkerSupervisor.Command.class,
                         "worker supervisor",
-                        WorkerSupervisor.create(workers(incarnation), streams, kept, clock, status -> {
-                            slots.changed(status);
-                            reporter.slot(status);
+                        WorkerSupervisor.create(workers(incarnation), streams, retainedWorkers, clock, status -> {
+                            slots.update(status);
+                            reporter.onSlotStatus(status);
                         })),
                 "workers",
                 DispatcherSelector.blocking().withMailboxFromConfig(ActorHealth.MAILBOX));
         RunFeeder.OwnNode feeds = new RunFeeder.OwnNode(
-                context.spawn(feed.host(config, settings, health), "feed-host", ActorHealth.props()),
+                context.spawn(feed.feedHostBehavior(config, settings, health), "feed-host", ActorHealth.props()),
                 settings.name(),
-                NodeFeed.joinable(settings));
+                NodeFeed.isJoinable(settings));
         StandbyTracker standbyTracker = new StandbyTracker(settings.jobs().dir(), System::nanoTime);
-        TrainingLauncher.NodeServices surroundings = new TrainingLauncher.NodeServices(
+        TrainingLauncher.NodeServices services = new TrainingLauncher.NodeServices(
                 feeds,
                 reporter::run,
                 clock,
                 meters,
                 health,
                 settings.jobs().database().shared() ? RunFiles.LOCK_WAIT_SHARED : RunFiles.LOCK_WAIT,
-                copies(context, standbyTracker),
-                settings.jobs().copied() ? new CatchUp(system, settings.jobs().dir(), standbyTracker) : run -> {});
+                startReplication(context, standbyTracker),
+                settings.jobs().replicated() ? new CatchUp(system, settings.jobs().dir(), standbyTracker) : run -> {});
         ActorRef<JobScheduler.Command> scheduler = JobScheduler.singleton(
                 system,
                 JobScheduler.create(
                         settings.jobs(),
                         RunRecipes.reader(),
-                        new RunDirector(surroundings, access, ChildTasks.of(system)),
+                        new RunDirector(services, access, ChildTasks.of(system)),
                         clock,
                         // Hold jobs only at the first start. They resume if the scheduler restarts within this process.
-                        () -> holdsJobs.getAndSet(false),
-                        scheduling -> health.watched(
+                        () -> deferResume.getAndSet(false),
+                        scheduling -> health.monitored(
                                 JobScheduler.Command.class,
                                 "job scheduler",
                                 HubLookups.wrap(scheduling, HubSettings.ofProcess(), HubLookups.LOOKUP_TIMEOUT))),
@@ -173,8 +173,8 @@ record NodeGuardian(
                         system, config, settings, tokens, access, StatusBoard.source(board, system), scheduler, meters)
                 .whenComplete((servers, failure) -> {
                     if (failure == null) {
-                        newest.set(new LocalNode.Started(scheduler, workers, servers));
-                        ready.complete(newest.get());
+                        currentHandles.set(new LocalNode.Started(scheduler, workers, servers));
+                        ready.complete(currentHandles.get());
                     } else {
                         ready.completeExceptionally(failure);
                     }
@@ -182,8 +182,8 @@ record NodeGuardian(
     }
 
     /** Sets up the replication of runs between control nodes that do not share a jobs folder. */
-    private Function<Path, Copies> copies(ActorContext<Void> context, StandbyTracker standbyTracker) {
-        if (!settings.jobs().copied()) {
+    private Function<Path, Copies> startReplication(ActorContext<Void> context, StandbyTracker standbyTracker) {
+        if (!settings.jobs().replicated()) {
             return run -> Copies.NONE;
         }
         Path dir = settings.jobs().dir();
@@ -197,7 +197,7 @@ record NodeGuardian(
      * Creates the actor that reports this machine's resource usage to all boards. Also adds the node's name to later
      * log lines.
      */
-    static Behavior<NodeReader.Command> reader(
+    static Behavior<NodeReader.Command> resourceReporter(
             Config config, NodeSettings settings, Clock clock, ActorRef<BoardBroadcaster.Command> broadcaster) {
         System.setProperty("steel.log.node", settings.name());
         return NodeReader.create(
@@ -206,7 +206,7 @@ record NodeGuardian(
                 config.getInt("steel.cluster.control-nodes"),
                 ProductVersion.read(),
                 clock,
-                figures -> broadcaster.tell(new BoardBroadcaster.Broadcast(new StatusBoard.NodeRead(figures))));
+                stats -> broadcaster.tell(new BoardBroadcaster.Broadcast(new StatusBoard.NodeRead(stats))));
     }
 
     private WorkerSettings workers(int incarnation) {

@@ -41,7 +41,7 @@ final class NodeWorkers {
                 IntStream.range(0, slots)
                         .mapToObj(slot -> NodeFeed.udpOfWorker(node, slot))
                         .toList(),
-                node.jobs().copied(),
+                node.jobs().replicated(),
                 threads,
                 WorkerJvm.modelHeapMb(),
                 WorkerJvm.machineMb(),

@@ -21,7 +21,7 @@ import org.steelworks.core.spec.RunSpec;
 
 /** Checks that the files and folders in a recipe exist, without reading their contents. Blocks on disk I/O. */
 public final class RecipeFiles {
-    private static final String SHARD = ".bin";
+    private static final String SHARD_SUFFIX = ".bin";
     private static final String PACK_HINT = "Pack text into it first (steel pack), or correct the path";
 
     /**
@@ -54,16 +54,16 @@ public final class RecipeFiles {
     static List<Missing> missing(Recipe recipe, UnaryOperator<Path> toLocalPath) {
         RecipeFiles files = new RecipeFiles(recipe, toLocalPath);
         switch (recipe.spec().kind()) {
-            case PRETRAIN, SFT, DPO, GRPO -> files.training(recipe.training());
-            case PREPARE -> files.preprocessing(recipe.prepare());
+            case PRETRAIN, SFT, DPO, GRPO -> files.checkTraining(recipe.training());
+            case PREPARE -> files.checkPreprocessing(recipe.prepare());
             case EVAL -> {
-                files.model("eval.model", recipe.evaluation().model());
-                files.folder("eval.tokenizer", recipe.evaluation().tokenizer());
-                files.folder("eval.data", recipe.evaluation().data());
+                files.checkModel("eval.model", recipe.evaluation().model());
+                files.checkExists("eval.tokenizer", recipe.evaluation().tokenizer());
+                files.checkExists("eval.data", recipe.evaluation().data());
             }
             case VERIFY -> {
-                files.folder("verify.run", recipe.verification().run());
-                files.folder("verify.checkpoints", recipe.verification().checkpoints());
+                files.checkExists("verify.run", recipe.verification().run());
+                files.checkExists("verify.checkpoints", recipe.verification().checkpoints());
             }
             case PIPELINE -> {
                 for (int stage = 0; stage < recipe.stages().size(); stage++) {
@@ -74,44 +74,44 @@ public final class RecipeFiles {
         return List.copyOf(files.missing);
     }
 
-    private void training(RunSpec.Training run) {
-        model("model.init", run.model().init());
-        folder("model.tokenizer", run.model().tokenizer());
-        shards("data.train", run.data().train());
-        shards("data.validation", run.data().validation());
+    private void checkTraining(RunSpec.Training run) {
+        checkModel("model.init", run.model().init());
+        checkExists("model.tokenizer", run.model().tokenizer());
+        checkShards("data.train", run.data().train());
+        checkShards("data.validation", run.data().validation());
         if (run.fork() != null) {
-            folder("fork.run", run.fork().run());
+            checkExists("fork.run", run.fork().run());
         } else if (run.examples() != null) {
-            examples("data.train", run.examples().train());
-            examples("data.validation", run.examples().validation());
+            checkExamples("data.train", run.examples().train());
+            checkExamples("data.validation", run.examples().validation());
         }
     }
 
     private void stage(int number, List<Missing> stageFiles) {
         for (Missing entry : stageFiles) {
-            missing.add(new Missing(entry.problem().ofStage(number), entry.readByDataNodes()));
+            missing.add(new Missing(entry.problem().inStage(number), entry.readByDataNodes()));
         }
     }
 
-    private void model(String key, String path) {
-        folder(key, path == null ? null : StepName.folderOf(Path.of(path)).toString());
+    private void checkModel(String key, String path) {
+        checkExists(key, path == null ? null : StepName.folderOf(Path.of(path)).toString());
     }
 
-    private void folder(String key, String path) {
+    private void checkExists(String key, String path) {
         if (path != null && !Files.exists(Path.of(path))) {
             Optional<Setting> setting = recipe.settings().stream()
                     .filter(entry -> entry.key().equals(key))
                     .findFirst();
             // a hub model is downloaded when its run starts
             if (setting.map(Setting::hub).isEmpty()) {
-                Optional<HubException> hub = setting.map(Setting::notOnHub);
+                Optional<HubException> hubError = setting.map(Setting::notOnHub);
                 String description = "there is no " + path
-                        + hub.map(e -> ", and " + e.reason()).orElse("");
+                        + hubError.map(e -> ", and " + e.reason()).orElse("");
                 add(
                         key,
                         key,
                         description,
-                        "Correct the path" + hub.map(e -> ". " + e.hint()).orElse(""),
+                        "Correct the path" + hubError.map(e -> ". " + e.hint()).orElse(""),
                         false);
             }
         }
@@ -119,10 +119,10 @@ public final class RecipeFiles {
 
     /** S3 data never counts as missing, because it is downloaded when the job starts. */
     private static boolean isMissing(Path path) {
-        return !Files.exists(path) && !S3Cache.ofProcess().holds(path);
+        return !Files.exists(path) && !S3Cache.fromEnvironment().contains(path);
     }
 
-    private void examples(String key, List<ExamplesSpec.Source> sources) {
+    private void checkExamples(String key, List<ExamplesSpec.Source> sources) {
         for (int i = 0; i < sources.size(); i++) {
             Path path = Path.of(sources.get(i).path());
             if (isMissing(path)) {
@@ -131,31 +131,31 @@ public final class RecipeFiles {
         }
     }
 
-    private void shards(String key, List<ShardSource> sets) {
+    private void checkShards(String key, List<ShardSource> sets) {
         for (int set = 0; set < sets.size(); set++) {
             Path path = toLocalPath.apply(Path.of(sets.get(set).path()));
             String element = key + "[" + set + "].path";
             if (isMissing(path)) {
                 add(key, element, "there is no " + path, PACK_HINT, true);
-            } else if (!holdsShards(path)) {
+            } else if (!containsShards(path)) {
                 add(key, element, "the folder " + path + " holds no shards", PACK_HINT, true);
             }
         }
     }
 
     /** A folder that cannot be listed counts as having shards, so that the shard reader reports the actual error. */
-    private static boolean holdsShards(Path path) {
-        if (!Files.isDirectory(path) || S3Cache.ofProcess().holds(path)) {
+    private static boolean containsShards(Path path) {
+        if (!Files.isDirectory(path) || S3Cache.fromEnvironment().contains(path)) {
             return true;
         }
         try (Stream<Path> files = Files.walk(path, 2)) {
-            return files.anyMatch(file -> file.toString().endsWith(SHARD));
+            return files.anyMatch(file -> file.toString().endsWith(SHARD_SUFFIX));
         } catch (IOException | java.io.UncheckedIOException e) {
             return true;
         }
     }
 
-    private void preprocessing(PrepareSpec spec) {
+    private void checkPreprocessing(PrepareSpec spec) {
         for (int input = 0; input < spec.inputs().size(); input++) {
             Path path = Path.of(spec.inputs().get(input));
             if (isMissing(path)) {
@@ -163,7 +163,7 @@ public final class RecipeFiles {
             }
         }
         if (!PrepareSpec.BUILT_IN.contains(spec.operators())) {
-            folder("prepare.recipe", spec.operators());
+            checkExists("prepare.recipe", spec.operators());
         }
     }
 

@@ -25,7 +25,7 @@ import org.steelworks.ops.run.data.StoppedRunData;
 import org.steelworks.ops.run.inputs.ReadRecipe;
 
 /** Launches the actor that matches a recipe's kind. */
-record RunDirector(TrainingLauncher.NodeServices surroundings, Access access, ChildTasks tasks) implements RunLauncher {
+record RunDirector(TrainingLauncher.NodeServices services, Access access, ChildTasks tasks) implements RunLauncher {
 
     @Override
     public Behavior<RunCommand> launch(RunRequest request) {
@@ -33,12 +33,12 @@ record RunDirector(TrainingLauncher.NodeServices surroundings, Access access, Ch
             case PRETRAIN, SFT, DPO, GRPO ->
                 TrainingLauncher.launch(
                         request,
-                        surroundings,
+                        services,
                         () -> request.inputs() == null ? null : access.restoreCheck(request.dir(), request.inputs()));
-            case EVAL -> EvalJob.launch(request, surroundings.watcher(), surroundings.clock());
-            case VERIFY -> VerifyJob.launch(request, surroundings.watcher(), surroundings.clock());
-            case PIPELINE -> PipelineJob.launch(request, surroundings.watcher(), surroundings.clock());
-            case PREPARE -> PrepareJob.launch(request, surroundings.watcher(), surroundings.clock());
+            case EVAL -> EvalJob.launch(request, services.watcher(), services.clock());
+            case VERIFY -> VerifyJob.launch(request, services.watcher(), services.clock());
+            case PIPELINE -> PipelineJob.launch(request, services.watcher(), services.clock());
+            case PREPARE -> PrepareJob.launch(request, services.watcher(), services.clock());
         };
     }
 
@@ -59,6 +59,6 @@ record RunDirector(TrainingLauncher.NodeServices surroundings, Access access, Ch
 
     @Override
     public Behavior<Void> changeData(DataRequest request) {
-        return StoppedRunData.changing(request);
+        return StoppedRunData.changeBehavior(request);
     }
 }

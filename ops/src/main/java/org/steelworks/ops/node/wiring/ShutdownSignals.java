@@ -16,7 +16,7 @@ public final class ShutdownSignals implements AutoCloseable {
 
     private record PreviousHandler(Signal signal, SignalHandler handler) {}
 
-    private final CompletableFuture<Signal> first = new CompletableFuture<>();
+    private final CompletableFuture<Signal> firstSignal = new CompletableFuture<>();
     private final List<PreviousHandler> previousHandlers = new ArrayList<>();
 
     private ShutdownSignals() {}
@@ -32,7 +32,7 @@ public final class ShutdownSignals implements AutoCloseable {
     }
 
     private void onSignal(Signal signal) {
-        if (!first.complete(signal)) {
+        if (!firstSignal.complete(signal)) {
             Runtime.getRuntime().halt(INTERRUPTED);
         }
     }
@@ -41,8 +41,8 @@ public final class ShutdownSignals implements AutoCloseable {
      * Installs the handlers, and completes at the first signal with the exit code for a long-running command. SIGTERM
      * gives 0.
      */
-    public static CompletableFuture<Integer> first() {
-        return install().first.thenApply(signal -> signal.getName().equals("TERM") ? 0 : exitCode(signal));
+    public static CompletableFuture<Integer> firstSignal() {
+        return install().firstSignal.thenApply(signal -> signal.getName().equals("TERM") ? 0 : exitCode(signal));
     }
 
     private static int exitCode(Signal signal) {
@@ -54,9 +54,9 @@ public final class ShutdownSignals implements AutoCloseable {
      *
      * @throws ShutdownRequested if a signal has arrived
      */
-    public void check() {
-        if (first.isDone()) {
-            throw new ShutdownRequested(exitCode(first.join()));
+    public void throwIfSignalled() {
+        if (firstSignal.isDone()) {
+            throw new ShutdownRequested(exitCode(firstSignal.join()));
         }
     }
 

@@ -6,22 +6,22 @@ import org.steelworks.ops.node.process.SlotStatus;
 
 /** Tracks the latest status of each of a node's worker slots. Thread-safe. */
 final class SlotTracker {
-    private final int count;
+    private final int slotCount;
     private final Map<Integer, SlotStatus> slots = new ConcurrentHashMap<>();
 
-    /** @param count the number of slots */
-    SlotTracker(int count) {
-        this.count = count;
+    /** @param slotCount the number of slots */
+    SlotTracker(int slotCount) {
+        this.slotCount = slotCount;
     }
 
-    void changed(SlotStatus status) {
+    void update(SlotStatus status) {
         slots.put(status.worker().slot(), status);
     }
 
     /** Returns the last failure of slot 0 if all slots have failed permanently, and otherwise an empty string. */
-    String givenUp() {
-        boolean allFailed = slots.size() == count
+    String permanentFailure() {
+        boolean allFailed = slots.size() == slotCount
                 && slots.values().stream().allMatch(slot -> slot.state() == SlotStatus.State.FAILED);
-        return allFailed && count > 0 ? "worker 0 was " + slots.get(0).lastFailure() : "";
+        return allFailed && slotCount > 0 ? "worker 0 was " + slots.get(0).lastFailure() : "";
     }
 }

@@ -19,7 +19,7 @@ import org.steelworks.ops.run.files.RunNews;
 final class StatusReporter {
 
     /** The number of step timestamps kept per run. A checkpoint that spans more steps is timed from the oldest one. */
-    private static final int KEPT_STEPS = 10_000;
+    private static final int MAX_STEP_TIMES = 10_000;
 
     private final Consumer<StatusBoard.Update> board;
     private final Consumer<String> progressListener;
@@ -40,22 +40,22 @@ final class StatusReporter {
     }
 
     /** Handles a report from a run on this node. */
-    void run(RunNews news) {
-        if (news instanceof RunNews.Noticed noticed) {
+    void run(RunNews update) {
+        if (update instanceof RunNews.Noticed noticed) {
             notice(noticed);
-        } else if (news instanceof RunNews.JobNotice report) {
+        } else if (update instanceof RunNews.JobNotice report) {
             onJobReport(report);
 
-        } else if (news instanceof RunNews.Stepped stepped) {
-            decided(stepped.run().value(), stepped.progress().step());
+        } else if (update instanceof RunNews.Stepped stepped) {
+            recordStepTime(stepped.run().value(), stepped.progress().step());
         }
     }
 
     private void notice(RunNews.Noticed noticed) {
         RunNotice notice = noticed.notice();
-        boolean timed = !Double.isNaN(notice.recoverySeconds());
-        if (timed) {
-            meters.recovery(notice.recoverySeconds());
+        boolean hasRecoveryTime = !Double.isNaN(notice.recoverySeconds());
+        if (hasRecoveryTime) {
+            meters.recordRecovery(notice.recoverySeconds());
         }
         if (notice.type() == RunNotice.Type.CHECKPOINT) {
             recordCheckpoint(noticed.run().value(), notice.step());
@@ -70,13 +70,13 @@ final class StatusReporter {
                 notice.worker().isEmpty() ? null : notice.worker(),
                 notice.step() < 0 ? null : notice.step(),
                 notice.cause(),
-                timed ? notice.recoverySeconds() : null)));
+                hasRecoveryTime ? notice.recoverySeconds() : null)));
     }
 
-    private void decided(String run, long step) {
+    private void recordStepTime(String run, long step) {
         NavigableMap<Long, Long> times = stepTimes.computeIfAbsent(run, key -> new ConcurrentSkipListMap<>());
         times.put(step, clock.millis());
-        if (times.size() > KEPT_STEPS) {
+        if (times.size() > MAX_STEP_TIMES) {
             times.pollFirstEntry();
         }
     }
@@ -85,7 +85,7 @@ final class StatusReporter {
         Map.Entry<Long, Long> stepTime =
                 stepTimes.getOrDefault(run, Collections.emptyNavigableMap()).ceilingEntry(step);
         if (stepTime != null) {
-            meters.checkpoint(Math.max(0, clock.millis() - stepTime.getValue()) / 1000.0);
+            meters.recordCheckpoint(Math.max(0, clock.millis() - stepTime.getValue()) / 1000.0);
         }
     }
 
@@ -105,16 +105,16 @@ final class StatusReporter {
     }
 
     /** Handles a status report from one of this node's slots. */
-    void slot(SlotStatus status) {
+    void onSlotStatus(SlotStatus status) {
         String id = status.worker().toString();
         SlotStatus previous = slots.put(id, status);
         boolean sameProcess = previous != null && previous.incarnation() == status.incarnation();
         meters.staleFrames(Math.max(0, status.staleFrames() - (sameProcess ? previous.staleFrames() : 0)));
         meters.nativeArrays(id, status.nativeArrays());
-        WorkerView before = workers.get(id);
+        WorkerView previousView = workers.get(id);
         WorkerView.State state = state(status);
-        long changed = before != null && before.state() == state && before.pid() == status.pid()
-                ? before.changedMs()
+        long changedMs = previousView != null && previousView.state() == state && previousView.pid() == status.pid()
+                ? previousView.changedMs()
                 : clock.millis();
         boolean running = state == WorkerView.State.RUNNING;
         WorkerView worker = new WorkerView(
@@ -128,7 +128,7 @@ final class StatusReporter {
                 running ? status.generation() : 0,
                 status.restarts(),
                 status.lastFailure().isEmpty() ? null : status.lastFailure(),
-                changed,
+                changedMs,
                 status.lastProgress() == null ? 0 : status.lastProgress().toEpochMilli());
         workers.put(id, worker);
         board.accept(new StatusBoard.WorkerChanged(worker));

@@ -33,16 +33,16 @@ record SubmitCheck(ChildTasks tasks, ShardCopies copies, MissingFilesRule rule, 
     private static final Logger LOG = LoggerFactory.getLogger(SubmitCheck.class);
 
     static SubmitCheck of(ChildTasks tasks, Config config, NodeSettings settings) {
-        boolean hasOtherNodes = NodeFeed.joinable(settings);
+        boolean hasOtherNodes = NodeFeed.isJoinable(settings);
         MissingFilesRule rule = new MissingFilesRule(
                 settings.name(), hasOtherNodes, hasOtherNodes && config.getInt("steel.cluster.control-nodes") > 1);
-        return new SubmitCheck(tasks, NodeFeed.copies(config), rule, HubSettings.ofProcess());
+        return new SubmitCheck(tasks, NodeFeed.shardCopies(config), rule, HubSettings.ofProcess());
     }
 
     @Override
     public RecipeCheck.Result check(String text, String name, Path folder, boolean confined) throws IOException {
         List<HubUse> models = RunRecipes.reader().hubNames(text, name, folder);
-        if (!models.isEmpty() && !HubLookups.cached(models, confined ? hub.anonymous() : hub)) {
+        if (!models.isEmpty() && !HubLookups.ensureCached(models, confined ? hub.anonymous() : hub)) {
             return NO_FINDINGS;
         }
         Recipe recipe;
@@ -51,8 +51,8 @@ record SubmitCheck(ChildTasks tasks, ShardCopies copies, MissingFilesRule rule, 
         } catch (RecipeException e) {
             return NO_FINDINGS;
         }
-        RecipeCheck.Result found = rule.decide(RecipeFiles.missing(recipe, copies::localPath));
-        return found.missing().isEmpty() ? new RecipeCheck.Result(List.of(), found.unchecked(), survey(recipe)) : found;
+        RecipeCheck.Result result = rule.decide(RecipeFiles.missing(recipe, copies::localPath));
+        return result.missing().isEmpty() ? new RecipeCheck.Result(List.of(), result.unchecked(), survey(recipe)) : result;
     }
 
     private List<JsonNode> survey(Recipe recipe) throws IOException {

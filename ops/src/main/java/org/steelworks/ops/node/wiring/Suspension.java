@@ -33,16 +33,16 @@ record Suspension(LocalNode node, Consumer<String> console) {
             JobScheduler.announceShutdown(node.system());
             return;
         }
-        List<JobView> training = training();
-        if (!training.isEmpty()) {
+        List<JobView> activeTrainingJobs = activeTrainingJobs();
+        if (!activeTrainingJobs.isEmpty()) {
             console.accept(
-                    "Saving the last decided step of " + joinedIds(training) + "; a second signal exits immediately");
+                    "Saving the last decided step of " + joinedIds(activeTrainingJobs) + "; a second signal exits immediately");
         }
         List<JobId> unfinished = suspend();
-        long savingNs = System.nanoTime();
-        while (!unfinished.isEmpty() && System.nanoTime() - savingNs < GRACE.toNanos()) {
+        long lastHealthyNs = System.nanoTime();
+        while (!unfinished.isEmpty() && System.nanoTime() - lastHealthyNs < GRACE.toNanos()) {
             if (stillActive(unfinished).anyMatch(job -> job.reason().isEmpty())) {
-                savingNs = System.nanoTime();
+                lastHealthyNs = System.nanoTime();
             }
             unfinished = suspend();
         }
@@ -52,7 +52,7 @@ record Suspension(LocalNode node, Consumer<String> console) {
     }
 
     private Stream<JobView> stillActive(List<JobId> unfinished) {
-        return unfinished.isEmpty() ? Stream.empty() : training().stream().filter(job -> unfinished.contains(job.id()));
+        return unfinished.isEmpty() ? Stream.empty() : activeTrainingJobs().stream().filter(job -> unfinished.contains(job.id()));
     }
 
     private boolean isLastControlNode() {
@@ -67,7 +67,7 @@ record Suspension(LocalNode node, Consumer<String> console) {
     }
 
     /** Active training jobs. A job may have decided one step more than it has recorded. */
-    private List<JobView> training() {
+    private List<JobView> activeTrainingJobs() {
         List<JobView> jobs = new ArrayList<>();
         JobId after = null;
         do {

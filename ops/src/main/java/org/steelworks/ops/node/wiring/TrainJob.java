@@ -74,8 +74,8 @@ public final class TrainJob {
     /** Delegates to a listener, and throws once a signal has arrived. */
     private record UntilSignal(JobFollower.Listener listener, ShutdownSignals signals) implements JobFollower.Listener {
         @Override
-        public void earlier(JsonNode metrics) {
-            listener.earlier(metrics);
+        public void replayHistory(JsonNode metrics) {
+            listener.replayHistory(metrics);
         }
 
         @Override
@@ -92,7 +92,7 @@ public final class TrainJob {
         public void state(JobView job) {
             listener.state(job);
             if (!job.state().ended()) {
-                signals.check();
+                signals.throwIfSignalled();
             }
         }
     }

@@ -50,14 +50,14 @@ public final class WorkerMain {
 
     /** Started by a node's worker actor; see {@link WorkerOptions}. */
     public static void main(String[] arguments) {
-        String refusal = ProcessLimits.refusal();
-        if (!refusal.isEmpty()) {
-            System.err.println(refusal);
+        String limitsError = ProcessLimits.refusal();
+        if (!limitsError.isEmpty()) {
+            System.err.println(limitsError);
             System.exit(FAILED);
         }
-        leaveSignalsToTheNode();
+        ignoreShutdownSignals();
         WorkerOptions options = WorkerOptions.parse(arguments);
-        watchNode();
+        exitWhenStdinCloses();
         Config config = config();
         ActorSystem<WorkerProtocol.ToWorker> system = ActorSystem.create(
                 Behaviors.setup(context -> control(options, config, context.getSelf(), context.getSystem())),
@@ -76,7 +76,7 @@ public final class WorkerMain {
      * first makes this worker save its state, and then closes its standard input. A second SIGTERM, or SIGKILL, stops
      * only this worker.
      */
-    private static void leaveSignalsToTheNode() {
+    private static void ignoreShutdownSignals() {
         Signal.handle(new Signal("INT"), SignalHandler.SIG_IGN);
         Signal.handle(new Signal("HUP"), SignalHandler.SIG_IGN);
         AtomicBoolean termReceived = new AtomicBoolean();
@@ -92,14 +92,14 @@ public final class WorkerMain {
             WorkerOptions options, Config config, ActorRef<WorkerProtocol.ToWorker> self, ActorSystem<?> system) {
         AtomicReference<ActorRef<WorkerProtocol.FromWorker>> node =
                 new AtomicReference<>(ActorRefResolver.get(system).resolveActorRef(options.nodeActor()));
-        Consumer<Throwable> fatal = WorkerMain::fail;
+        Consumer<Throwable> onFatalError = WorkerMain::fail;
         WorkerEngine engine = new WorkerEngine(
                 options.settings(),
                 AeronSettings.from(config),
                 options.aeron(),
                 new Parts(),
                 report -> node.get().tell(report),
-                fatal);
+                onFatalError);
         WorkerProtocol.Up up =
                 new WorkerProtocol.Up(self, ProcessHandle.current().pid());
         node.get().tell(up);
@@ -139,17 +139,17 @@ public final class WorkerMain {
     private static void fail(Throwable cause) {
         if (cause instanceof OtherLibtorchNeeded) {
             LOG.info("{}", cause.getMessage());
-            Runtime.getRuntime().halt(WorkerProcess.OTHER_LIBTORCH);
+            Runtime.getRuntime().halt(WorkerProcess.EXIT_SWITCH_LIBTORCH);
         }
         LOG.error("this worker ends", cause);
         DeviceFault.of(cause).ifPresent(fault -> {
-            System.err.println(WorkerProcess.GPU_FAULT_LINE + fault.text());
-            Runtime.getRuntime().halt(WorkerProcess.GPU_FAULT);
+            System.err.println(WorkerProcess.GPU_FAULT_LOG_PREFIX + fault.text());
+            Runtime.getRuntime().halt(WorkerProcess.EXIT_GPU_FAULT);
         });
-        Runtime.getRuntime().halt(cause instanceof DataPlaneLost ? WorkerProcess.NODE_LOST : FAILED);
+        Runtime.getRuntime().halt(cause instanceof DataPlaneLost ? WorkerProcess.EXIT_NODE_LOST : FAILED);
     }
 
-    private static void watchNode() {
+    private static void exitWhenStdinCloses() {
         Daemons.start("steel-node-watch", () -> {
             try {
                 while (System.in.read() >= 0) {

@@ -39,9 +39,9 @@ public final class ChildTasks {
     }
 
     /** Keeps a warm process for this kind of task, so that the next task does not wait for JVM start-up. */
-    public void keepReady(ChildTask.Kind kind) {
+    public void keepWarm(ChildTask.Kind kind) {
         if (!pools.isEmpty()) {
-            pools.get(kind).keepReady(kind);
+            pools.get(kind).keepWarm(kind);
         }
     }
 
@@ -64,8 +64,8 @@ public final class ChildTasks {
             public void activity(String activity) {}
 
             @Override
-            public void part(Object value) {
-                listener.part(value);
+            public void sendPartialResult(Object value) {
+                listener.onPartialResult(value);
             }
 
             @Override

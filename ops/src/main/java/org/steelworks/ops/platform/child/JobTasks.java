@@ -17,9 +17,9 @@ import org.steelworks.core.reason.ReasonCode;
 public final class JobTasks implements TaskListener {
     private final ChildTasks tasks;
     private final ActorRef<RunUpdate> scheduler;
-    private Reason reported = Reason.NONE;
+    private Reason lastReported = Reason.NONE;
     private volatile boolean cancelled;
-    private volatile Consumer<Object> parts = part -> {};
+    private volatile Consumer<Object> partialResultConsumer = part -> {};
 
     public JobTasks(ActorSystem<?> node, RunRequest job) {
         this.tasks = ChildTasks.of(node);
@@ -35,18 +35,18 @@ public final class JobTasks implements TaskListener {
      * time.
      */
     public <R> R run(ChildTask<R> task, Consumer<Object> receiver) throws IOException {
-        parts = receiver;
+        partialResultConsumer = receiver;
         try {
             return tasks.run(task, this);
         } finally {
-            parts = part -> {};
+            partialResultConsumer = part -> {};
             progress(Reason.NONE);
         }
     }
 
     @Override
-    public void part(Object value) {
-        parts.accept(value);
+    public void onPartialResult(Object value) {
+        partialResultConsumer.accept(value);
     }
 
     /** Cancels the current task and all later ones. */
@@ -78,8 +78,8 @@ public final class JobTasks implements TaskListener {
 
     @Override
     public synchronized void progress(Reason progress) {
-        if (!cancelled && !progress.equals(reported)) {
-            reported = progress;
+        if (!cancelled && !progress.equals(lastReported)) {
+            lastReported = progress;
             scheduler.tell(new RunUpdate.Waiting(progress));
         }
     }

@@ -39,7 +39,7 @@ final class TaskCodec {
     static final int MAX_MB = 16;
 
     /** A sync marker that starts each frame. The reader skips to it, because native code may print to the same pipe. */
-    private static final long MARK = 0xFF53_5445_454C_00FEL;
+    private static final long FRAME_MARKER = 0xFF53_5445_454C_00FEL;
 
     private final Kryo kryo = new Kryo() {
         @Override
@@ -65,7 +65,7 @@ final class TaskCodec {
         Output frame = new Output(4096, value instanceof TaskMessage ? MAX_MB << 20 : -1);
         kryo.writeClassAndObject(frame, value);
         DataOutputStream out = new DataOutputStream(pipe);
-        out.writeLong(MARK);
+        out.writeLong(FRAME_MARKER);
         out.writeInt(frame.position());
         out.write(frame.getBuffer(), 0, frame.position());
         out.flush();
@@ -73,9 +73,9 @@ final class TaskCodec {
 
     Object read(InputStream pipe) throws IOException {
         DataInputStream in = new DataInputStream(pipe);
-        long last = 0;
-        while (last != MARK) {
-            last = (last << 8) | in.readUnsignedByte();
+        long lastBytes = 0;
+        while (lastBytes != FRAME_MARKER) {
+            lastBytes = (lastBytes << 8) | in.readUnsignedByte();
         }
         int length = in.readInt();
         byte[] frame = in.readNBytes(length);
@@ -124,7 +124,7 @@ final class TaskCodec {
         public void write(Kryo kryo, Output out, Object thrown) {
             super.write(kryo, out, thrown);
             try {
-                for (Field field : details(thrown)) {
+                for (Field field : transientFields(thrown)) {
                     kryo.writeClassAndObject(out, field.get(thrown));
                 }
             } catch (IllegalAccessException e) {
@@ -137,7 +137,7 @@ final class TaskCodec {
         public Object read(Kryo kryo, Input in, Class type) {
             Object thrown = super.read(kryo, in, type);
             try {
-                for (Field field : details(thrown)) {
+                for (Field field : transientFields(thrown)) {
                     field.set(thrown, kryo.readClassAndObject(in));
                 }
             } catch (IllegalAccessException e) {
@@ -146,7 +146,7 @@ final class TaskCodec {
             return thrown;
         }
 
-        private static List<Field> details(Object thrown) {
+        private static List<Field> transientFields(Object thrown) {
             List<Field> fields = Stream.of(thrown.getClass().getDeclaredFields())
                     .filter(field -> Modifier.isTransient(field.getModifiers())
                             && field.getDeclaringClass().getName().startsWith("org.steelworks."))

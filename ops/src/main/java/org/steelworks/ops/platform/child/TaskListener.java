@@ -14,8 +14,8 @@ public interface TaskListener {
 
     default void progress(Reason progress) {}
 
-    /** Receives the values of {@link TaskProgress#part}, in order. */
-    default void part(Object value) {}
+    /** Receives the values of {@link TaskProgress#sendPartialResult}, in order. */
+    default void onPartialResult(Object value) {}
 
     /** Polled while the task waits or runs. */
     default boolean cancelled() {

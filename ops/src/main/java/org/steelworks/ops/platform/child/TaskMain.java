@@ -66,15 +66,15 @@ public final class TaskMain implements TaskProgress {
             send(new TaskMessage.Result(task.run(this)));
         } catch (IOException | RuntimeException e) {
             try {
-                send(abort(e).orElse(new TaskMessage.Failure(e)));
-            } catch (KryoException notCopied) {
-                send(new TaskMessage.Failure(new IOException(ChildProcess.shortened(Futures.message(e)))));
+                send(findAbortCause(e).orElse(new TaskMessage.Failure(e)));
+            } catch (KryoException serializationFailure) {
+                send(new TaskMessage.Failure(new IOException(ChildProcess.truncate(Futures.message(e)))));
             }
         }
     }
 
     /** Searches the cause chain for an exceeded memory, stack or result-size limit. */
-    private static Optional<TaskMessage> abort(Throwable thrown) {
+    private static Optional<TaskMessage> findAbortCause(Throwable thrown) {
         for (Throwable cause = thrown; cause != null; cause = cause.getCause()) {
             if (cause instanceof OutOfMemoryError) {
                 return Optional.of(TaskMessage.Abort.MEMORY);
@@ -89,7 +89,7 @@ public final class TaskMain implements TaskProgress {
 
     private void crash(Throwable thrown) {
         try {
-            abort(thrown)
+            findAbortCause(thrown)
                     .ifPresentOrElse(this::send, () -> System.err.println(thrown + ", cause: " + thrown.getCause()));
         } finally {
             halt(1);
@@ -115,13 +115,13 @@ public final class TaskMain implements TaskProgress {
     }
 
     @Override
-    public void part(Object value) {
+    public void sendPartialResult(Object value) {
         send(new TaskMessage.Part(value));
     }
 
     @Override
-    public void note(String sentence) {
-        send(new TaskMessage.Note(sentence));
+    public void note(String message) {
+        send(new TaskMessage.Note(message));
     }
 
     private synchronized void send(TaskMessage message) {

@@ -23,7 +23,7 @@ final class TaskPool {
 
     /** The most recently used comes first. */
     private final Deque<Idle> idle = new ArrayDeque<>();
-    /** Null unless {@link #keepReady} was called. */
+    /** Null unless {@link #keepWarm} was called. */
     private ChildTask.Kind spareKind;
 
     /**
@@ -42,7 +42,7 @@ final class TaskPool {
         try (TaskSession<R> session = begin(task, listener)) {
             return session.result();
         } finally {
-            leave();
+            leaveQueue();
         }
     }
 
@@ -50,7 +50,7 @@ final class TaskPool {
         try {
             return begin(task, TaskListener.NONE);
         } finally {
-            leave();
+            leaveQueue();
         }
     }
 
@@ -59,7 +59,7 @@ final class TaskPool {
         try {
             awaitTurn(task, listener);
             listener.started();
-            TaskProcess process = take(task.kind());
+            TaskProcess process = acquire(task.kind());
             try {
                 return new TaskSession<>(process.run(task, listener), this, process);
             } catch (IOException | RuntimeException e) {
@@ -72,20 +72,20 @@ final class TaskPool {
     }
 
     void release(TaskProcess process) {
-        if (!process.isReusable() || !keep(process)) {
+        if (!process.isReusable() || !returnToPool(process)) {
             process.kill();
             startSpare();
         }
     }
 
     /** Starts a process ahead of the first task, and replaces the last one whenever it exits. */
-    synchronized void keepReady(ChildTask.Kind kind) {
+    synchronized void keepWarm(ChildTask.Kind kind) {
         spareKind = kind;
         startSpare();
     }
 
     private synchronized void startSpare() {
-        if (spareKind != null && idle.stream().allMatch(each -> each.timer().isDone())) {
+        if (spareKind != null && idle.stream().allMatch(entry -> entry.timer().isDone())) {
             try {
                 TaskProcess spare = new TaskProcess(limits, spareKind);
                 spare.warmUp();
@@ -113,12 +113,12 @@ final class TaskPool {
         }
     }
 
-    private synchronized void leave() {
+    private synchronized void leaveQueue() {
         callers.remove(Thread.currentThread());
         notifyAll();
     }
 
-    private synchronized TaskProcess take(ChildTask.Kind kind) throws IOException {
+    private synchronized TaskProcess acquire(ChildTask.Kind kind) throws IOException {
         for (Idle next = idle.poll(); next != null; next = idle.poll()) {
             if (next.timer().complete(null) && next.process().isReusable()) {
                 return next.process();
@@ -128,8 +128,8 @@ final class TaskPool {
         return new TaskProcess(limits, kind);
     }
 
-    private synchronized boolean keep(TaskProcess process) {
-        idle.removeIf(each -> each.timer().isDone());
+    private synchronized boolean returnToPool(TaskProcess process) {
+        idle.removeIf(entry -> entry.timer().isDone());
         if (idle.size() >= limits.parallel()) {
             return false;
         }

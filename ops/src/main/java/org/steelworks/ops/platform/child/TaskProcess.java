@@ -29,7 +29,7 @@ final class TaskProcess {
     /** The exit code of {@code -XX:+ExitOnOutOfMemoryError}. */
     private static final int HEAP_EXHAUSTED = 3;
     /** A process that has grown beyond this exits after its task, to free the memory. */
-    private static final int REUSABLE_MB = 512;
+    private static final int MAX_REUSABLE_MB = 512;
     /**
      * The young generation size for preprocessing units. Their operators allocate on many threads, and each GC pauses
      * all of them.
@@ -38,7 +38,7 @@ final class TaskProcess {
 
     private final ChildProcess child;
     private final TaskSettings limits;
-    private final long reusableMb;
+    private final long maxReusableMb;
     private final TaskCodec codec = new TaskCodec();
     private final BlockingQueue<TaskMessage> messages = new ArrayBlockingQueue<>(16);
     private volatile boolean killed;
@@ -52,9 +52,9 @@ final class TaskProcess {
 
     TaskProcess(TaskSettings limits, ChildTask.Kind kind) throws IOException {
         this.limits = limits;
-        boolean units = kind == ChildTask.Kind.UNIT;
+        boolean runsUnits = kind == ChildTask.Kind.UNIT;
         // Allow a large process to be reused, because the next unit needs the same loaded models.
-        this.reusableMb = units ? limits.memoryMb() * 3 / 4 : Math.min(REUSABLE_MB, limits.memoryMb() / 2);
+        this.maxReusableMb = runsUnits ? limits.memoryMb() * 3 / 4 : Math.min(MAX_REUSABLE_MB, limits.memoryMb() / 2);
         List<String> flags = new ArrayList<>(List.of(
                 "-Xms32m",
                 "-Xss" + STACK_MB + "m",
@@ -65,7 +65,7 @@ final class TaskProcess {
         for (String name : List.of("java.io.tmpdir", "user.home", "file.encoding")) {
             flags.add("-D" + name + "=" + System.getProperty(name));
         }
-        if (units) {
+        if (runsUnits) {
             long youngMb = Math.min(UNIT_YOUNG_MB, limits.memoryMb() / 16);
             flags.addAll(List.of("-Xmn" + youngMb + "m", "-Xms" + 2 * youngMb + "m"));
         }
@@ -126,9 +126,9 @@ final class TaskProcess {
 
     private void deliver(TaskMessage message) {
         try {
-            boolean taken = false;
-            while (!taken && !killed) {
-                taken = messages.offer(message, POLL_MS, TimeUnit.MILLISECONDS);
+            boolean enqueued = false;
+            while (!enqueued && !killed) {
+                enqueued = messages.offer(message, POLL_MS, TimeUnit.MILLISECONDS);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -173,7 +173,7 @@ final class TaskProcess {
             } else if (message instanceof TaskMessage.Progress progress) {
                 listener.progress(progress.reason());
             } else if (message instanceof TaskMessage.Part part) {
-                listener.part(part.value());
+                listener.onPartialResult(part.value());
             } else if (message instanceof TaskMessage.Note note) {
                 LOG.info("{}", note.sentence());
             }
@@ -195,7 +195,7 @@ final class TaskProcess {
             case RESULT_SIZE -> "gives a result above the limit of " + TaskCodec.MAX_MB + " MiB: use a smaller input";
             case EXITED -> {
                 int code = child.withDeadline(Duration.ofSeconds(5)).waitFor();
-                String tail = child.tail();
+                String tail = child.stderrTail();
                 yield code == HEAP_EXHAUSTED
                         ? explain(TaskMessage.Abort.MEMORY)
                         : "failed because its process exited with code " + code
@@ -207,11 +207,11 @@ final class TaskProcess {
 
     /** Heap and native memory. Mapped files do not count, because the kernel can drop their pages. */
     private long usedMb() {
-        String status = proc("status");
+        String status = readProcFile("status");
         return (MachineText.memory(status, "RssAnon") + MachineText.memory(status, "VmSwap")) >> 20;
     }
 
-    private String proc(String file) {
+    private String readProcFile(String file) {
         try {
             return Files.readString(Path.of("/proc", Long.toString(child.pid()), file), StandardCharsets.ISO_8859_1);
         } catch (IOException exited) {
@@ -227,8 +227,8 @@ final class TaskProcess {
         return !busy
                 && !warned
                 && child.isAlive()
-                && usedMb() < reusableMb
-                && !proc("maps").contains("libtorch");
+                && usedMb() < maxReusableMb
+                && !readProcFile("maps").contains("libtorch");
     }
 
     /** Returns when the process has exited, so that it writes no more files. */

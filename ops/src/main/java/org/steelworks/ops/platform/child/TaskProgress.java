@@ -11,11 +11,11 @@ public interface TaskProgress {
     /** Reports progress. Throws a {@code CancellationException} if the task has to stop. */
     void report(Reason progress);
 
-    /** Sends a value to {@link TaskListener#part} ahead of the result. */
-    void part(Object value);
+    /** Sends a value to {@link TaskListener#onPartialResult} ahead of the result. */
+    void sendPartialResult(Object value);
 
     /** Writes a sentence to the node's log. */
-    default void note(String sentence) {
-        LoggerFactory.getLogger(TaskProgress.class).info("{}", sentence);
+    default void note(String message) {
+        LoggerFactory.getLogger(TaskProgress.class).info("{}", message);
     }
 }

@@ -14,7 +14,7 @@ import org.apache.pekko.actor.typed.TypedActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * Collects message counts, processing times and failures of one node's actors. Wrap a behaviour with {@link #watched}
+ * Collects message counts, processing times and failures of one node's actors. Wrap a behaviour with {@link #monitored}
  * <em>inside</em> its supervision, and spawn it with {@link #props}. An
  * {@link org.steelworks.ops.node.status.ActorHealthReporter} publishes the results to the status boards. Use one
  * instance per actor system. Thread-safe.
@@ -46,7 +46,7 @@ public final class ActorHealth {
      * @param type its message type
      * @param role a display label with few distinct values
      */
-    public <T> Behavior<T> watched(Class<T> type, String role, Behavior<T> behavior) {
+    public <T> Behavior<T> monitored(Class<T> type, String role, Behavior<T> behavior) {
         return Behaviors.intercept(() -> new Probe<>(type, role), behavior);
     }
 
@@ -57,15 +57,15 @@ public final class ActorHealth {
     /** One actor's statistics, kept across its restarts. */
     public final class ActorStats {
         private final String role;
-        private volatile long startedMs;
-        private volatile long progressMs;
+        private volatile long messageStartMs;
+        private volatile long lastMessageMs;
         private volatile int restarts;
         private volatile String failure;
         private volatile boolean failed;
         private volatile boolean stopped;
         private volatile long handled;
         private volatile long busyNs;
-        private long beganNs;
+        private long messageStartNs;
 
         private ActorStats(String role) {
             this.role = role;
@@ -77,7 +77,7 @@ public final class ActorHealth {
 
         public ActorView view(String path, int mailbox, long oldestMs) {
             return new ActorView(
-                    path, role, node, state(), mailbox, restarts, progressMs, failure, oldestMs, handled, busyNs / 1e9);
+                    path, role, node, state(), mailbox, restarts, lastMessageMs, failure, oldestMs, handled, busyNs / 1e9);
         }
 
         private ActorView.State state() {
@@ -87,28 +87,28 @@ public final class ActorHealth {
             if (failed) {
                 return ActorView.State.RESTARTING;
             }
-            long since = startedMs;
+            long since = messageStartMs;
             return since != 0 && clock.millis() - since > BUSY_AFTER.toMillis()
                     ? ActorView.State.BUSY
                     : ActorView.State.RUNNING;
         }
 
         private void begin() {
-            startedMs = clock.millis();
-            beganNs = System.nanoTime();
+            messageStartMs = clock.millis();
+            messageStartNs = System.nanoTime();
         }
 
         // Single writer: an actor never runs on two threads at once.
         @SuppressWarnings("NonAtomicVolatileUpdate")
         private void end() {
             handled++;
-            busyNs += System.nanoTime() - beganNs;
-            startedMs = 0;
-            progressMs = clock.millis();
+            busyNs += System.nanoTime() - messageStartNs;
+            messageStartMs = 0;
+            lastMessageMs = clock.millis();
         }
 
         private void fail(Throwable cause) {
-            startedMs = 0;
+            messageStartMs = 0;
             failed = true;
             failure = cause.toString();
         }

@@ -14,7 +14,7 @@ public final class ByteSize {
     private ByteSize() {}
 
     /** Formats a size, such as {@code 1.5 GiB}. */
-    public static String text(long bytes) {
+    public static String format(long bytes) {
         int unit = Math.min(UNITS.size() - 1, (63 - Long.numberOfLeadingZeros(Math.max(1, bytes))) / 10);
         return unit == 0
                 ? bytes + " B"
@@ -22,8 +22,8 @@ public final class ByteSize {
     }
 
     /** Reads a text such as {@code 200GiB}; empty if it is not a size. */
-    public static OptionalLong parse(String text) {
-        Matcher size = SIZE.matcher(text);
+    public static OptionalLong parse(String format) {
+        Matcher size = SIZE.matcher(format);
         return size.matches()
                 ? OptionalLong.of(Long.parseLong(size.group(1)) << (10 * UNITS.indexOf(size.group(2))))
                 : OptionalLong.empty();

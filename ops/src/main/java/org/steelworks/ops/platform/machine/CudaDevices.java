@@ -26,7 +26,7 @@ public record CudaDevices(List<String> names) {
     private static final Pattern UUID = Pattern.compile("(?m)^GPU UUID:\\s*(GPU-[0-9a-f-]+)\\s*$");
     private static final Pattern MINOR = Pattern.compile("(?m)^Device Minor:\\s*(\\d+)\\s*$");
 
-    private static final AtomicReference<CudaDevices> FOUND = new AtomicReference<>(new CudaDevices(List.of()));
+    private static final AtomicReference<CudaDevices> CACHED = new AtomicReference<>(new CudaDevices(List.of()));
 
     public CudaDevices {
         names = List.copyOf(names);
@@ -37,7 +37,7 @@ public record CudaDevices(List<String> names) {
      * non-empty result is cached, so that losing a device does not reassign the other slots.
      */
     public static CudaDevices detect() {
-        return FOUND.updateAndGet(found -> found.names.isEmpty()
+        return CACHED.updateAndGet(found -> found.names.isEmpty()
                 ? of(System.getenv(VARIABLE), Path.of("/dev"), Path.of("/proc/driver/nvidia/gpus"))
                 : found);
     }
@@ -45,7 +45,7 @@ public record CudaDevices(List<String> names) {
     /**
      * Names devices by UUID if the driver reports one for each, because CUDA renumbers the devices when one disappears.
      */
-    static CudaDevices of(String visible, Path deviceFiles, Path descriptions) {
+    static CudaDevices of(String visible, Path deviceFiles, Path driverInfoDir) {
         if (visible != null) {
             return new CudaDevices(Arrays.stream(visible.split(","))
                     .map(String::strip)
@@ -59,7 +59,7 @@ public record CudaDevices(List<String> names) {
                     .map(name -> Integer.valueOf(name.group(1)))
                     .sorted()
                     .toList();
-            Map<Integer, String> uuids = uuidsByMinor(descriptions);
+            Map<Integer, String> uuids = uuidsByMinor(driverInfoDir);
             return new CudaDevices(
                     uuids.keySet().containsAll(minors)
                             ? minors.stream().map(uuids::get).toList()
@@ -71,9 +71,9 @@ public record CudaDevices(List<String> names) {
         }
     }
 
-    private static Map<Integer, String> uuidsByMinor(Path descriptions) {
+    private static Map<Integer, String> uuidsByMinor(Path driverInfoDir) {
         Map<Integer, String> uuids = new HashMap<>();
-        try (Stream<Path> folders = Files.list(descriptions)) {
+        try (Stream<Path> folders = Files.list(driverInfoDir)) {
             for (Path folder : folders.toList()) {
                 String text = Files.readString(folder.resolve("information"));
                 Matcher uuid = UUID.matcher(text);

@@ -10,12 +10,12 @@ public final class MachineText {
     /**
      * The CPU time of all cores since boot, in ticks.
      *
-     * @param idle the idle and I/O wait part of {@code all}
+     * @param idle the idle and I/O wait part of {@code total}
      */
-    public record Ticks(long all, long idle) {
+    public record Ticks(long total, long idle) {
         /** The CPU utilization since {@code before} as a fraction, or null if no time has elapsed. */
-        public Double busySince(Ticks before) {
-            long elapsed = all - before.all;
+        public Double utilizationSince(Ticks before) {
+            long elapsed = total - before.total;
             return elapsed <= 0 ? null : Math.max(0, 1.0 - (double) (idle - before.idle) / elapsed);
         }
     }
@@ -23,11 +23,11 @@ public final class MachineText {
     /** Parses the first line of {@code /proc/stat}: user, nice, system, idle, iowait, irq, softirq, steal. */
     public static Ticks ticks(String stat) {
         String[] fields = stat.lines().findFirst().orElse("").trim().split("\\s+");
-        long all = 0;
+        long total = 0;
         for (int i = 1; i < Math.min(fields.length, 9); i++) {
-            all += Long.parseLong(fields[i]);
+            total += Long.parseLong(fields[i]);
         }
-        return new Ticks(all, fields.length < 6 ? 0 : Long.parseLong(fields[4]) + Long.parseLong(fields[5]));
+        return new Ticks(total, fields.length < 6 ? 0 : Long.parseLong(fields[4]) + Long.parseLong(fields[5]));
     }
 
     /**

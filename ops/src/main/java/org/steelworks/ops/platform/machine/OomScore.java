@@ -13,7 +13,7 @@ public final class OomScore {
     /**
      * The score increment. The kernel weighs it like half of the machine's memory, which exceeds a node's largest heap.
      */
-    private static final int ABOVE_NODE = 500;
+    private static final int SCORE_INCREMENT = 500;
 
     private static final int MAX = 1000;
 
@@ -24,7 +24,7 @@ public final class OomScore {
         Path file = Path.of("/proc", Long.toString(pid), "oom_score_adj");
         try {
             int inherited = Integer.parseInt(Files.readString(file).strip());
-            Files.writeString(file, Integer.toString(Math.min(MAX, inherited + ABOVE_NODE)));
+            Files.writeString(file, Integer.toString(Math.min(MAX, inherited + SCORE_INCREMENT)));
         } catch (IOException | NumberFormatException e) {
             LOG.info("process {} keeps the OOM score adjustment of its node: {}", pid, e.toString());
         }

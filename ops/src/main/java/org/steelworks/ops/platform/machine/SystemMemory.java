@@ -36,24 +36,24 @@ public record SystemMemory(long total, long available) {
                     && (fields[1].isEmpty() || List.of(fields[1].split(",")).contains("memory"))) {
                 Layout layout = fields[1].isEmpty() ? V2 : V1;
                 Path mount = root.resolve(layout.mount());
-                for (Path group = Path.of(mount + fields[2]); group.startsWith(mount); group = group.getParent()) {
-                    memory = memory.within(group, layout);
+                for (Path cgroup = Path.of(mount + fields[2]); cgroup.startsWith(mount); cgroup = cgroup.getParent()) {
+                    memory = memory.cappedBy(cgroup, layout);
                 }
             }
         }
         return memory;
     }
 
-    private SystemMemory within(Path group, Layout layout) {
-        long limit = number(text(group.resolve(layout.limit())));
+    private SystemMemory cappedBy(Path cgroup, Layout layout) {
+        long limit = number(text(cgroup.resolve(layout.limit())));
         if (limit == 0) {
             return this;
         }
         // usage includes cached files, which the kernel drops before it kills a process
-        String stat = text(group.resolve("memory.stat"));
+        String stat = text(cgroup.resolve("memory.stat"));
         long cached =
                 entry(stat, layout.statPrefix() + "active_file") + entry(stat, layout.statPrefix() + "inactive_file");
-        long used = Math.max(0, number(text(group.resolve(layout.usage()))) - cached);
+        long used = Math.max(0, number(text(cgroup.resolve(layout.usage()))) - cached);
         return new SystemMemory(Math.min(total, limit), Math.min(available, Math.max(0, limit - used)));
     }
 

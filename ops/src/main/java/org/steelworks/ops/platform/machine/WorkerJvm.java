@@ -15,7 +15,7 @@ import java.util.Map;
 /** Builds the JVM command line and environment of worker and other child processes. */
 public final class WorkerJvm {
     /** The system property with the class data sharing (CDS) archive that the launcher built for this class path. */
-    public static final String CLASSES = "steel.classes";
+    public static final String CDS_ARCHIVE_PROPERTY = "steel.classes";
 
     private static final int YOUNG_MB = 16;
 
@@ -30,7 +30,7 @@ public final class WorkerJvm {
     public static List<String> command(int heapMb, long directMb, List<String> jvmFlags, String mainClass) {
         List<String> arguments = new ArrayList<>();
         arguments.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        arguments.addAll(access());
+        arguments.addAll(moduleAccessFlags());
         arguments.add("-Xmx" + heapMb + "m");
         // objects other than tensors are small and short-lived, so a small young generation saves memory
         arguments.add("-Xmn" + YOUNG_MB + "m");
@@ -38,7 +38,7 @@ public final class WorkerJvm {
         arguments.add("-XX:+UseSerialGC");
         // the CPU decoder's weights may be most of the heap, so it grows in small steps
         arguments.add("-XX:MinHeapFreeRatio=10");
-        arguments.addAll(sharedClasses());
+        arguments.addAll(cdsFlags());
         arguments.add("-Djava.net.preferIPv4Stack=true");
         arguments.addAll(jvmFlags);
         arguments.add("-cp");
@@ -48,11 +48,11 @@ public final class WorkerJvm {
     }
 
     /** Flags that let libraries use JDK internals and native code without warnings. The launcher has the same. */
-    public static List<String> access() {
+    public static List<String> moduleAccessFlags() {
         List<String> flags = new ArrayList<>();
-        for (String opened : List.of("jdk.internal.misc", "jdk.internal.module", "java.nio", "sun.nio.ch")) {
+        for (String packageName : List.of("jdk.internal.misc", "jdk.internal.module", "java.nio", "sun.nio.ch")) {
             flags.add("--add-opens");
-            flags.add("java.base/" + opened + "=ALL-UNNAMED");
+            flags.add("java.base/" + packageName + "=ALL-UNNAMED");
         }
         if (Runtime.version().feature() >= 24) {
             flags.addAll(List.of("--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow"));
@@ -66,7 +66,7 @@ public final class WorkerJvm {
      *
      * @param file must be unique to the process, because a JVM fails to start with a partially written file
      */
-    public static List<String> limitC2(Path file) {
+    public static List<String> compilerDirectiveFlags(Path file) {
         try (InputStream text = WorkerJvm.class.getResourceAsStream("worker-compiler.json")) {
             Files.copy(text, file, StandardCopyOption.REPLACE_EXISTING);
             return List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:CompilerDirectivesFile=" + file);
@@ -76,15 +76,15 @@ public final class WorkerJvm {
     }
 
     /** Flags that load the CDS archive, and silently ignore a missing or incompatible one. */
-    public static List<String> sharedClasses() {
-        String archive = System.getProperty(CLASSES, "");
+    public static List<String> cdsFlags() {
+        String archive = System.getProperty(CDS_ARCHIVE_PROPERTY, "");
         return archive.isEmpty() || !Files.isReadable(Path.of(archive))
                 ? List.of()
                 : List.of(
                         "-Xshare:auto",
                         "-XX:SharedArchiveFile=" + archive,
                         Runtime.version().feature() >= 25 ? "-Xlog:cds*=off,aot*=off" : "-Xlog:cds*=off",
-                        "-D" + CLASSES + "=" + archive);
+                        "-D" + CDS_ARCHIVE_PROPERTY + "=" + archive);
     }
 
     /**
@@ -112,7 +112,7 @@ public final class WorkerJvm {
      */
     public static Map<String, String> environment(int threads) {
         Map<String, String> environment = new LinkedHashMap<>(threads(threads));
-        environment.putAll(allocator());
+        environment.putAll(mallocEnvironment());
         environment.put("CUBLAS_WORKSPACE_CONFIG", ":4096:8");
         environment.put("NVIDIA_TF32_OVERRIDE", "0");
         environment.put("DJL_OFFLINE", "true");
@@ -133,7 +133,7 @@ public final class WorkerJvm {
      * tensor would keep free blocks from coalescing. The next tensor of that size would then not fit, and the heap
      * would grow by a fifth of a worker's memory.
      */
-    public static Map<String, String> allocator() {
+    public static Map<String, String> mallocEnvironment() {
         return Map.of(
                 "MALLOC_ARENA_MAX", "1",
                 "MALLOC_MMAP_MAX_", "0",

@@ -34,12 +34,12 @@ final class BlobDownload {
 
     /** Requests the file's bytes from an offset. The response has the status 200 or 206. */
     interface Content {
-        Response from(long offset) throws HubException, Transient;
+        Response open(long offset) throws HubException, Transient;
     }
 
     private final HubSettings settings;
     private final HubHttp http;
-    private final Content content;
+    private final Content rangeRequest;
     private final Path blob;
     private final Path lockFile;
     private final RemoteFile file;
@@ -52,7 +52,7 @@ final class BlobDownload {
     BlobDownload(
             HubSettings settings,
             HubHttp http,
-            Content content,
+            Content rangeRequest,
             Path blob,
             Path lockFile,
             RemoteFile file,
@@ -60,7 +60,7 @@ final class BlobDownload {
             LongConsumer onProgress) {
         this.settings = settings;
         this.http = http;
-        this.content = content;
+        this.rangeRequest = rangeRequest;
         this.blob = blob;
         this.lockFile = lockFile;
         this.file = file;
@@ -73,17 +73,17 @@ final class BlobDownload {
     void run() throws IOException {
         BlobLock lock = lock();
         try (lock) {
-            for (boolean first = true; !file.isAt(blob); first = false) {
+            for (boolean first = true; !file.existsWithSize(blob); first = false) {
                 partial = partials.resume();
                 if (first) {
                     // Only once, so that two downloads without a working lock cannot keep deleting each other's files.
                     partials.deleteExcept(partial);
                 }
                 try {
-                    complete();
+                    downloadAndVerify();
                 } catch (IOException e) {
-                    boolean takenOver = !(e instanceof HubException) && Files.notExists(partial);
-                    if (!takenOver) {
+                    boolean deletedByOtherProcess = !(e instanceof HubException) && Files.notExists(partial);
+                    if (!deletedByOtherProcess) {
                         throw e;
                     }
                 }
@@ -92,7 +92,7 @@ final class BlobDownload {
         }
     }
 
-    private void complete() throws IOException {
+    private void downloadAndVerify() throws IOException {
         // the resumed bytes may be the corrupt ones, so a mismatch gets one attempt from scratch
         for (int attempt = 0; attempt < 2; attempt++) {
             transfer();
@@ -139,14 +139,14 @@ final class BlobDownload {
     private void transfer() throws IOException {
         try (FileChannel out = FileChannel.open(partial, StandardOpenOption.WRITE)) {
             Retries retries = new Retries(settings, progress);
-            long furthest = out.size();
+            long maxBytesReceived = out.size();
             while (out.size() < file.size()) {
                 try {
                     receive(out);
                 } catch (Transient e) {
-                    if (out.size() > furthest) {
-                        furthest = out.size();
-                        retries.progressed();
+                    if (out.size() > maxBytesReceived) {
+                        maxBytesReceived = out.size();
+                        retries.resetFailures();
                     }
                     retries.backOff(e);
                 }
@@ -158,12 +158,12 @@ final class BlobDownload {
     /** Reads one response into the file. */
     private void receive(FileChannel out) throws IOException, Transient {
         long offset = out.size();
-        try (Response response = content.from(offset)) {
+        try (Response response = rangeRequest.open(offset)) {
             if (response.status() == 200) {
                 offset = 0;
             } else if (!response.header("Content-Range").startsWith("bytes " + offset + "-")) {
                 out.truncate(0);
-                throw http.broken(file.name(), new IOException("the server sent another range"));
+                throw http.connectionLost(file.name(), new IOException("the server sent another range"));
             }
             out.truncate(offset).position(offset);
             byte[] buffer = new byte[BUFFER_BYTES];
@@ -187,7 +187,7 @@ final class BlobDownload {
             }
             return count;
         } catch (IOException e) {
-            throw http.broken(file.name(), e);
+            throw http.connectionLost(file.name(), e);
         }
     }
 

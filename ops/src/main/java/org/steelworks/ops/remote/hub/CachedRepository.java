@@ -57,7 +57,7 @@ final class CachedRepository {
     }
 
     boolean hasBlob(RemoteFile file) {
-        return file.isAt(blob(file));
+        return file.existsWithSize(blob(file));
     }
 
     /** The commit that a name resolved to at the last hub lookup. */

@@ -26,7 +26,7 @@ import org.steelworks.core.recipe.ModelConfigReader;
  * interrupted. Thread-safe.
  */
 public final class Hub implements HubModels {
-    private static final String OTHER_CACHE = "set HF_HOME to another folder";
+    private static final String OTHER_CACHE_HINT = "set HF_HOME to another folder";
 
     private final HubSettings settings;
     private final HubProgress progress;
@@ -89,24 +89,24 @@ public final class Hub implements HubModels {
     /** @param allFiles false to download only the files needed to parse a recipe */
     private HubName resolve(HubName name, HubPart part, boolean allFiles, boolean allowAdapters) throws HubException {
         CachedRepository cache = cache(name);
-        Optional<HubName> copy = cache.pinned(name)
+        Optional<HubName> cachedCommit = cache.pinned(name)
                 .filter(pinned -> RepositoryFiles.hasAdapter(folder(pinned))
                         ? allowAdapters || part == HubPart.TOKENIZER
                         : usable(folder(pinned), part, allFiles));
         if (!mayConnect || settings.offline()) {
-            return copy.orElseThrow(() -> notCached(name, part));
+            return cachedCommit.orElseThrow(() -> notCached(name, part));
         }
         if (name.pinned()
-                && copy.isPresent()
+                && cachedCommit.isPresent()
                 && RepositoryFiles.nonWeightFiles(part, allFiles).stream()
                         .allMatch(file -> cache.isResolved(name, file))) {
             return name;
         }
         RemoteCommit commit;
         try {
-            commit = new RemoteCommit(settings, name, copy.isEmpty(), progress);
+            commit = new RemoteCommit(settings, name, cachedCommit.isEmpty(), progress);
         } catch (HubException e) {
-            HubName cached = copy.orElseThrow(() -> withOtherCopy(e, name, part));
+            HubName cached = cachedCommit.orElseThrow(() -> withCachedCommitHint(e, name, part));
             progress.note("Using the cached " + cached + ", because " + e.reason());
             return cached;
         }
@@ -126,24 +126,24 @@ public final class Hub implements HubModels {
 
     private static boolean usable(Path snapshot, HubPart part, boolean allFiles) {
         if (allFiles) {
-            return RepositoryFiles.usable(snapshot, part);
+            return RepositoryFiles.isComplete(snapshot, part);
         }
-        return part == HubPart.TOKENIZER || RepositoryFiles.usable(snapshot, HubPart.CONFIG);
+        return part == HubPart.TOKENIZER || RepositoryFiles.isComplete(snapshot, HubPart.CONFIG);
     }
 
     private void download(RemoteCommit commit, HubPart part, boolean allFiles) throws IOException {
         HubName name = commit.name();
         Set<String> listed = commit.fileNames();
-        List<String> small = RepositoryFiles.nonWeightFiles(part, allFiles);
-        Stream<String> licences = small.contains(ModelLicence.FILE)
+        List<String> nonWeightFiles = RepositoryFiles.nonWeightFiles(part, allFiles);
+        Stream<String> licences = nonWeightFiles.contains(ModelLicence.FILE)
                 ? listed.stream().filter(ModelLicence::isLicenceFile)
                 : Stream.empty();
         download(
                 commit,
-                Stream.concat(small.stream().filter(listed::contains), licences)
+                Stream.concat(nonWeightFiles.stream().filter(listed::contains), licences)
                         .distinct()
                         .toList());
-        for (String file : small) {
+        for (String file : nonWeightFiles) {
             if (!listed.contains(file)) {
                 cache(name).markAbsent(name, file);
             }
@@ -169,7 +169,7 @@ public final class Hub implements HubModels {
     /** Rejects an unsupported model before its weights are downloaded. */
     private static void requireSupported(Path config) throws IOException {
         try {
-            ModelConfigReader.read(ModelConfigReader.text(config), RepositoryFiles.CONFIG);
+            ModelConfigReader.read(ModelConfigReader.readText(config), RepositoryFiles.CONFIG);
         } catch (IllegalArgumentException e) {
             throw new HubException(Kind.UNSUPPORTED, e.getMessage(), "name another model");
         }
@@ -181,9 +181,9 @@ public final class Hub implements HubModels {
         List<RemoteFile> missing = new ArrayList<>();
         for (String name : names) {
             Path file = folder(model).resolve(name);
-            long size = Files.isRegularFile(file) ? Files.size(file) : -1;
-            if (size < 0 || size != commit.known(name).map(RemoteFile::size).orElse(size)) {
-                missing.add(commit.describe(name));
+            long localSize = Files.isRegularFile(file) ? Files.size(file) : -1;
+            if (localSize < 0 || localSize != commit.cachedMetadata(name).map(RemoteFile::size).orElse(localSize)) {
+                missing.add(commit.metadata(name));
             }
         }
         List<RemoteFile> blobs =
@@ -201,7 +201,7 @@ public final class Hub implements HubModels {
                             cache.lock(file),
                             file,
                             progress,
-                            at -> progress.bytes(model, before + at, total))
+                            fileBytes -> progress.onBytes(model, before + fileBytes, total))
                     .run();
             done += file.size();
         }
@@ -220,14 +220,14 @@ public final class Hub implements HubModels {
         if (needed > 0 && needed > cache.freeBytes()) {
             throw new HubException(
                     Kind.FAILED,
-                    "the download needs " + size(needed) + ", but the disk of " + settings.cache() + " has "
-                            + size(cache.freeBytes()) + " free",
-                    "free some space, or " + OTHER_CACHE);
+                    "the download needs " + formatSize(needed) + ", but the disk of " + settings.cache() + " has "
+                            + formatSize(cache.freeBytes()) + " free",
+                    "free some space, or " + OTHER_CACHE_HINT);
         }
     }
 
     /** Formats a size in decimal units, as the hub's website does. */
-    public static String size(long bytes) {
+    public static String formatSize(long bytes) {
         if (bytes < 1e6) {
             return (bytes + 999) / 1000 + " kB";
         }
@@ -242,12 +242,12 @@ public final class Hub implements HubModels {
         return new HubException(
                 Kind.FAILED,
                 "the cache " + settings.cache() + " cannot be written (" + cause + ")",
-                "free some space or fix its permissions and run the command again, or " + OTHER_CACHE);
+                "free some space or fix its permissions and run the command again, or " + OTHER_CACHE_HINT);
     }
 
     private HubException notCached(HubName name, HubPart part) {
         String reason = "the cache " + settings.cache() + " has no complete copy of that hub model";
-        return withOtherCopy(
+        return withCachedCommitHint(
                 settings.offline()
                         ? new HubException(
                                 Kind.NOT_FOUND,
@@ -263,9 +263,9 @@ public final class Hub implements HubModels {
      * Adds a hint about another complete cached commit. A branch may have moved to a commit of which only the
      * configuration was fetched.
      */
-    private HubException withOtherCopy(HubException e, HubName name, HubPart part) {
+    private HubException withCachedCommitHint(HubException e, HubName name, HubPart part) {
         return cache(name).snapshots().stream()
-                .filter(snapshot -> !name.pinned() && RepositoryFiles.usable(snapshot, part))
+                .filter(snapshot -> !name.pinned() && RepositoryFiles.isComplete(snapshot, part))
                 .flatMap(snapshot -> HubName.ofSnapshot(snapshot).stream())
                 .findFirst()
                 .map(other -> new HubException(e.kind(), e.reason(), e.advice() + ", or name the cached " + other))

@@ -64,7 +64,7 @@ final class HubHttp {
     private final HubSettings settings;
     private final URI endpoint;
     private final Origin origin;
-    private SSLSocketFactory sockets;
+    private SSLSocketFactory socketFactory;
     private boolean hasResponded;
 
     HubHttp(HubSettings settings, Origin origin) {
@@ -82,7 +82,7 @@ final class HubHttp {
     }
 
     /** The hub's host and port, for messages. */
-    String hub() {
+    String hostAndPort() {
         return host(endpoint);
     }
 
@@ -95,11 +95,11 @@ final class HubHttp {
     }
 
     /** Builds the error for a connection that broke while reading {@code resource}. */
-    Transient broken(String resource, IOException e) {
+    Transient connectionLost(String resource, IOException e) {
         return new Transient(
                 new HubException(
                         Kind.FAILED,
-                        "the connection to " + hub() + " broke during the download of " + resource + " (" + cause(e)
+                        "the connection to " + hostAndPort() + " broke during the download of " + resource + " (" + cause(e)
                                 + ")",
                         "run the command again to resume it, or set " + origin.variable() + " to a mirror"),
                 Duration.ZERO);
@@ -121,14 +121,14 @@ final class HubHttp {
         return send(method, URI.create(endpoint + path), from);
     }
 
-    Response send(String method, URI first, long from) throws HubException, Transient {
-        URI address = first;
+    Response send(String method, URI initialUri, long from) throws HubException, Transient {
+        URI address = initialUri;
         for (int redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
             Response response = sendOnce(method, address, from);
-            boolean described = method.equals("HEAD")
+            boolean hasFileMetadata = method.equals("HEAD")
                     && !response.header("X-Linked-Etag").isEmpty()
                     && !response.header("X-Linked-Size").isEmpty();
-            if (response.status() / 100 != 3 || described) {
+            if (response.status() / 100 != 3 || hasFileMetadata) {
                 return throwIfRetryable(response, address);
             }
             try (response) {
@@ -152,7 +152,7 @@ final class HubHttp {
 
     private HubException badRedirect() {
         return new HubException(
-                Kind.FAILED, hub() + " redirects in a circle or to an invalid address", "check " + origin.variable());
+                Kind.FAILED, hostAndPort() + " redirects in a circle or to an invalid address", "check " + origin.variable());
     }
 
     private Response sendOnce(String method, URI address, long from) throws HubException, Transient {
@@ -176,7 +176,7 @@ final class HubHttp {
         } catch (HubException e) {
             throw e;
         } catch (IOException e) {
-            String target = host(address) + proxy.described();
+            String target = host(address) + proxy.messageSuffix();
             if (e.getCause() instanceof CertificateException) {
                 throw new HubException(
                         Kind.NOT_FOUND,
@@ -201,7 +201,7 @@ final class HubHttp {
     private static HubException proxyLogin(ProxyChoice proxy) {
         return new HubException(
                 Kind.FAILED,
-                "the connection" + proxy.described() + " needs a valid user and password (HTTP 407)",
+                "the connection" + proxy.messageSuffix() + " needs a valid user and password (HTTP 407)",
                 "write them into the proxy variable, as in https_proxy=http://user:password@host:port");
     }
 
@@ -219,8 +219,8 @@ final class HubHttp {
     private HttpURLConnection open(URI address, ProxyChoice proxy) throws IOException {
         HttpURLConnection connection = (HttpURLConnection) address.toURL().openConnection(proxy.proxy());
         if (connection instanceof HttpsURLConnection secure) {
-            sockets = sockets == null ? TrustedCertificates.sockets(settings) : sockets;
-            secure.setSSLSocketFactory(sockets);
+            socketFactory = socketFactory == null ? TrustedCertificates.socketFactory(settings) : socketFactory;
+            secure.setSSLSocketFactory(socketFactory);
         }
         if (proxy.login() != null) {
             connection.setAuthenticator(new ProxyLogin(proxy.login()));
@@ -248,19 +248,19 @@ final class HubHttp {
             return response;
         }
         try (response) {
-            Duration wait = Retries.requested(
+            Duration wait = Retries.requestedDelay(
                     response.header("Retry-After"), status == 429 ? response.header("RateLimit") : "");
-            String later = "try again " + (wait.isZero() ? "later" : "in " + wait.toSeconds() + " s");
+            String retryHint = "try again " + (wait.isZero() ? "later" : "in " + wait.toSeconds() + " s");
             throw new Transient(
                     status == 429
                             ? new HubException(
                                     Kind.FAILED,
                                     host(address) + " limits the rate of requests (HTTP 429)",
-                                    later + origin.higherLimit())
+                                    retryHint + origin.higherLimit())
                             : new HubException(
                                     Kind.FAILED,
                                     host(address) + " is not available (HTTP " + status + ")",
-                                    later + ", or set " + origin.variable() + " to a mirror"),
+                                    retryHint + ", or set " + origin.variable() + " to a mirror"),
                     wait);
         }
     }

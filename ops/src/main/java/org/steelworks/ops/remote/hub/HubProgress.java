@@ -8,8 +8,8 @@ public interface HubProgress {
     HubProgress NONE = new HubProgress() {};
 
     /** Reports that {@code done} of the {@code total} uncached bytes have been downloaded. */
-    default void bytes(HubName model, long done, long total) {}
+    default void onBytes(HubName model, long done, long total) {}
 
     /** Shows a message to the user. */
-    default void note(String sentence) {}
+    default void note(String message) {}
 }

@@ -37,8 +37,8 @@ public record HubSettings(Map<String, String> environment, Duration firstPause) 
     }
 
     /** The value of the first of these variables that is not blank. */
-    Optional<String> first(String... names) {
-        return new HubCache(environment).first(names);
+    Optional<String> firstNonBlank(String... names) {
+        return new HubCache(environment).firstEnvValue(names);
     }
 
     /** The same settings without an access token. */
@@ -68,13 +68,13 @@ public record HubSettings(Map<String, String> environment, Duration firstPause) 
     }
 
     private boolean isOn(String... names) {
-        String value = first(names).orElse("");
+        String value = firstNonBlank(names).orElse("");
         return Set.of("1", "ON", "YES", "TRUE").contains(value.toUpperCase(Locale.ROOT));
     }
 
     /** The hub's address, without a trailing slash. */
     URI endpoint() throws HubException {
-        String text = first("HF_ENDPOINT").orElse("https://huggingface.co").replaceFirst("/+$", "");
+        String text = firstNonBlank("HF_ENDPOINT").orElse("https://huggingface.co").replaceFirst("/+$", "");
         try {
             URI endpoint = new URI(text);
             if (endpoint.getHost() == null || !HubHttp.isHttp(endpoint)) {
@@ -94,7 +94,7 @@ public record HubSettings(Map<String, String> environment, Duration firstPause) 
         if (isOn(NO_TOKEN)) {
             return Optional.empty();
         }
-        Optional<String> token = first("HF_TOKEN", "HUGGING_FACE_HUB_TOKEN");
+        Optional<String> token = firstNonBlank("HF_TOKEN", "HUGGING_FACE_HUB_TOKEN");
         Path file = tokenFile();
         if (token.isEmpty() && Files.isRegularFile(file)) {
             try {
@@ -120,7 +120,7 @@ public record HubSettings(Map<String, String> environment, Duration firstPause) 
 
     /** How long a connection may be idle before it counts as broken. Total time has no limit. */
     Duration readTimeout() {
-        return first("HF_HUB_DOWNLOAD_TIMEOUT")
+        return firstNonBlank("HF_HUB_DOWNLOAD_TIMEOUT")
                 .filter(text -> text.matches("[0-9]{1,12}(\\.[0-9]+)?"))
                 .map(text -> (long) Math.min(Integer.MAX_VALUE, Double.parseDouble(text) * 1000))
                 .filter(millis -> millis > 0)

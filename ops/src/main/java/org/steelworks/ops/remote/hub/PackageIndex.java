@@ -35,15 +35,15 @@ public final class PackageIndex {
         this.settings = settings;
         this.setting = setting;
         Matcher credentials = CREDENTIALS.matcher(address);
-        Optional<String> login = credentials.find() ? Optional.of(basic(credentials.group(1))) : Optional.empty();
-        URI bare = httpAddress(URI.create(""), credentials.replaceFirst("").replaceFirst("/+$", ""))
+        Optional<String> login = credentials.find() ? Optional.of(basicAuthHeader(credentials.group(1))) : Optional.empty();
+        URI urlWithoutCredentials = httpAddress(URI.create(""), credentials.replaceFirst("").replaceFirst("/+$", ""))
                 .orElseThrow(() -> failure(
                         setting + " is not an http or https address",
                         "correct it, and percent-encode special characters in a password"));
-        this.http = new HubHttp(settings, new Origin(bare, login, "package index", setting, ""));
+        this.http = new HubHttp(settings, new Origin(urlWithoutCredentials, login, "package index", setting, ""));
     }
 
-    private static String basic(String login) {
+    private static String basicAuthHeader(String login) {
         String decoded = URLDecoder.decode(
                 login.replaceAll("%(?!\\p{XDigit}{2})", "%25").replace("+", "%2B"), StandardCharsets.UTF_8);
         return "Basic "
@@ -64,7 +64,7 @@ public final class PackageIndex {
 
     /** The host and port. */
     public String name() {
-        return http.hub();
+        return http.hostAndPort();
     }
 
     /** The address of a wheel, from the page of its project. */
@@ -90,7 +90,7 @@ public final class PackageIndex {
                     .filter(address -> address.getPath().endsWith("/" + wheel))
                     .findFirst();
         } catch (IOException e) {
-            throw http.broken(wheel, e);
+            throw http.connectionLost(wheel, e);
         }
     }
 

@@ -22,7 +22,7 @@ record PartialFiles(Path blob) {
     Path longest() {
         return all().stream()
                 .max(Comparator.comparingLong(file -> file.toFile().length()))
-                .orElse(shared());
+                .orElse(legacyPath());
     }
 
     /** Creates a file with the bytes of the longest download so far. */
@@ -57,7 +57,7 @@ record PartialFiles(Path blob) {
     }
 
     /** Returns the partial file path used by {@code huggingface_hub} and by earlier versions of Steelworks. */
-    private Path shared() {
+    private Path legacyPath() {
         return blob.resolveSibling(blob.getFileName() + SUFFIX);
     }
 

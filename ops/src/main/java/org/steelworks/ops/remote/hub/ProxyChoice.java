@@ -27,9 +27,9 @@ record ProxyChoice(Proxy proxy, PasswordAuthentication login) {
     static ProxyChoice of(HubSettings settings, URI target) throws HubException {
         String variable = target.getScheme().toLowerCase(Locale.ROOT) + "_proxy";
         Optional<String> configured =
-                settings.first(variable, variable.toUpperCase(Locale.ROOT), "all_proxy", "ALL_PROXY");
-        String exceptions = settings.first("no_proxy", "NO_PROXY").orElse("");
-        if (configured.isEmpty() || Stream.of(exceptions.split("[,\\s]+")).anyMatch(entry -> covers(entry, target))) {
+                settings.firstNonBlank(variable, variable.toUpperCase(Locale.ROOT), "all_proxy", "ALL_PROXY");
+        String noProxyEntries = settings.firstNonBlank("no_proxy", "NO_PROXY").orElse("");
+        if (configured.isEmpty() || Stream.of(noProxyEntries.split("[,\\s]+")).anyMatch(entry -> matchesNoProxy(entry, target))) {
             return new ProxyChoice(Proxy.NO_PROXY, null);
         }
         Matcher address = ADDRESS.matcher(configured.get());
@@ -62,12 +62,12 @@ record ProxyChoice(Proxy proxy, PasswordAuthentication login) {
     }
 
     /** An entry of {@code no_proxy} is {@code *}, a domain with its subdomains, {@code host:port} or an IPv4 network. */
-    private static boolean covers(String entry, URI target) {
+    private static boolean matchesNoProxy(String entry, URI target) {
         String host = target.getHost().toLowerCase(Locale.ROOT);
         if (entry.matches(IPV4 + "/([12]?[0-9]|3[0-2])") && host.matches(IPV4)) {
             int slash = entry.indexOf('/');
             int hostBits = 32 - Integer.parseInt(entry.substring(slash + 1));
-            return number(entry.substring(0, slash)) >> hostBits == number(host) >> hostBits;
+            return ipv4ToLong(entry.substring(0, slash)) >> hostBits == ipv4ToLong(host) >> hostBits;
         }
         String domain = "." + entry.toLowerCase(Locale.ROOT).replaceFirst("^\\*?\\.", "");
         return entry.equals("*")
@@ -75,12 +75,12 @@ record ProxyChoice(Proxy proxy, PasswordAuthentication login) {
                 || ("." + host + ":" + HubHttp.port(target)).endsWith(domain);
     }
 
-    private static long number(String address) {
+    private static long ipv4ToLong(String address) {
         return Stream.of(address.split("\\.")).mapToLong(Long::parseLong).reduce(0, (high, low) -> high * 256 + low);
     }
 
     /** Returns a message suffix that names the proxy without credentials, or an empty string if there is no proxy. */
-    String described() {
+    String messageSuffix() {
         return proxy.address() instanceof InetSocketAddress address
                 ? " through the proxy " + address.getHostString() + ":" + address.getPort()
                 : "";

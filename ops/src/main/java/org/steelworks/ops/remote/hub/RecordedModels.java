@@ -58,7 +58,7 @@ public final class RecordedModels implements HubModels {
 
     /** Returns a cache folder's hub name if the model in it is incomplete. */
     public static Optional<HubName> missing(Path folder) {
-        return HubName.ofSnapshot(folder).filter(name -> !RepositoryFiles.usable(folder, HubPart.MODEL));
+        return HubName.ofSnapshot(folder).filter(name -> !RepositoryFiles.isComplete(folder, HubPart.MODEL));
     }
 
     /** The base of a LoRA run or checkpoint, if it is a hub model that this machine lacks. Reads only manifests. */

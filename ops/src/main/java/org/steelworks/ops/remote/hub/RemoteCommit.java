@@ -46,24 +46,24 @@ final class RemoteCommit {
                 + requested.revisionOrMain().replace("/", "%2F") + "?blobs=true";
         JsonNode info;
         try {
-            info = retry ? retried(() -> json(path)) : json(path);
+            info = retry ? withRetries(() -> json(path)) : json(path);
         } catch (Transient e) {
             throw e.failure;
         }
-        name = requested.at(info.path("sha").asText());
+        name = requested.withRevision(info.path("sha").asText());
         if (!name.pinned() || !info.path("siblings").isArray()) {
             throw notAHub();
         }
         if (requested.pinned() && !requested.equals(name)) {
             throw new HubException(
                     Kind.FAILED,
-                    http.hub() + " offers commit " + name.revision() + " in place of the one that was asked for",
+                    http.hostAndPort() + " offers commit " + name.revision() + " in place of the one that was asked for",
                     "set HF_ENDPOINT to a hub that has that commit");
         }
-        info.path("siblings").forEach(entry -> list(entry, "rfilename", "blobId", "sha256"));
+        info.path("siblings").forEach(entry -> addFileEntry(entry, "rfilename", "blobId", "sha256"));
     }
 
-    private void list(JsonNode entry, String nameField, String gitField, String lfsField) {
+    private void addFileEntry(JsonNode entry, String nameField, String gitField, String lfsField) {
         String file = entry.path(nameField).asText();
         JsonNode checksum = entry.hasNonNull("lfs") ? entry.path("lfs").path(lfsField) : entry.path(gitField);
         files.put(file, RemoteFile.of(file, entry.path("size").asText(), checksum.asText()));
@@ -80,7 +80,7 @@ final class RemoteCommit {
     }
 
     /** A file's size and checksum, if they are known without another request. */
-    Optional<RemoteFile> known(String file) {
+    Optional<RemoteFile> cachedMetadata(String file) {
         return files.getOrDefault(file, Optional.empty());
     }
 
@@ -88,18 +88,18 @@ final class RemoteCommit {
      * Returns a file's size and checksum. Mirrors differ, so this tries the listing, then a HEAD request, then the tree
      * API.
      */
-    RemoteFile describe(String file) throws HubException {
-        if (known(file).isEmpty()) {
-            files.put(file, retried(() -> head(file)));
+    RemoteFile metadata(String file) throws HubException {
+        if (cachedMetadata(file).isEmpty()) {
+            files.put(file, withRetries(() -> head(file)));
         }
-        if (known(file).isEmpty()) {
-            retried(() -> json("/api/models/" + name.repository() + "/tree/" + name.revision()))
-                    .forEach(entry -> list(entry, "path", "oid", "oid"));
+        if (cachedMetadata(file).isEmpty()) {
+            withRetries(() -> json("/api/models/" + name.repository() + "/tree/" + name.revision()))
+                    .forEach(entry -> addFileEntry(entry, "path", "oid", "oid"));
         }
-        return known(file)
+        return cachedMetadata(file)
                 .orElseThrow(() -> new HubException(
                         Kind.FAILED,
-                        http.hub() + " states no size and checksum of " + file + ", so it cannot be verified",
+                        http.hostAndPort() + " states no size and checksum of " + file + ", so it cannot be verified",
                         "set HF_ENDPOINT to another hub"));
     }
 
@@ -112,7 +112,7 @@ final class RemoteCommit {
                 .orElse(RepositoryFiles.CONFIG);
         try (Response response = http.send("HEAD", path(file), 0)) {
             if (response.status() >= 400) {
-                throw refusal(response, file);
+                throw httpError(response, file);
             }
         } catch (Transient e) {
             throw e.failure;
@@ -122,7 +122,7 @@ final class RemoteCommit {
     private Optional<RemoteFile> head(String file) throws HubException, Transient {
         try (Response response = http.send("HEAD", path(file), 0)) {
             if (response.status() == 401 || response.status() == 403) {
-                throw refusal(response, file);
+                throw httpError(response, file);
             }
             if (response.status() >= 400) {
                 return Optional.empty();
@@ -146,7 +146,7 @@ final class RemoteCommit {
             return response;
         }
         try (response) {
-            throw refusal(response, file);
+            throw httpError(response, file);
         }
     }
 
@@ -157,7 +157,7 @@ final class RemoteCommit {
     private JsonNode json(String path) throws HubException, Transient {
         try (Response response = http.send("GET", path, 0)) {
             if (response.status() != 200) {
-                throw refusal(response, "");
+                throw httpError(response, "");
             }
             try (InputStream body = response.body()) {
                 byte[] bytes = body.readNBytes(MAX_LISTING_BYTES);
@@ -169,7 +169,7 @@ final class RemoteCommit {
             } catch (JsonProcessingException e) {
                 throw notAHub();
             } catch (IOException e) {
-                throw http.broken("the list of files", e);
+                throw http.connectionLost("the list of files", e);
             }
         }
     }
@@ -178,7 +178,7 @@ final class RemoteCommit {
         return http;
     }
 
-    private <T> T retried(Request<T> request) throws HubException {
+    private <T> T withRetries(Request<T> request) throws HubException {
         Retries retries = new Retries(settings, progress);
         while (true) {
             try {
@@ -192,39 +192,39 @@ final class RemoteCommit {
     private HubException notAHub() {
         return new HubException(
                 Kind.NOT_FOUND,
-                http.hub() + " does not answer like a Hugging Face hub",
+                http.hostAndPort() + " does not answer like a Hugging Face hub",
                 "check HF_ENDPOINT and the proxy settings");
     }
 
     /** @param file empty if the request was for the whole repository */
-    private HubException refusal(Response response, String file) {
+    private HubException httpError(Response response, String file) {
         String code = response.header("X-Error-Code");
         int status = response.status();
         boolean denied = status == 401 || status == 403;
-        String token =
+        String tokenHint =
                 http.hasToken() ? "check that your token (HF_TOKEN) is valid and may read it" : settings.tokenAdvice();
         if (code.equals("GatedRepo")) {
             return new HubException(
                     Kind.DENIED,
                     "the model is gated",
-                    "request access on its page at " + http.hub() + "/" + name.repository() + ", then " + token);
+                    "request access on its page at " + http.hostAndPort() + "/" + name.repository() + ", then " + tokenHint);
         }
         if (code.equals("RevisionNotFound")) {
             return new HubException(
                     Kind.NOT_FOUND,
-                    "the repository on " + http.hub() + " has no revision " + name.revisionOrMain(),
+                    "the repository on " + http.hostAndPort() + " has no revision " + name.revisionOrMain(),
                     "name one of its branches, tags or commits after the @");
         }
         if (file.isEmpty() && (denied || status == 404)) {
             return new HubException(
                     Kind.NOT_FOUND,
-                    http.hub() + " has no public model of that name"
+                    http.hostAndPort() + " has no public model of that name"
                             + (name.revision().isEmpty() ? "" : " and revision"),
-                    "check the spelling, and for a private model " + token);
+                    "check the spelling, and for a private model " + tokenHint);
         }
-        String reason = http.hub() + " refuses " + (file.isEmpty() ? "the request" : file) + " (HTTP " + status + ")";
+        String reason = http.hostAndPort() + " refuses " + (file.isEmpty() ? "the request" : file) + " (HTTP " + status + ")";
         return denied
-                ? new HubException(Kind.DENIED, reason, "if the model is gated or private, " + token)
+                ? new HubException(Kind.DENIED, reason, "if the model is gated or private, " + tokenHint)
                 : new HubException(Kind.FAILED, reason, "try again later, or set HF_ENDPOINT to another hub");
     }
 }

@@ -22,7 +22,7 @@ record RemoteFile(String name, long size, String checksum) {
     }
 
     /** Whether the path is a regular file of the expected size. */
-    boolean isAt(Path path) {
+    boolean existsWithSize(Path path) {
         return Files.isRegularFile(path) && path.toFile().length() == size;
     }
 

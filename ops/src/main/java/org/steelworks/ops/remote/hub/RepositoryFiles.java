@@ -20,7 +20,7 @@ import org.steelworks.core.hub.HubPart;
 public final class RepositoryFiles {
     public static final String CONFIG = "config.json";
     public static final String INDEX = "model.safetensors.index.json";
-    static final String SINGLE = "model.safetensors";
+    static final String SINGLE_WEIGHTS_FILE = "model.safetensors";
 
     private static final List<String> VOCABULARIES = List.of("tokenizer.json", "vocab.json");
     private static final List<String> TEMPLATE =
@@ -62,7 +62,7 @@ public final class RepositoryFiles {
     /** The weight files of a snapshot: those that its index names, or else the single file. */
     public static List<String> weights(Path snapshot) throws HubException {
         if (!Files.isRegularFile(snapshot.resolve(INDEX))) {
-            return List.of(SINGLE);
+            return List.of(SINGLE_WEIGHTS_FILE);
         }
         if (snapshot.resolve(INDEX).toFile().length() > MAX_INDEX_BYTES) {
             throw badIndex("is larger than " + (MAX_INDEX_BYTES >> 20) + " MiB");
@@ -85,13 +85,13 @@ public final class RepositoryFiles {
     }
 
     /** Whether a snapshot has all files that a part requires. */
-    public static boolean usable(Path snapshot, HubPart part) {
+    public static boolean isComplete(Path snapshot, HubPart part) {
         try {
             return switch (part) {
                 case CONFIG -> Files.isRegularFile(snapshot.resolve(CONFIG));
                 case TOKENIZER -> VOCABULARIES.stream().map(snapshot::resolve).anyMatch(Files::isRegularFile);
                 case MODEL ->
-                    usable(snapshot, HubPart.CONFIG)
+                    isComplete(snapshot, HubPart.CONFIG)
                             && weights(snapshot).stream().map(snapshot::resolve).allMatch(Files::isRegularFile);
             };
         } catch (HubException badIndex) {
@@ -104,7 +104,7 @@ public final class RepositoryFiles {
         return files.contains(PeftConfig.FILE)
                 && files.contains(PeftConfig.WEIGHTS)
                 && !files.contains(INDEX)
-                && !files.contains(SINGLE);
+                && !files.contains(SINGLE_WEIGHTS_FILE);
     }
 
     /** Whether a snapshot has a whole adapter, whose weights are downloaded last. */
@@ -114,8 +114,8 @@ public final class RepositoryFiles {
 
     /** Refuses a repository whose files do not include a part. */
     static void require(Set<String> files, HubPart part) throws HubException {
-        if (part == HubPart.MODEL && !files.contains(INDEX) && !files.contains(SINGLE)) {
-            throw withoutWeights(files);
+        if (part == HubPart.MODEL && !files.contains(INDEX) && !files.contains(SINGLE_WEIGHTS_FILE)) {
+            throw missingWeightsError(files);
         }
         if (part == HubPart.TOKENIZER ? VOCABULARIES.stream().noneMatch(files::contains) : !files.contains(CONFIG)) {
             throw new HubException(
@@ -125,7 +125,7 @@ public final class RepositoryFiles {
         }
     }
 
-    private static HubException withoutWeights(Set<String> files) {
+    private static HubException missingWeightsError(Set<String> files) {
         if (files.contains(PeftConfig.FILE)) {
             return new HubException(
                     Kind.FAILED,
@@ -146,7 +146,7 @@ public final class RepositoryFiles {
         }
         return new HubException(
                 Kind.FAILED,
-                "the repository has neither " + SINGLE + " nor " + INDEX,
+                "the repository has neither " + SINGLE_WEIGHTS_FILE + " nor " + INDEX,
                 "name a repository with safetensors weights");
     }
 }

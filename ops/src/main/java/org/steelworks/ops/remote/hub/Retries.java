@@ -14,17 +14,17 @@ final class Retries {
      * The Hugging Face Hub's five-minute rate-limit window, rounded up. A longer requested delay is reported as an
      * error, since the user may prefer a mirror.
      */
-    private static final Duration MAX_PAUSE = Duration.ofSeconds(301);
+    private static final Duration MAX_RETRY_DELAY = Duration.ofSeconds(301);
 
     private static final Pattern RESET = Pattern.compile(";\\s*t\\s*=\\s*([0-9]{1,9})\\b");
     private static final Pattern REQUESTS_LEFT = Pattern.compile(";\\s*r\\s*=\\s*[1-9]");
 
-    private final Duration firstPause;
+    private final Duration initialBackoff;
     private final HubProgress progress;
     private int failures;
 
     Retries(HubSettings settings, HubProgress progress) {
-        this.firstPause = settings.firstPause();
+        this.initialBackoff = settings.firstPause();
         this.progress = progress;
     }
 
@@ -34,7 +34,7 @@ final class Retries {
      * @param rateLimit a list of limits such as {@code "api";r=0;t=55}, where r is the remaining requests and t is the
      *     seconds until reset
      */
-    static Duration requested(String retryAfter, String rateLimit) {
+    static Duration requestedDelay(String retryAfter, String rateLimit) {
         long seconds = retryAfter.strip().matches("[0-9]{1,9}") ? Long.parseLong(retryAfter.strip()) : 0;
         for (String limit : rateLimit.split(",")) {
             Matcher reset = RESET.matcher(limit);
@@ -46,17 +46,17 @@ final class Retries {
     }
 
     /** Resets the failure count, because the last attempt made progress. */
-    void progressed() {
+    void resetFailures() {
         failures = 0;
     }
 
     /** Waits until the next attempt is due, or throws the failure if there will be no retry. */
     void backOff(HubHttp.Transient failed) throws HubException {
-        if (++failures >= MAX_ATTEMPTS || failed.retryAfter.compareTo(MAX_PAUSE) > 0) {
+        if (++failures >= MAX_ATTEMPTS || failed.retryAfter.compareTo(MAX_RETRY_DELAY) > 0) {
             throw failed.failure;
         }
         if (failed.retryAfter.isZero()) {
-            pause(firstPause.multipliedBy(1L << (failures - 1)));
+            pause(initialBackoff.multipliedBy(1L << (failures - 1)));
         } else {
             progress.note(failed.failure.reason() + "; trying again in " + failed.retryAfter.toSeconds() + " s");
             pause(failed.retryAfter);
@@ -65,10 +65,10 @@ final class Retries {
 
     /** Sleeps for the given time, or throws if the thread is interrupted. */
     static void pause(Duration time) throws HubException {
-        long end = System.nanoTime() + time.toNanos();
-        for (long left = time.toNanos(); left > 0; left = end - System.nanoTime()) {
+        long deadlineNs = System.nanoTime() + time.toNanos();
+        for (long remainingNs = time.toNanos(); remainingNs > 0; remainingNs = deadlineNs - System.nanoTime()) {
             checkInterrupt();
-            LockSupport.parkNanos(left);
+            LockSupport.parkNanos(remainingNs);
         }
     }
 

@@ -27,14 +27,14 @@ import org.steelworks.core.io.Disk;
 public final class TrustedCertificates {
     private TrustedCertificates() {}
 
-    static SSLSocketFactory sockets(HubSettings settings) throws HubException {
+    static SSLSocketFactory socketFactory(HubSettings settings) throws HubException {
         Optional<String> variable = Stream.of("REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE", "SSL_CERT_FILE")
-                .filter(name -> settings.first(name).isPresent())
+                .filter(name -> settings.firstNonBlank(name).isPresent())
                 .findFirst();
         if (variable.isEmpty()) {
             return HttpsURLConnection.getDefaultSSLSocketFactory();
         }
-        Path bundle = Path.of(settings.first(variable.get()).orElseThrow());
+        Path bundle = Path.of(settings.firstNonBlank(variable.get()).orElseThrow());
         try {
 
             SSLContext context = SSLContext.getInstance("TLS");
@@ -66,9 +66,9 @@ public final class TrustedCertificates {
         KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
         store.load(null, null);
         for (Path file : files) {
-            try (InputStream fromBundle = Files.newInputStream(file)) {
+            try (InputStream in = Files.newInputStream(file)) {
                 for (Certificate certificate :
-                        CertificateFactory.getInstance("X.509").generateCertificates(fromBundle)) {
+                        CertificateFactory.getInstance("X.509").generateCertificates(in)) {
                     store.setCertificateEntry("authority-" + store.size(), certificate);
                 }
             }

@@ -29,28 +29,28 @@ record CacheRecords(S3Cache cache) {
     }
 
     /** The file that stores an object's ETag and serves as its download lock. */
-    private Path version(S3Url url) {
+    private Path etagFile(S3Url url) {
         return file("versions", url.toString());
     }
 
-    private Path listing(S3Input input) {
+    private Path listingFile(S3Input input) {
         return file("listings", input.part() + " " + input.url());
     }
 
     /** Whether this version of the object is cached and the local file is unmodified. */
     boolean isCurrent(S3Object object) throws IOException {
-        Path version = version(object.url());
-        return stamp(object.url()).equals(stamp(object))
-                && Files.exists(version)
-                && Files.readString(version).equals(object.etag());
+        Path etagFile = etagFile(object.url());
+        return fingerprint(object.url()).equals(fingerprint(object))
+                && Files.exists(etagFile)
+                && Files.readString(etagFile).equals(object.etag());
     }
 
-    private static String stamp(S3Object object) {
+    private static String fingerprint(S3Object object) {
         return object.bytes() + " " + object.modified().toEpochMilli() + " "
                 + object.url().key();
     }
 
-    private String stamp(S3Url url) {
+    private String fingerprint(S3Url url) {
         File file = cache.path(url).toFile();
         return file.isFile() ? file.length() + " " + file.lastModified() + " " + url.key() : "";
     }
@@ -61,7 +61,7 @@ record CacheRecords(S3Cache cache) {
      */
     BlobLock lock(S3Url url, Runnable onWait) throws IOException {
         while (!Thread.currentThread().isInterrupted()) {
-            Optional<BlobLock> lock = BlobLock.tryAcquire(version(url));
+            Optional<BlobLock> lock = BlobLock.tryAcquire(etagFile(url));
             if (lock.isPresent()) {
                 return lock.get();
             }
@@ -75,23 +75,23 @@ record CacheRecords(S3Cache cache) {
      * Deletes the cached file and records the ETag of the version about to be downloaded. The caller must hold the
      * lock.
      */
-    void expect(S3Object object) throws IOException {
+    void prepareDownload(S3Object object) throws IOException {
         Disk.delete(cache.path(object.url()));
-        Files.writeString(version(object.url()), object.etag());
+        Files.writeString(etagFile(object.url()), object.etag());
     }
 
     /** Saves an input's complete object list, before the objects are downloaded. */
     void saveListing(S3Input input, List<S3Object> objects) throws IOException {
-        Path file = listing(input);
-        Path next = Files.createDirectories(file.getParent()).resolve(UUID.randomUUID() + ".tmp");
-        Disk.publish(Files.write(next, objects.stream().map(CacheRecords::stamp).toList()), file);
+        Path file = listingFile(input);
+        Path tempFile = Files.createDirectories(file.getParent()).resolve(UUID.randomUUID() + ".tmp");
+        Disk.publish(Files.write(tempFile, objects.stream().map(CacheRecords::fingerprint).toList()), file);
     }
 
     /** Whether all objects of the input's last saved listing are cached. */
     boolean isComplete(S3Input input) throws IOException {
-        try (Stream<String> lines = Files.lines(listing(input))) {
+        try (Stream<String> lines = Files.lines(listingFile(input))) {
             return lines.allMatch(
-                    line -> line.equals(stamp(new S3Url(input.url().bucket(), line.split(" ", 3)[2]))));
+                    line -> line.equals(fingerprint(new S3Url(input.url().bucket(), line.split(" ", 3)[2]))));
         } catch (NoSuchFileException neverListed) {
             return false;
         }

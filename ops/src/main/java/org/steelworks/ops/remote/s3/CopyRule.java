@@ -8,7 +8,7 @@ import org.steelworks.core.s3.S3Url;
 /** Checks that an S3 listing can be represented as a local folder. */
 final class CopyRule {
     /** The object that marks a folder whose upload is unfinished. */
-    static final String UNFINISHED = ".steel-upload";
+    static final String UPLOAD_MARKER = ".steel-upload";
 
     private CopyRule() {}
 
@@ -25,16 +25,16 @@ final class CopyRule {
         }
         Set<S3Url> folders = new HashSet<>();
         for (S3Object object : objects) {
-            S3Url above = object.url().parent();
-            if (object.url().name().equals(UNFINISHED)) {
+            S3Url parent = object.url().parent();
+            if (object.url().name().equals(UPLOAD_MARKER)) {
                 throw new S3Failure(
                         S3Failure.Kind.REFUSED,
-                        above,
+                        parent,
                         "its upload has not finished",
                         "Wait for the steel pack or steel export that writes it, or repeat that command");
             }
-            while (folders.add(above)) {
-                above = above.parent();
+            while (folders.add(parent)) {
+                parent = parent.parent();
             }
         }
         for (S3Object object : objects) {

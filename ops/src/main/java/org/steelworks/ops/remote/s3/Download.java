@@ -25,24 +25,24 @@ record Download(Requests requests, S3Object object, Path target, long partBytes,
     void run() throws IOException {
         Files.createDirectories(target.toAbsolutePath().getParent());
         PartialFile partial = new PartialFile(object, target, partBytes);
-        BitSet done = partial.resume();
-        try (FileChannel file = FileChannel.open(partial.data(), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
-            Parallel.run(partial.parts(), Requests.MAX_CONCURRENT, part -> {
+        BitSet completedParts = partial.resume();
+        try (FileChannel file = FileChannel.open(partial.dataFile(), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+            Parallel.run(partial.partCount(), Requests.MAX_CONCURRENT, part -> {
                 AtomicLong position = new AtomicLong(part * partBytes);
                 long end = Math.min(object.bytes(), position.get() + partBytes);
-                if (done.get(part)) {
+                if (completedParts.get(part)) {
                     progress.accept(end - position.get());
                 } else {
-                    requests.send(object.url(), position::get, client -> range(client, file, position, end));
+                    requests.send(object.url(), position::get, client -> downloadRange(client, file, position, end));
                     file.force(false);
-                    partial.finished(part);
+                    partial.markCompleted(part);
                 }
             });
         }
         partial.publish();
     }
 
-    private Void range(S3Client client, FileChannel file, AtomicLong position, long end) throws IOException {
+    private Void downloadRange(S3Client client, FileChannel file, AtomicLong position, long end) throws IOException {
         S3Url url = object.url();
         ResponseInputStream<GetObjectResponse> body = client.getObject(get -> get.bucket(url.bucket())
                 .key(url.key())

@@ -24,13 +24,13 @@ public record FetchInputs(List<S3Input> inputs) implements ChildTask<Boolean> {
         return new ShardCopies.Remote() {
             @Override
             public boolean areComplete(List<S3Url> urls) throws IOException {
-                return S3Copies.areComplete(whole(urls));
+                return S3Copies.areComplete(fullInputs(urls));
             }
 
             @Override
             public void fetch(List<S3Url> urls, HashProgress openProgress) throws IOException {
                 try {
-                    tasks.run(new FetchInputs(whole(urls)), listener(openProgress));
+                    tasks.run(new FetchInputs(fullInputs(urls)), listener(openProgress));
                 } catch (IOException e) {
                     throw new InvalidShard(e.getMessage(), e);
                 } finally {
@@ -54,7 +54,7 @@ public record FetchInputs(List<S3Input> inputs) implements ChildTask<Boolean> {
         };
     }
 
-    private static List<S3Input> whole(List<S3Url> urls) {
+    private static List<S3Input> fullInputs(List<S3Url> urls) {
         return urls.stream().map(url -> new S3Input(url, S3Input.Part.ALL)).toList();
     }
 
@@ -71,7 +71,7 @@ public record FetchInputs(List<S3Input> inputs) implements ChildTask<Boolean> {
     @Override
     public Boolean run(TaskProgress progress) throws IOException {
         try (S3Copies copies = new S3Copies((url, done, total) -> progress.report(
-                Reason.plain("downloading " + url + ": " + ByteSize.text(done) + " of " + ByteSize.text(total))))) {
+                Reason.plain("downloading " + url + ": " + ByteSize.format(done) + " of " + ByteSize.format(total))))) {
             copies.fetch(inputs);
             return true;
         }

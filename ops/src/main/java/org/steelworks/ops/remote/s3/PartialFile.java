@@ -18,11 +18,11 @@ import org.steelworks.core.io.Disk;
  */
 record PartialFile(S3Object object, Path target, long partBytes) {
 
-    Path data() {
+    Path dataFile() {
         return hidden(".partial");
     }
 
-    Path marks() {
+    Path progressFile() {
         return hidden(".parts");
     }
 
@@ -35,7 +35,7 @@ record PartialFile(S3Object object, Path target, long partBytes) {
                 ".s3-" + Sha256.of(target.getFileName().toString()).substring(0, 32) + suffix);
     }
 
-    int parts() {
+    int partCount() {
         return Math.toIntExact((object.bytes() + partBytes - 1) / partBytes);
     }
 
@@ -44,32 +44,32 @@ record PartialFile(S3Object object, Path target, long partBytes) {
     }
 
     /** The parts of this version that are on the disk. */
-    BitSet done() throws IOException {
-        BitSet done = new BitSet();
+    BitSet completedParts() throws IOException {
+        BitSet completedParts = new BitSet();
         String version = version();
-        String text = Files.exists(data()) && Files.exists(marks())
-                ? Files.readString(marks(), StandardCharsets.ISO_8859_1)
+        String text = Files.exists(dataFile()) && Files.exists(progressFile())
+                ? Files.readString(progressFile(), StandardCharsets.ISO_8859_1)
                 : "";
         if (text.startsWith(version)) {
             for (int i = version.length(); i < text.length(); i++) {
-                done.set(i - version.length(), text.charAt(i) == 1);
+                completedParts.set(i - version.length(), text.charAt(i) == 1);
             }
         }
-        return done;
+        return completedParts;
     }
 
     /** Returns the finished parts, after discarding those of any other version. */
     BitSet resume() throws IOException {
-        BitSet done = done();
-        if (done.isEmpty()) {
-            Files.deleteIfExists(data());
-            Files.writeString(marks(), version(), StandardCharsets.ISO_8859_1);
+        BitSet completedParts = completedParts();
+        if (completedParts.isEmpty()) {
+            Files.deleteIfExists(dataFile());
+            Files.writeString(progressFile(), version(), StandardCharsets.ISO_8859_1);
         }
-        return done;
+        return completedParts;
     }
 
-    void finished(int part) throws IOException {
-        try (FileChannel file = FileChannel.open(marks(), StandardOpenOption.WRITE)) {
+    void markCompleted(int part) throws IOException {
+        try (FileChannel file = FileChannel.open(progressFile(), StandardOpenOption.WRITE)) {
             Disk.write(file.position((long) version().length() + part), ByteBuffer.wrap(new byte[] {1}));
         }
     }
@@ -79,8 +79,8 @@ record PartialFile(S3Object object, Path target, long partBytes) {
      * same timestamp.
      */
     void publish() throws IOException {
-        Files.setLastModifiedTime(data(), FileTime.from(object.modified()));
-        Disk.rename(data(), target);
-        Files.delete(marks());
+        Files.setLastModifiedTime(dataFile(), FileTime.from(object.modified()));
+        Disk.rename(dataFile(), target);
+        Files.delete(progressFile());
     }
 }

@@ -45,7 +45,7 @@ final class Requests implements AutoCloseable {
      */
     static final int MAX_CONCURRENT = 16;
 
-    private static final Duration MAX_PAUSE = Duration.ofSeconds(20);
+    private static final Duration MAX_BACKOFF = Duration.ofSeconds(20);
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
     private static final Logger LOG = LoggerFactory.getLogger(Requests.class);
 
@@ -78,12 +78,12 @@ final class Requests implements AutoCloseable {
         Optional<URI> endpoint = settings.endpoint();
         server = endpoint.map(URI::toString).orElse("S3");
         credentials = credentials(settings);
-        http = new WatchedHttp(connections(settings).build(), settings.idleTimeout());
+        http = new WatchedHttp(httpClientBuilder(settings).build(), settings.idleTimeout());
         // many compatible servers refuse the SDK's newer checksums, so uploads carry Content-MD5
         S3ClientBuilder builder = S3Client.builder()
                 .httpClient(http)
                 .credentialsProvider(credentials)
-                .region(settings.first("AWS_REGION", "AWS_DEFAULT_REGION")
+                .region(settings.firstVariable("AWS_REGION", "AWS_DEFAULT_REGION")
                         .map(Region::of)
                         .orElseGet(Requests::profileRegion))
                 .crossRegionAccessEnabled(endpoint.isEmpty())
@@ -91,12 +91,12 @@ final class Requests implements AutoCloseable {
                 .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
                 .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false))
                 .overrideConfiguration(all -> all.retryStrategy(AwsRetryStrategy.doNotRetry()));
-        boolean virtualHosts = settings.first("STEEL_S3_ADDRESSING").equals(Optional.of("virtual"));
+        boolean virtualHosts = settings.firstVariable("STEEL_S3_ADDRESSING").equals(Optional.of("virtual"));
         endpoint.ifPresent(uri -> builder.endpointOverride(uri).forcePathStyle(!virtualHosts));
         client = builder.build();
     }
 
-    private static Apache5HttpClient.Builder connections(S3Settings settings) {
+    private static Apache5HttpClient.Builder httpClientBuilder(S3Settings settings) {
         Apache5HttpClient.Builder builder = Apache5HttpClient.builder()
                 .maxConnections(MAX_CONCURRENT)
                 .connectionTimeout(CONNECT_TIMEOUT)
@@ -108,11 +108,11 @@ final class Requests implements AutoCloseable {
                 .useEnvironmentVariableValues(!loopback)
                 .useSystemPropertyValues(!loopback)
                 .build());
-        settings.first("AWS_CA_BUNDLE").ifPresent(bundle -> builder.tlsTrustManagersProvider(() -> trusted(bundle)));
+        settings.firstVariable("AWS_CA_BUNDLE").ifPresent(bundle -> builder.tlsTrustManagersProvider(() -> trustManagers(bundle)));
         return builder;
     }
 
-    private static TrustManager[] trusted(String bundle) {
+    private static TrustManager[] trustManagers(String bundle) {
         try {
             return TrustedCertificates.fromBundle(Path.of(bundle));
         } catch (IOException | GeneralSecurityException e) {
@@ -124,14 +124,14 @@ final class Requests implements AutoCloseable {
     }
 
     private static AwsCredentialsProvider credentials(S3Settings settings) {
-        Optional<String> id = settings.first("AWS_ACCESS_KEY_ID");
+        Optional<String> id = settings.firstVariable("AWS_ACCESS_KEY_ID");
         if (id.isEmpty()) {
             return DefaultCredentialsProvider.builder().build();
         }
-        String secret = settings.first("AWS_SECRET_ACCESS_KEY")
+        String secret = settings.firstVariable("AWS_SECRET_ACCESS_KEY")
                 .orElseThrow(() -> new IllegalArgumentException(
                         "AWS_ACCESS_KEY_ID is set without AWS_SECRET_ACCESS_KEY: set both"));
-        Optional<String> token = settings.first("AWS_SESSION_TOKEN");
+        Optional<String> token = settings.firstVariable("AWS_SESSION_TOKEN");
         return StaticCredentialsProvider.create(
                 token.isPresent()
                         ? AwsSessionCredentials.create(id.get(), secret, token.get())
@@ -159,18 +159,18 @@ final class Requests implements AutoCloseable {
     <T> T send(S3Url url, LongSupplier progress, Request<T> request) throws IOException {
         int failures = 0;
         while (true) {
-            long before = progress.getAsLong();
+            long progressBefore = progress.getAsLong();
             try {
                 return sendOnce(url, request);
             } catch (S3Failure e) {
-                failures = progress.getAsLong() > before ? 0 : failures + 1;
-                if (e.kind() != S3Failure.Kind.UNREACHABLE || failures >= settings.attempts()) {
+                failures = progress.getAsLong() > progressBefore ? 0 : failures + 1;
+                if (e.kind() != S3Failure.Kind.UNREACHABLE || failures >= settings.maxAttempts()) {
                     throw e;
                 }
                 LOG.debug("Retrying after: {}", e.getMessage());
-                long maxPauseNs =
-                        Math.min(MAX_PAUSE.toNanos(), (settings.firstPause().toNanos() << Math.min(failures, 16)) / 2);
-                pause(ThreadLocalRandom.current().nextLong(maxPauseNs / 2, maxPauseNs + 1));
+                long maxBackoffNs =
+                        Math.min(MAX_BACKOFF.toNanos(), (settings.initialBackoff().toNanos() << Math.min(failures, 16)) / 2);
+                pause(ThreadLocalRandom.current().nextLong(maxBackoffNs / 2, maxBackoffNs + 1));
             }
         }
     }
@@ -197,7 +197,7 @@ final class Requests implements AutoCloseable {
             }
             throw e instanceof S3Failure known ? known : SdkFailures.of(url, server, e);
         } finally {
-            http.finished();
+            http.stopWatching();
             slots.release();
         }
     }
@@ -210,14 +210,14 @@ final class Requests implements AutoCloseable {
                     S3Failure.Kind.DENIED,
                     url,
                     "this machine has no usable credentials for S3",
-                    SdkFailures.CREDENTIALS);
+                    SdkFailures.CREDENTIALS_HINT);
         }
     }
 
     private static void pause(long nanos) {
-        long end = System.nanoTime() + nanos;
-        for (long left = nanos; left > 0 && !Thread.currentThread().isInterrupted(); left = end - System.nanoTime()) {
-            LockSupport.parkNanos(left);
+        long deadlineNs = System.nanoTime() + nanos;
+        for (long remainingNs = nanos; remainingNs > 0 && !Thread.currentThread().isInterrupted(); remainingNs = deadlineNs - System.nanoTime()) {
+            LockSupport.parkNanos(remainingNs);
         }
     }
 

@@ -32,27 +32,27 @@ import org.steelworks.ops.remote.hub.BlobLock;
 public final class S3Copies implements AutoCloseable {
     private final Supplier<S3Settings> settings;
     private final S3Cache cache;
-    private final CacheRecords records;
+    private final CacheRecords metadata;
     private final S3Progress progress;
     private final Map<S3Url, List<S3Object>> listings = new HashMap<>();
     private S3Storage storage;
 
     /** Uses this process's cache and credentials. */
     public S3Copies(S3Progress progress) {
-        this(S3Settings::ofEnvironment, S3Cache.ofProcess(), progress);
+        this(S3Settings::ofEnvironment, S3Cache.fromEnvironment(), progress);
     }
 
     S3Copies(Supplier<S3Settings> settings, S3Cache cache, S3Progress progress) {
         this.settings = settings;
         this.cache = cache;
-        this.records = new CacheRecords(cache);
+        this.metadata = new CacheRecords(cache);
         this.progress = progress;
     }
 
     /** Whether the cache has every object from the inputs' last listings. Sends no request. */
     public static boolean areComplete(List<S3Input> inputs) throws IOException {
         for (S3Input input : inputs) {
-            if (!new CacheRecords(S3Cache.ofProcess()).isComplete(input)) {
+            if (!new CacheRecords(S3Cache.fromEnvironment()).isComplete(input)) {
                 return false;
             }
         }
@@ -70,7 +70,7 @@ public final class S3Copies implements AutoCloseable {
             List<S3Object> wanted =
                     all.stream().filter(object -> input.selects(object.url())).toList();
             prune(input, all);
-            records.saveListing(input, wanted);
+            metadata.saveListing(input, wanted);
             missing.put(input, missing(wanted));
         }
         requireSpace(missing.values().stream().flatMap(List::stream).distinct().toList());
@@ -128,9 +128,9 @@ public final class S3Copies implements AutoCloseable {
     }
 
     private List<S3Object> objects(S3Url url) throws IOException {
-        List<S3Object> inside = storage.list(url);
-        if (!inside.isEmpty() || url.key().isEmpty()) {
-            return inside;
+        List<S3Object> children = storage.list(url);
+        if (!children.isEmpty() || url.key().isEmpty()) {
+            return children;
         }
         // some servers describe an emptied folder as an empty object
         return storage.head(url).filter(object -> object.bytes() > 0).stream().toList();
@@ -139,7 +139,7 @@ public final class S3Copies implements AutoCloseable {
     private List<S3Object> missing(List<S3Object> objects) throws IOException {
         List<S3Object> missing = new ArrayList<>();
         for (S3Object object : objects) {
-            if (!records.isCurrent(object)) {
+            if (!metadata.isCurrent(object)) {
                 missing.add(object);
             }
         }
@@ -155,11 +155,11 @@ public final class S3Copies implements AutoCloseable {
             return;
         }
         Map<Path, S3Object> listed = new HashMap<>();
-        Set<Path> unfinished = new HashSet<>();
+        Set<Path> partialFiles = new HashSet<>();
         for (S3Object object : objects) {
             PartialFile partial = partial(object);
             listed.put(partial.target(), object);
-            unfinished.addAll(List.of(partial.data(), partial.marks()));
+            partialFiles.addAll(List.of(partial.dataFile(), partial.progressFile()));
         }
         Deque<Path> paths = new ArrayDeque<>(List.of(cache.path(input.url())));
         while (!paths.isEmpty()) {
@@ -167,7 +167,7 @@ public final class S3Copies implements AutoCloseable {
             if (Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) {
                 paths.addAll(Disk.list(path));
             } else if (Files.exists(path)
-                    && !(listed.containsKey(path) ? records.isCurrent(listed.get(path)) : unfinished.contains(path))) {
+                    && !(listed.containsKey(path) ? metadata.isCurrent(listed.get(path)) : partialFiles.contains(path))) {
                 Files.deleteIfExists(path);
             }
         }
@@ -181,13 +181,13 @@ public final class S3Copies implements AutoCloseable {
         long needed = 0;
         for (S3Object object : missing) {
             PartialFile partial = partial(object);
-            needed += Math.max(0, object.bytes() - partial.done().cardinality() * partial.partBytes());
+            needed += Math.max(0, object.bytes() - partial.completedParts().cardinality() * partial.partBytes());
         }
         long free = needed == 0 ? 0 : Files.getFileStore(cache.root()).getUsableSpace();
         if (needed > free) {
-            throw new IOException("the download from S3 needs " + ByteSize.text(needed) + ", but the disk of "
-                    + cache.root() + " has " + ByteSize.text(free) + " free. Delete unused copies there, or set "
-                    + S3Cache.VARIABLE + " to a folder on a larger disk");
+            throw new IOException("the download from S3 needs " + ByteSize.format(needed) + ", but the disk of "
+                    + cache.root() + " has " + ByteSize.format(free) + " free. Delete unused copies there, or set "
+                    + S3Cache.ENV_VARIABLE + " to a folder on a larger disk");
         }
     }
 
@@ -195,16 +195,16 @@ public final class S3Copies implements AutoCloseable {
         if (objects.isEmpty()) {
             return;
         }
-        LongConsumer bytes = progress.counting(
+        LongConsumer onBytes = progress.counting(
                 folder, objects.stream().mapToLong(S3Object::bytes).sum());
         Parallel.run(objects.size(), S3Storage.MAX_CONCURRENT_FILES, i -> {
             S3Object object = objects.get(i);
-            try (BlobLock unused = records.lock(object.url(), () -> bytes.accept(0))) {
-                if (records.isCurrent(object)) {
-                    bytes.accept(object.bytes());
+            try (BlobLock unused = metadata.lock(object.url(), () -> onBytes.accept(0))) {
+                if (metadata.isCurrent(object)) {
+                    onBytes.accept(object.bytes());
                 } else {
-                    records.expect(object);
-                    storage.downloadAll(Map.of(cache.path(object.url()), object), bytes);
+                    metadata.prepareDownload(object);
+                    storage.downloadAll(Map.of(cache.path(object.url()), object), onBytes);
                 }
             }
         });

@@ -7,7 +7,7 @@ import java.util.stream.Stream;
 
 /** The variables and files that hold a process's S3 credentials, so that they can be hidden from jobs. */
 public final class S3Credentials {
-    private static final List<String> VALUES = List.of(
+    private static final List<String> SECRET_VARIABLES = List.of(
             "AWS_ACCESS_KEY_ID",
             "AWS_SECRET_ACCESS_KEY",
             "AWS_SESSION_TOKEN",
@@ -25,7 +25,7 @@ public final class S3Credentials {
 
     /** Removes the credentials from the environment of a process that is about to start. */
     public static void removeFrom(Map<String, String> environment) {
-        VALUES.forEach(environment::remove);
+        SECRET_VARIABLES.forEach(environment::remove);
         FILES.forEach(environment::remove);
     }
 

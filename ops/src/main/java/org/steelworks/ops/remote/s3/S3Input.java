@@ -22,11 +22,11 @@ public record S3Input(S3Url url, Part part) {
         /** Only the shard index, which holds the token counts. */
         INDEX("index\\.json"),
         /** A Hugging Face model, without its subfolders and weights in other formats. */
-        MODEL("[^/]*\\.safetensors|" + Part.SMALL),
+        MODEL("[^/]*\\.safetensors|" + Part.METADATA_FILES),
         /** A model's configuration, tokenizer and licence. */
-        DESCRIPTION(Part.SMALL);
+        DESCRIPTION(Part.METADATA_FILES);
 
-        private static final String SMALL = "[^/]*\\.(json|txt|jinja|model|md)";
+        private static final String METADATA_FILES = "[^/]*\\.(json|txt|jinja|model|md)";
 
         private final Pattern names;
 
@@ -41,9 +41,9 @@ public record S3Input(S3Url url, Part part) {
     }
 
     /** Returns an input for each path that points into this machine's S3 cache. */
-    public static List<S3Input> among(Stream<String> paths, Part part) {
+    public static List<S3Input> fromPaths(Stream<String> paths, Part part) {
         return paths.filter(Objects::nonNull)
-                .flatMap(path -> S3Cache.ofProcess().url(Path.of(path)).stream())
+                .flatMap(path -> S3Cache.fromEnvironment().url(Path.of(path)).stream())
                 .distinct()
                 .map(url -> new S3Input(url, part))
                 .toList();
@@ -51,7 +51,7 @@ public record S3Input(S3Url url, Part part) {
 
     /** The shards of a training run. */
     public static List<S3Input> shards(RunSpec.Training run, Part part) {
-        return among(
+        return fromPaths(
                 Stream.concat(run.data().train().stream(), run.data().validation().stream())
                         .map(DataSpec.ShardSource::path),
                 part);
@@ -64,7 +64,7 @@ public record S3Input(S3Url url, Part part) {
         ExamplesSpec files = run.examples();
         return files == null || run.fork() != null
                 ? List.of()
-                : among(
+                : fromPaths(
                         Stream.concat(files.train().stream(), files.validation().stream())
                                 .map(ExamplesSpec.Source::path),
                         Part.ALL);
@@ -75,9 +75,9 @@ public record S3Input(S3Url url, Part part) {
      *
      * @param encoded whether its examples are already tokenized
      */
-    public static List<S3Input> ofStart(RunSpec.Training run, boolean encoded) {
+    public static List<S3Input> neededAtStart(RunSpec.Training run, boolean encoded) {
         List<S3Input> inputs =
-                new ArrayList<>(among(Stream.ofNullable(run.model().init()), Part.MODEL));
+                new ArrayList<>(fromPaths(Stream.ofNullable(run.model().init()), Part.MODEL));
         inputs.addAll(encoded ? List.of() : examples(run));
         return inputs;
     }

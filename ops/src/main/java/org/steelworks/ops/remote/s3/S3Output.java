@@ -27,22 +27,22 @@ public final class S3Output implements Closeable {
     private static final int MAX_MARKER_BYTES = 1024;
 
     private final S3Url url;
-    private final Path work;
+    private final Path stagingDir;
     private final BlobLock lock;
     private final S3Storage storage;
     private boolean claimed;
 
     public S3Output(S3Url url) throws IOException {
-        this(url, S3Settings.ofEnvironment(), S3Cache.ofProcess());
+        this(url, S3Settings.ofEnvironment(), S3Cache.fromEnvironment());
     }
 
     S3Output(S3Url url, S3Settings settings, S3Cache cache) throws IOException {
         this.url = url;
         S3Copies.createPrivately(cache);
-        work = cache.root()
+        stagingDir = cache.root()
                 .resolve("outputs")
                 .resolve(Sha256.of(settings.endpoint() + " " + url).substring(0, 32));
-        lock = BlobLock.tryAcquire(Path.of(work + ".lock"))
+        lock = BlobLock.tryAcquire(Path.of(stagingDir + ".lock"))
                 .orElseThrow(() -> alreadyExists(url, "another command on this machine is writing it"));
         try {
             Files.createDirectories(files());
@@ -59,16 +59,16 @@ public final class S3Output implements Closeable {
     }
 
     private Path files() {
-        return work.resolve("files");
+        return stagingDir.resolve("files");
     }
 
     /** A file that exists once the local result is complete, and identifies the command that produced it. */
     private Path commandFile() {
-        return work.resolve("made-by");
+        return stagingDir.resolve("made-by");
     }
 
     private S3Url marker() {
-        return url.resolve(CopyRule.UNFINISHED);
+        return url.resolve(CopyRule.UPLOAD_MARKER);
     }
 
     /**
@@ -78,22 +78,22 @@ public final class S3Output implements Closeable {
      * @return whether this output is already complete locally and only needs uploading
      */
     public boolean claimFolder(String command) throws IOException {
-        Path owner = work.resolve("owner");
-        if (!Files.exists(owner)) {
-            Disk.sync(Files.writeString(owner, UUID.randomUUID().toString()));
+        Path ownerFile = stagingDir.resolve("owner");
+        if (!Files.exists(ownerFile)) {
+            Disk.sync(Files.writeString(ownerFile, UUID.randomUUID().toString()));
         }
         Optional<S3Storage.Content> marker = storage.get(marker(), MAX_MARKER_BYTES);
         if (marker.isEmpty()) {
             if (!storage.list(url).isEmpty()) {
                 throw alreadyExists(url, "the folder is not empty");
             }
-            storage.putIfAbsent(marker(), Files.readAllBytes(owner));
-        } else if (!Arrays.equals(marker.get().bytes(), Files.readAllBytes(owner))) {
+            storage.putIfAbsent(marker(), Files.readAllBytes(ownerFile));
+        } else if (!Arrays.equals(marker.get().bytes(), Files.readAllBytes(ownerFile))) {
             throw alreadyExists(url, "another machine is writing it, or did not finish");
         }
         claimed = true;
         if (Files.exists(commandFile()) && !Files.readString(commandFile()).equals(command)) {
-            storage.delete(results().keySet());
+            storage.delete(outputFiles().keySet());
             clear();
         }
         return Files.exists(commandFile());
@@ -109,7 +109,7 @@ public final class S3Output implements Closeable {
     /** Uploads the claimed folder, without the files that an earlier attempt has uploaded, and deletes the local result. */
     public void publishFolder(String command, S3Progress progress) throws IOException {
         Disk.sync(Files.writeString(commandFile(), command));
-        Map<S3Url, Path> missing = results();
+        Map<S3Url, Path> missing = outputFiles();
         for (S3Object object : storage.list(url)) {
             if (missing.containsKey(object.url()) && Files.size(missing.get(object.url())) == object.bytes()) {
                 missing.remove(object.url());
@@ -119,10 +119,10 @@ public final class S3Output implements Closeable {
         storage.delete(List.of(marker()));
         claimed = false;
         clear();
-        Disk.delete(work);
+        Disk.delete(stagingDir);
     }
 
-    private Map<S3Url, Path> results() throws IOException {
+    private Map<S3Url, Path> outputFiles() throws IOException {
         try (Stream<Path> all = Files.walk(path())) {
             return all.filter(Files::isRegularFile)
                     .collect(Collectors.toMap(
@@ -155,7 +155,7 @@ public final class S3Output implements Closeable {
         S3Url siblingUrl = url.parent().resolve(sibling.getFileName().toString());
         upload(Map.of(url, path()), progress);
         storage.upload(sibling, siblingUrl);
-        Disk.delete(work);
+        Disk.delete(stagingDir);
         return siblingUrl;
     }
 

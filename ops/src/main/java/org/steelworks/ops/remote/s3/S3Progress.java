@@ -9,13 +9,13 @@ public interface S3Progress {
     S3Progress NONE = (url, done, total) -> {};
 
     /** Called by one thread at a time. An exception stops the transfer. */
-    void bytes(S3Url url, long done, long total);
+    void onProgress(S3Url url, long done, long total);
 
     /**
      * Reports zero progress, and returns a thread-safe consumer of byte increments that reports at most once a second.
      */
     default LongConsumer counting(S3Url url, long total) {
-        bytes(url, 0, total);
+        onProgress(url, 0, total);
         return new LongConsumer() {
             private long done;
             private long reportedNs = System.nanoTime();
@@ -25,7 +25,7 @@ public interface S3Progress {
                 done += delta;
                 if (System.nanoTime() - reportedNs >= TimeUnit.SECONDS.toNanos(1)) {
                     reportedNs = System.nanoTime();
-                    bytes(url, done, total);
+                    onProgress(url, done, total);
                 }
             }
         };

@@ -10,13 +10,13 @@ import java.util.stream.Stream;
  * S3 connection settings.
  *
  * @param environment the standard AWS variables, including credentials
- * @param attempts the maximum number of consecutive failures without progress
- * @param firstPause the maximum backoff after the first failure; it doubles with each further one
+ * @param maxAttempts the maximum number of consecutive failures without progress
+ * @param initialBackoff the maximum backoff after the first failure; it doubles with each further one
  * @param idleTimeout the idle timeout of a connection
  * @param partBytes the part size of a transfer; S3 requires at least 5 MiB
  */
 public record S3Settings(
-        Map<String, String> environment, int attempts, Duration firstPause, Duration idleTimeout, long partBytes) {
+        Map<String, String> environment, int maxAttempts, Duration initialBackoff, Duration idleTimeout, long partBytes) {
 
     public static S3Settings ofEnvironment() {
         return of(System.getenv());
@@ -24,25 +24,25 @@ public record S3Settings(
 
     /** Eight attempts span about half a minute, in which S3 usually recovers from throttling. */
     public static S3Settings of(Map<String, String> environment) {
-        String attempts = environment.getOrDefault("AWS_MAX_ATTEMPTS", "").strip();
-        if (!attempts.matches("|[1-9][0-9]{0,8}")) {
+        String maxAttempts = environment.getOrDefault("AWS_MAX_ATTEMPTS", "").strip();
+        if (!maxAttempts.matches("|[1-9][0-9]{0,8}")) {
             throw new IllegalArgumentException(
-                    "AWS_MAX_ATTEMPTS is '" + attempts + "': give a whole number of at least 1");
+                    "AWS_MAX_ATTEMPTS is '" + maxAttempts + "': give a whole number of at least 1");
         }
         return new S3Settings(
                 environment,
-                attempts.isEmpty() ? 8 : Integer.parseInt(attempts),
+                maxAttempts.isEmpty() ? 8 : Integer.parseInt(maxAttempts),
                 Duration.ofMillis(300),
                 Duration.ofMinutes(1),
                 32L << 20);
     }
 
     public S3Settings withAttempts(int count) {
-        return new S3Settings(environment, count, firstPause, idleTimeout, partBytes);
+        return new S3Settings(environment, count, initialBackoff, idleTimeout, partBytes);
     }
 
     /** The value of the first of these variables that is set. */
-    Optional<String> first(String... names) {
+    Optional<String> firstVariable(String... names) {
         return Stream.of(names)
                 .map(name -> environment.getOrDefault(name, "").strip())
                 .filter(value -> !value.isEmpty())
@@ -54,13 +54,13 @@ public record S3Settings(
      * which may contain credentials.
      */
     Optional<URI> endpoint() {
-        Optional<String> given = first("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL");
-        if (given.isPresent()
-                && !given.get().matches("https?://([A-Za-z0-9.-]+|\\[[0-9a-fA-F:]+])(:[0-9]{1,5})?(/[\\w./~-]*)?")) {
+        Optional<String> configured = firstVariable("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL");
+        if (configured.isPresent()
+                && !configured.get().matches("https?://([A-Za-z0-9.-]+|\\[[0-9a-fA-F:]+])(:[0-9]{1,5})?(/[\\w./~-]*)?")) {
             throw new IllegalArgumentException(
                     "AWS_ENDPOINT_URL is not the URL of a server: write https://HOST or http://HOST:PORT, without credentials");
         }
-        return given.map(URI::create);
+        return configured.map(URI::create);
     }
 
     @Override

@@ -72,7 +72,7 @@ public final class S3Storage implements AutoCloseable {
                             .continuationToken(token)));
             for (var entry : page.contents()) {
                 if (!entry.key().endsWith("/")) {
-                    objects.add(object(listed(folder, entry.key()), entry.size(), entry.eTag(), entry.lastModified()));
+                    objects.add(object(validatedUrl(folder, entry.key()), entry.size(), entry.eTag(), entry.lastModified()));
                 }
             }
             if (objects.size() > MAX_OBJECTS) {
@@ -96,7 +96,7 @@ public final class S3Storage implements AutoCloseable {
         return objects;
     }
 
-    private static S3Url listed(S3Url folder, String key) throws S3Failure {
+    private static S3Url validatedUrl(S3Url folder, String key) throws S3Failure {
         try {
             return folder.resolve(folder.relativize(new S3Url(folder.bucket(), key)));
         } catch (IllegalArgumentException e) {

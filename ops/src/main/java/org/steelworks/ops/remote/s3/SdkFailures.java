@@ -15,7 +15,7 @@ import software.amazon.awssdk.awscore.exception.AwsServiceException;
  * request's credentials.
  */
 final class SdkFailures {
-    static final String CREDENTIALS =
+    static final String CREDENTIALS_HINT =
             "Check AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN, or AWS_PROFILE";
 
     private SdkFailures() {}
@@ -37,7 +37,7 @@ final class SdkFailures {
                 Kind.UNREACHABLE,
                 url,
                 "the connection to " + server + " failed ("
-                        + ChildProcess.shortened(Futures.message(causes.get(causes.size() - 1))) + ")",
+                        + ChildProcess.truncate(Futures.message(causes.get(causes.size() - 1))) + ")",
                 "Check the network and AWS_ENDPOINT_URL, and try again");
     }
 
@@ -56,7 +56,7 @@ final class SdkFailures {
                         server + " has no bucket " + url.bucket(),
                         "Create the bucket, or check its name and AWS_ENDPOINT_URL");
             case "InvalidAccessKeyId", "SignatureDoesNotMatch", "ExpiredToken", "InvalidToken" ->
-                new S3Failure(Kind.DENIED, url, server + " does not accept the credentials" + statusText, CREDENTIALS);
+                new S3Failure(Kind.DENIED, url, server + " does not accept the credentials" + statusText, CREDENTIALS_HINT);
             case "RequestTimeTooSkewed" ->
                 new S3Failure(
                         Kind.REFUSED, url, "this machine's clock differs from that of " + server, "Set the clock");
@@ -77,7 +77,7 @@ final class SdkFailures {
                                 Kind.DENIED,
                                 url,
                                 server + " denies access" + statusText,
-                                CREDENTIALS + ", and their permissions for this prefix");
+                                CREDENTIALS_HINT + ", and their permissions for this prefix");
                     case 404 ->
                         new S3Failure(Kind.NOT_FOUND, url, "there is no such object" + statusText, "Check the URL");
                     case 412, 416 -> S3Failure.changed(url);

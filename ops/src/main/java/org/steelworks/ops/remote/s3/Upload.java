@@ -29,11 +29,11 @@ record Upload(Requests requests, Path path, FileChannel file, S3Url url, LongCon
     private static final int BUFFER_BYTES = 256 << 10;
 
     /** The metadata key for a random token that identifies which upload created an object. */
-    private static final String MARK = "steel-upload";
+    private static final String UPLOAD_TOKEN_KEY = "steel-upload";
 
     /** Returns the object's ETag. */
-    String run(long offset, long length, long smallestPart) throws IOException {
-        if (length <= smallestPart) {
+    String run(long offset, long length, long minPartBytes) throws IOException {
+        if (length <= minPartBytes) {
             String etag = requests.send(url, client -> {
                 String md5 = Md5Utils.md5AsBase64(read(offset, length));
                 return client.putObject(
@@ -43,32 +43,32 @@ record Upload(Requests requests, Path path, FileChannel file, S3Url url, LongCon
             progress.accept(length);
             return etag;
         }
-        long partBytes = Math.max(smallestPart, (length + MAX_PARTS - 1) / MAX_PARTS);
+        long partBytes = Math.max(minPartBytes, (length + MAX_PARTS - 1) / MAX_PARTS);
         CompletedPart[] parts = new CompletedPart[(int) ((length + partBytes - 1) / partBytes)];
-        String mark = UUID.randomUUID().toString();
-        String id = requests.send(url, client -> client.createMultipartUpload(
-                        create -> create.bucket(url.bucket()).key(url.key()).metadata(Map.of(MARK, mark)))
+        String uploadToken = UUID.randomUUID().toString();
+        String uploadId = requests.send(url, client -> client.createMultipartUpload(
+                        create -> create.bucket(url.bucket()).key(url.key()).metadata(Map.of(UPLOAD_TOKEN_KEY, uploadToken)))
                 .uploadId());
         try {
             Parallel.run(
                     parts.length,
                     Requests.MAX_CONCURRENT,
                     i -> parts[i] =
-                            part(id, i + 1, offset + i * partBytes, Math.min(partBytes, length - i * partBytes)));
-            return complete(id, parts, mark);
+                            part(uploadId, i + 1, offset + i * partBytes, Math.min(partBytes, length - i * partBytes)));
+            return complete(uploadId, parts, uploadToken);
         } catch (IOException | RuntimeException e) {
-            abort(id);
+            abort(uploadId);
             throw e;
         }
     }
 
-    private CompletedPart part(String id, int number, long offset, long length) throws IOException {
+    private CompletedPart part(String uploadId, int number, long offset, long length) throws IOException {
         String etag = requests.send(url, client -> {
             String md5 = Md5Utils.md5AsBase64(read(offset, length));
             return client.uploadPart(
                             part -> part.bucket(url.bucket())
                                     .key(url.key())
-                                    .uploadId(id)
+                                    .uploadId(uploadId)
                                     .partNumber(number)
                                     .contentMD5(md5),
                             body(offset, length))
@@ -78,11 +78,11 @@ record Upload(Requests requests, Path path, FileChannel file, S3Url url, LongCon
         return CompletedPart.builder().partNumber(number).eTag(etag).build();
     }
 
-    private String complete(String id, CompletedPart[] parts, String mark) throws IOException {
+    private String complete(String uploadId, CompletedPart[] parts, String uploadToken) throws IOException {
         try {
             return requests.send(url, client -> client.completeMultipartUpload(complete -> complete.bucket(url.bucket())
                             .key(url.key())
-                            .uploadId(id)
+                            .uploadId(uploadId)
                             .multipartUpload(upload -> upload.parts(parts)))
                     .eTag());
         } catch (S3Failure e) {
@@ -92,7 +92,7 @@ record Upload(Requests requests, Path path, FileChannel file, S3Url url, LongCon
                         url,
                         client -> client.headObject(
                                 get -> get.bucket(url.bucket()).key(url.key())));
-                if (head.metadata().containsValue(mark)) {
+                if (head.metadata().containsValue(uploadToken)) {
                     return head.eTag();
                 }
             }
@@ -104,14 +104,14 @@ record Upload(Requests requests, Path path, FileChannel file, S3Url url, LongCon
      * Aborts a multipart upload, because the server would keep its parts and charge for them. The short timeout keeps
      * cancellation fast.
      */
-    private void abort(String id) {
+    private void abort(String uploadId) {
         boolean interrupted = Thread.interrupted();
         try {
             requests.sendOnce(
                     url,
                     client -> client.abortMultipartUpload(abort -> abort.bucket(url.bucket())
                             .key(url.key())
-                            .uploadId(id)
+                            .uploadId(uploadId)
                             .overrideConfiguration(call -> call.apiCallTimeout(Duration.ofSeconds(5)))));
         } catch (IOException e) {
             LoggerFactory.getLogger(Upload.class)
@@ -129,7 +129,7 @@ record Upload(Requests requests, Path path, FileChannel file, S3Url url, LongCon
 
     private InputStream read(long offset, long length) {
         InputStream range = new InputStream() {
-            private long done;
+            private long bytesRead;
 
             @Override
             public int read() {
@@ -139,16 +139,16 @@ record Upload(Requests requests, Path path, FileChannel file, S3Url url, LongCon
 
             @Override
             public int read(byte[] bytes, int from, int maxBytes) {
-                if (done == length) {
+                if (bytesRead == length) {
                     return -1;
                 }
                 try {
                     int count = file.read(
-                            ByteBuffer.wrap(bytes, from, (int) Math.min(maxBytes, length - done)), offset + done);
+                            ByteBuffer.wrap(bytes, from, (int) Math.min(maxBytes, length - bytesRead)), offset + bytesRead);
                     if (count < 0) {
                         throw new EOFException("the file became shorter during its upload");
                     }
-                    done += count;
+                    bytesRead += count;
                     return count;
                 } catch (IOException e) {
                     throw new Requests.DiskFailure(path, e);

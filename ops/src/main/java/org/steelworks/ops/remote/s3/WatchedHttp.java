@@ -20,10 +20,10 @@ import software.amazon.awssdk.http.SdkHttpMethod;
  * ignore interrupts and have no write timeout.
  */
 final class WatchedHttp implements SdkHttpClient {
-    private static final long CHECK_MS = 250;
+    private static final long CHECK_INTERVAL_MS = 250;
 
-    /** @param sentNs the time of the last upload progress, or null if the request is not an upload */
-    private record Call(ExecutableHttpRequest request, AtomicLong sentNs) {}
+    /** @param lastProgressNs the time of the last upload progress, or null if the request is not an upload */
+    private record Call(ExecutableHttpRequest request, AtomicLong lastProgressNs) {}
 
     private final SdkHttpClient http;
     private final Map<Thread, Call> calls = new ConcurrentHashMap<>();
@@ -32,14 +32,14 @@ final class WatchedHttp implements SdkHttpClient {
 
     WatchedHttp(SdkHttpClient http, Duration idleTimeout) {
         this.http = http;
-        var unused = timer.scheduleWithFixedDelay(() -> check(idleTimeout), CHECK_MS, CHECK_MS, TimeUnit.MILLISECONDS);
+        var unused = timer.scheduleWithFixedDelay(() -> check(idleTimeout), CHECK_INTERVAL_MS, CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS);
     }
 
     private void check(Duration idleTimeout) {
         calls.forEach((thread, call) -> {
             if (thread.isInterrupted()
-                    || (call.sentNs() != null
-                            && System.nanoTime() - call.sentNs().get() > idleTimeout.toNanos())) {
+                    || (call.lastProgressNs() != null
+                            && System.nanoTime() - call.lastProgressNs().get() > idleTimeout.toNanos())) {
                 call.request().abort();
             }
         });
@@ -47,26 +47,26 @@ final class WatchedHttp implements SdkHttpClient {
 
     @Override
     public ExecutableHttpRequest prepareRequest(HttpExecuteRequest request) {
-        AtomicLong sentNs = new AtomicLong(System.nanoTime());
+        AtomicLong lastProgressNs = new AtomicLong(System.nanoTime());
         HttpExecuteRequest.Builder watched = HttpExecuteRequest.builder().request(request.httpRequest());
         request.contentStreamProvider()
                 .ifPresent(body -> watched.contentStreamProvider(() -> new FilterInputStream(body.newStream()) {
                     @Override
                     public int read(byte[] bytes, int offset, int length) throws IOException {
-                        sentNs.set(System.nanoTime());
+                        lastProgressNs.set(System.nanoTime());
                         return in.read(bytes, offset, length);
                     }
                 }));
         ExecutableHttpRequest prepared = http.prepareRequest(watched.build());
         // Only PUTs are checked for stalls. The POST that completes a multipart upload may take minutes, during which
         // S3 sends whitespace.
-        boolean sends = request.httpRequest().method() == SdkHttpMethod.PUT;
-        calls.put(Thread.currentThread(), new Call(prepared, sends ? sentNs : null));
+        boolean isUpload = request.httpRequest().method() == SdkHttpMethod.PUT;
+        calls.put(Thread.currentThread(), new Call(prepared, isUpload ? lastProgressNs : null));
         return prepared;
     }
 
     /** Stops watching the calling thread's request, after its response was read. */
-    void finished() {
+    void stopWatching() {
         calls.remove(Thread.currentThread());
     }
 

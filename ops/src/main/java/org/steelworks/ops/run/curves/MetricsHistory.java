@@ -67,13 +67,13 @@ public final class MetricsHistory {
      * coordinates the run may call this.
      */
     synchronized void saveBookmark() {
-        bookmark.moveTo(
+        bookmark.saveIfDue(
                 tail.position(), () -> new State(tail.position(), unreadable(), steps.state(), validated.state()));
     }
 
     /** Parses a line only if it will be plotted. Most lines of a long run are not. */
     private void onLine(byte[] bytes, int from, int length) throws IOException {
-        if (steps.keepsNext() || StepMetricsJson.isValidated(bytes, from, length)) {
+        if (steps.keepsNext() || StepMetricsJson.mayHaveValidation(bytes, from, length)) {
             skippedLine = null;
             add(StepMetricsJson.parse(bytes, from, length));
         } else {
@@ -102,6 +102,6 @@ public final class MetricsHistory {
 
     /** The number of lines that were selected for plotting but could not be parsed. */
     public synchronized long unreadable() {
-        return tail.unreadable() + otherUnreadable;
+        return tail.unreadableLines() + otherUnreadable;
     }
 }

@@ -27,7 +27,7 @@ public final class MetricsTail {
 
     private final Path path;
     private long position;
-    private long unreadable;
+    private long unreadableLines;
 
     public MetricsTail(Path path) {
         this.path = path;
@@ -36,21 +36,21 @@ public final class MetricsTail {
     /**
      * Delivers the steps appended since the last call. A missing file counts as empty.
      *
-     * @param restart called first if the file was truncated and is read again from its start
+     * @param onTruncated called first if the file was truncated and is read again from its start
      */
-    void read(Runnable restart, Consumer<StepMetrics> steps) throws IOException {
-        readLines(restart, (bytes, from, length) -> steps.accept(StepMetricsJson.parse(bytes, from, length)));
+    void read(Runnable onTruncated, Consumer<StepMetrics> steps) throws IOException {
+        readLines(onTruncated, (bytes, from, length) -> steps.accept(StepMetricsJson.parse(bytes, from, length)));
     }
 
     /** Delivers the appended lines unparsed, for callers that need only some of them. */
-    public void readLines(Runnable restart, LineConsumer consumer) throws IOException {
+    public void readLines(Runnable onTruncated, LineConsumer consumer) throws IOException {
         if (!Files.isRegularFile(path)) {
             return;
         }
         try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
             if (channel.size() < position) {
                 position = 0;
-                restart.run();
+                onTruncated.run();
             }
             read(channel, consumer);
         }
@@ -81,7 +81,7 @@ public final class MetricsTail {
         try {
             consumer.accept(bytes, from, length);
         } catch (IOException e) {
-            unreadable++;
+            unreadableLines++;
         }
     }
 
@@ -101,12 +101,12 @@ public final class MetricsTail {
         }
         try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
             long size = channel.size();
-            for (long back = PROBE_BYTES; back < size; back *= 2) {
+            for (long bytesFromEnd = PROBE_BYTES; bytesFromEnd < size; bytesFromEnd *= 2) {
                 ByteBuffer probe = ByteBuffer.allocate(PROBE_BYTES);
-                Disk.read(channel, probe, size - back);
+                Disk.read(channel, probe, size - bytesFromEnd);
                 Matcher line = LINE_START.matcher(new String(probe.array(), StandardCharsets.ISO_8859_1));
                 if (line.find() && Long.parseLong(line.group(1)) <= step) {
-                    position = size - back + line.start() + 1;
+                    position = size - bytesFromEnd + line.start() + 1;
                     return;
                 }
             }
@@ -114,7 +114,7 @@ public final class MetricsTail {
     }
 
     /** The number of complete lines that could not be parsed. */
-    long unreadable() {
-        return unreadable;
+    long unreadableLines() {
+        return unreadableLines;
     }
 }

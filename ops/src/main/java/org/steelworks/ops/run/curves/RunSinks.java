@@ -38,8 +38,8 @@ public final class RunSinks extends AbstractBehavior<RunSinks.Command> {
     private final MetricsHistory history;
     private TensorBoardFile events;
     private long lastStep = -1;
-    private long plottedStep;
-    private long plottedMs;
+    private long lastPlottedStep;
+    private long lastPlotMs;
     private String lastError = "";
 
     private RunSinks(
@@ -80,7 +80,7 @@ public final class RunSinks extends AbstractBehavior<RunSinks.Command> {
 
     private Behavior<Command> onStop() {
         export(true);
-        meters.ended(job);
+        meters.onEnded(job);
         try {
             if (events != null) {
                 events.close();
@@ -94,17 +94,17 @@ public final class RunSinks extends AbstractBehavior<RunSinks.Command> {
     private void export(boolean plotNow) {
         try {
             if (lastStep < 0) {
-                lastStep = TensorBoardSteps.last(dir.resolve("tensorboard"));
+                lastStep = TensorBoardSteps.lastStep(dir.resolve("tensorboard"));
                 tail.skipTowards(lastStep);
             }
             tail.read(() -> {}, this::export);
             long now = clock.millis();
-            if (lastStep > plottedStep && (plotNow || Math.abs(now - plottedMs) >= PLOT_INTERVAL_MS)) {
+            if (lastStep > lastPlottedStep && (plotNow || Math.abs(now - lastPlotMs) >= PLOT_INTERVAL_MS)) {
                 history.refresh();
                 history.saveBookmark();
                 RunPlots.write(dir.resolve("plots"), history.points());
-                plottedStep = lastStep;
-                plottedMs = now;
+                lastPlottedStep = lastStep;
+                lastPlotMs = now;
             }
         } catch (IOException | UncheckedIOException e) {
             logFailure(e.toString());
@@ -136,7 +136,7 @@ public final class RunSinks extends AbstractBehavior<RunSinks.Command> {
             throw new UncheckedIOException(
                     "the event file in " + dir.resolve("tensorboard") + " cannot be written: " + e.getMessage(), e);
         }
-        meters.step(job, metrics);
+        meters.onStep(job, metrics);
         lastStep = metrics.step();
     }
 }

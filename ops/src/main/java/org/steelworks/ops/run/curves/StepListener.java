@@ -2,8 +2,8 @@ package org.steelworks.ops.run.curves;
 
 /** Receives the metrics of each step of the runs that this node coordinates. */
 public interface StepListener {
-    void step(String job, StepMetrics metrics);
+    void onStep(String job, StepMetrics metrics);
 
     /** Called when this node will report no more steps for the job. */
-    void ended(String job);
+    void onEnded(String job);
 }

@@ -23,7 +23,7 @@ public final class StepMetricsJson {
     /** The reward counterpart of {@link #VALIDATION_LOSS_BEFORE}. */
     public static final String VALIDATION_REWARD_BEFORE = "validation_reward_before";
 
-    private static final byte[] VALIDATION = "\"validation_".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] VALIDATION_KEY_PREFIX = "\"validation_".getBytes(StandardCharsets.US_ASCII);
 
     private StepMetricsJson() {}
 
@@ -62,11 +62,11 @@ public final class StepMetricsJson {
     }
 
     /** Checks, without parsing, whether a line may contain a validation key. */
-    static boolean isValidated(byte[] bytes, int from, int length) {
-        int last = from + length - VALIDATION.length;
+    static boolean mayHaveValidation(byte[] bytes, int from, int length) {
+        int last = from + length - VALIDATION_KEY_PREFIX.length;
         for (int i = from; i <= last; i++) {
-            if (bytes[i] == VALIDATION[0]
-                    && Arrays.equals(bytes, i, i + VALIDATION.length, VALIDATION, 0, VALIDATION.length)) {
+            if (bytes[i] == VALIDATION_KEY_PREFIX[0]
+                    && Arrays.equals(bytes, i, i + VALIDATION_KEY_PREFIX.length, VALIDATION_KEY_PREFIX, 0, VALIDATION_KEY_PREFIX.length)) {
                 return true;
             }
         }

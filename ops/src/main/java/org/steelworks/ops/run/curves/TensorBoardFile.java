@@ -55,7 +55,7 @@ public final class TensorBoardFile implements AutoCloseable {
     /** Writes a step's loss, gradient norm, learning rate, throughput and other metrics. */
     public void write(StepMetrics metrics) throws IOException {
         if (metrics.validationLossBefore() != null) {
-            scalars(metrics.step() - 1, validation(metrics.validationLossBefore()));
+            writeScalars(metrics.step() - 1, validation(metrics.validationLossBefore()));
         }
         Map<String, Double> values = new LinkedHashMap<>();
         values.put("loss_metrics/global_avg_loss", metrics.loss());
@@ -71,7 +71,7 @@ public final class TensorBoardFile implements AutoCloseable {
         }
         values.put("cluster/workers", (double) metrics.workers());
         values.put("cluster/generation", (double) metrics.generation());
-        scalars(metrics.step(), values);
+        writeScalars(metrics.step(), values);
     }
 
     private static Map<String, Double> validation(double loss) {
@@ -82,7 +82,7 @@ public final class TensorBoardFile implements AutoCloseable {
     }
 
     /** Writes scalars of a step, by tag. */
-    public void scalars(long step, Map<String, Double> values) throws IOException {
+    public void writeScalars(long step, Map<String, Double> values) throws IOException {
         Message summary = new Message();
         values.forEach(
                 (tag, value) -> summary.message(1, new Message().text(1, tag).fixed32(2, value.floatValue())));
@@ -138,7 +138,7 @@ public final class TensorBoardFile implements AutoCloseable {
 
         Message varint(int field, long value) {
             tag(field, 0);
-            raw(value);
+            writeVarint(value);
             return this;
         }
 
@@ -156,16 +156,16 @@ public final class TensorBoardFile implements AutoCloseable {
 
         private Message bytes(int field, byte[] value) {
             tag(field, 2);
-            raw(value.length);
+            writeVarint(value.length);
             out.writeBytes(value);
             return this;
         }
 
         private void tag(int field, int wireType) {
-            raw((long) field << 3 | wireType);
+            writeVarint((long) field << 3 | wireType);
         }
 
-        private void raw(long value) {
+        private void writeVarint(long value) {
             long rest = value;
             while ((rest & ~0x7fL) != 0) {
                 out.write((int) ((rest & 0x7f) | 0x80));

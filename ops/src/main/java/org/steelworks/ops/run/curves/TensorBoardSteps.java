@@ -22,31 +22,31 @@ final class TensorBoardSteps {
      * Returns the highest step in the folder's event files, or 0 if there is none. A partially written last record is
      * ignored.
      */
-    static long last(Path folder) throws IOException {
+    static long lastStep(Path folder) throws IOException {
         if (!Files.isDirectory(folder)) {
             return 0;
         }
-        long last = 0;
+        long lastStep = 0;
         for (Path file :
                 Disk.list(folder, entry -> entry.getFileName().toString().startsWith("events.out.tfevents."))) {
-            last = Math.max(last, lastOf(file));
+            lastStep = Math.max(lastStep, lastStepIn(file));
         }
-        return last;
+        return lastStep;
     }
 
     /**
      * Returns the last step in a file. Steps are increasing, so the file is scanned backwards, in windows that overlap
      * by more than one record.
      */
-    private static long lastOf(Path file) throws IOException {
+    private static long lastStepIn(Path file) throws IOException {
         try (FileChannel channel = FileChannel.open(file)) {
-            long last = 0;
-            for (long end = channel.size(); end > 0 && last == 0; end -= WINDOW_BYTES / 2) {
+            long lastStep = 0;
+            for (long end = channel.size(); end > 0 && lastStep == 0; end -= WINDOW_BYTES / 2) {
                 ByteBuffer window = ByteBuffer.allocate((int) Math.min(WINDOW_BYTES, end));
                 Disk.read(channel, window, end - window.capacity());
-                last = lastOf(window.clear().order(ByteOrder.LITTLE_ENDIAN));
+                lastStep = lastStepIn(window.clear().order(ByteOrder.LITTLE_ENDIAN));
             }
-            return last;
+            return lastStep;
         }
     }
 
@@ -54,19 +54,19 @@ final class TensorBoardSteps {
      * Returns the highest step in the window. Record boundaries are found by validating the length and data checksums
      * at each offset.
      */
-    private static long lastOf(ByteBuffer window) {
-        long last = 0;
+    private static long lastStepIn(ByteBuffer window) {
+        long lastStep = 0;
         for (int offset = 0; offset + HEADER_BYTES < window.limit(); offset++) {
             long length = window.getLong(offset);
-            int data = offset + HEADER_BYTES;
+            int dataOffset = offset + HEADER_BYTES;
             if (length > 0
-                    && length <= window.limit() - data - Integer.BYTES
+                    && length <= window.limit() - dataOffset - Integer.BYTES
                     && isIntact(window, offset, Long.BYTES)
-                    && isIntact(window, data, (int) length)) {
-                last = Math.max(last, step(window.slice(data, (int) length)));
+                    && isIntact(window, dataOffset, (int) length)) {
+                lastStep = Math.max(lastStep, step(window.slice(dataOffset, (int) length)));
             }
         }
-        return last;
+        return lastStep;
     }
 
     private static boolean isIntact(ByteBuffer window, int from, int length) {

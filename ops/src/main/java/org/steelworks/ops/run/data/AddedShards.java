@@ -39,14 +39,14 @@ public record AddedShards(ShardOffer offer, Addition addition) implements AutoCl
                 added(spec, paths.stream().map(Path::toString).toList(), set);
         ShardRequest request = RunDataState.request(new RunId("folder"), spec, Path.of(""), null);
         List<Path> folders =
-                request.folders().stream().map(ShardCopies.NONE::localPath).toList();
+                request.initialPaths().stream().map(ShardCopies.NONE::localPath).toList();
         List<Path> sources = new ArrayList<>(folders);
         spec.data().validation().forEach(source -> sources.add(Path.of(source.path())));
         sources.addAll(paths);
         ShardOffer offer = ShardOffer.open(paths, folders, request.expectation());
         try {
             return new AddedShards(
-                    offer, addition(spec, data, added, offer.listed(), PackedWith.of(sources), ChildTasks.IN_PROCESS));
+                    offer, addition(spec, data, added, offer.listShards(), PackedWith.of(sources), ChildTasks.IN_PROCESS));
         } catch (IOException | RuntimeException e) {
             offer.close();
             throw e;
@@ -69,7 +69,7 @@ public record AddedShards(ShardOffer offer, Addition addition) implements AutoCl
     /**
      * Validates opened shards against the run, and returns the addition to record. Reads the recipe's tokenizer.
      *
-     * @param packed how these shards and the run's existing shards were packed
+     * @param packingSettings how these shards and the run's existing shards were packed
      * @throws InvalidShard if a shard cannot be added; the message names the shard and the cause
      */
     public static Addition addition(
@@ -77,12 +77,12 @@ public record AddedShards(ShardOffer offer, Addition addition) implements AutoCl
             RunDataFile data,
             ShardRequest.Added added,
             List<ListedShard> shards,
-            List<PackedWith> packed,
+            List<PackedWith> packingSettings,
             ChildTasks tasks)
             throws IOException {
-        tasks.run(new CheckTokenizer(spec, packed));
+        tasks.run(new CheckTokenizer(spec, packingSettings));
         Addition addition = new Addition(added.set(), added.paths(), shards, null);
-        String refusal = data.refusal(addition);
+        String refusal = data.validationError(addition);
         if (refusal != null) {
             throw new InvalidShard(refusal);
         }

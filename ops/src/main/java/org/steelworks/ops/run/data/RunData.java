@@ -59,7 +59,7 @@ public final class RunData implements AutoCloseable {
     private static RunShards shards(RunSpec.Training spec, Path dir, DataRecord stored) throws IOException {
         return RunShards.open(
                 RunDataState.request(new RunId("folder"), spec, dir, stored),
-                ShardCopies.NONE.with(FetchInputs.shards(ChildTasks.IN_PROCESS)));
+                ShardCopies.NONE.withRemote(FetchInputs.shards(ChildTasks.IN_PROCESS)));
     }
 
     /**
@@ -83,7 +83,7 @@ public final class RunData implements AutoCloseable {
     }
 
     /** All shards of the run, and the positions at which they enter the sample order. */
-    public RunDataFile record() {
+    public RunDataFile dataFile() {
         return state.record();
     }
 
@@ -120,7 +120,7 @@ public final class RunData implements AutoCloseable {
     }
 
     /** Returns the metadata for a checkpoint after the given step. */
-    public CheckpointFacts facts(long step, long appliedSteps, ModelSpec model, Fingerprint fingerprint) {
+    public CheckpointFacts checkpointMetadata(long step, long appliedSteps, ModelSpec model, Fingerprint fingerprint) {
         long nextSample = step * feed().globalBatch();
         return new CheckpointFacts(
                 recipeDigest(),

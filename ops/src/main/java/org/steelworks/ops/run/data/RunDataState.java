@@ -101,7 +101,7 @@ public final class RunDataState {
     /** Replaces S3 cache paths with their S3 names, because each node has its own cache. */
     private static List<DataSpec.ShardSource> withPortablePaths(List<DataSpec.ShardSource> sets) {
         return sets.stream()
-                .map(set -> new DataSpec.ShardSource(S3Cache.ofProcess().name(set.path()), set.weight()))
+                .map(set -> new DataSpec.ShardSource(S3Cache.fromEnvironment().toPortableName(set.path()), set.weight()))
                 .toList();
     }
 
@@ -236,10 +236,10 @@ public final class RunDataState {
      * @throws InvalidShard if a shard cannot be added; the message names the shard and the cause
      */
     public Addition addition(
-            ShardRequest.Added added, List<ListedShard> shards, List<PackedWith> packed, ChildTasks tasks)
+            ShardRequest.Added added, List<ListedShard> shards, List<PackedWith> packingSettings, ChildTasks tasks)
             throws IOException {
         List<PackedWith> all = new ArrayList<>(listing.packed());
-        all.addAll(packed);
+        all.addAll(packingSettings);
         return AddedShards.addition(spec, record, added, shards, all, tasks);
     }
 
@@ -263,22 +263,22 @@ public final class RunDataState {
     }
 
     static String digest(RunSpec.Training spec, RunDataFile record, ShardListing listing) throws IOException {
-        DataLedger first = record.firstLedger();
-        Map<String, String> contents = new TreeMap<>();
+        DataLedger initialLedger = record.initialLedger();
+        Map<String, String> digestByPath = new TreeMap<>();
         List<DataSpec.ShardSource> train = spec.data().train();
         for (int set = 0; set < train.size(); set++) {
-            contents.put(train.get(set).path(), first.sets().get(set).toCanonicalJson());
+            digestByPath.put(train.get(set).path(), initialLedger.sets().get(set).toCanonicalJson());
         }
         List<DataSpec.ShardSource> validation = spec.data().validation();
         for (int set = 0; set < validation.size(); set++) {
-            contents.put(
+            digestByPath.put(
                     validation.get(set).path(),
                     listing.validation().sets().get(set).toCanonicalJson());
         }
         if (spec.model().init() != null) {
-            contents.put(
+            digestByPath.put(
                     spec.model().init(), FolderDigest.of(Path.of(spec.model().init())));
         }
-        return SpecDigest.of(spec, contents);
+        return SpecDigest.of(spec, digestByPath);
     }
 }

@@ -29,7 +29,7 @@ record SetNames(List<DataSpec.ShardSource> sets) {
 
     private static boolean isSamePath(String name, String path) {
         try {
-            return Path.of(S3Cache.ofProcess().local(name))
+            return Path.of(S3Cache.fromEnvironment().toLocalPath(name))
                     .normalize()
                     .equals(Path.of(path).normalize());
         } catch (IllegalArgumentException noPath) {
@@ -41,7 +41,7 @@ record SetNames(List<DataSpec.ShardSource> sets) {
     String describe() {
         List<String> entries = new ArrayList<>();
         for (int index = 0; index < sets.size(); index++) {
-            entries.add(index + ": " + S3Cache.ofProcess().name(sets.get(index).path()));
+            entries.add(index + ": " + S3Cache.fromEnvironment().toPortableName(sets.get(index).path()));
         }
         return String.join(", ", entries);
     }

@@ -9,7 +9,7 @@ import org.steelworks.data.finetune.row.InputReport;
 /** The number of passes (epochs) that a run makes through each source of its training data. */
 public record SourcePasses(List<Passes> sources) {
     /** The minimum number of epochs for a repetition warning. */
-    private static final double WARN_MIN_PASSES = 2;
+    private static final double WARN_MIN_EPOCHS = 2;
 
     /** For a warning, a source must also have at least this many times the epochs of the other sources combined. */
     private static final double WARN_MIN_RATIO = 4;
@@ -29,7 +29,7 @@ public record SourcePasses(List<Passes> sources) {
      */
     public record Passes(String path, long samples, double passes) {
         public Passes {
-            path = S3Cache.ofProcess().name(path);
+            path = S3Cache.fromEnvironment().toPortableName(path);
         }
     }
 
@@ -38,15 +38,15 @@ public record SourcePasses(List<Passes> sources) {
     }
 
     /** Computes the epochs per source for a run that mixes the sources by weight. */
-    public static SourcePasses of(long steps, int batch, List<Source> sources) {
-        double perWeight = (double) steps
-                * batch
+    public static SourcePasses of(long steps, int globalBatch, List<Source> sources) {
+        double samplesPerUnitWeight = (double) steps
+                * globalBatch
                 / sources.stream().mapToDouble(Source::weight).sum();
         return new SourcePasses(sources.stream()
                 .map(source -> new Passes(
                         source.path(),
                         source.samples(),
-                        source.samples() == 0 ? 0 : perWeight * source.weight() / source.samples()))
+                        source.samples() == 0 ? 0 : samplesPerUnitWeight * source.weight() / source.samples()))
                 .toList());
     }
 
@@ -54,7 +54,7 @@ public record SourcePasses(List<Passes> sources) {
     public List<String> lines() {
         return sources.stream()
                 .filter(source -> source.passes() > 0)
-                .map(source -> number(source.passes()) + " passes through " + InputReport.visible(source.path())
+                .map(source -> formatEpochs(source.passes()) + " passes through " + InputReport.escapeControlCharacters(source.path())
                         + (source.samples() == 0
                                 ? ""
                                 : String.format(
@@ -67,26 +67,26 @@ public record SourcePasses(List<Passes> sources) {
     /** A warning for each source that is repeated far more than the others. */
     public List<String> warnings() {
         long samples = sources.stream().mapToLong(Passes::samples).sum();
-        double drawn = sources.stream()
+        double totalSamplesDrawn = sources.stream()
                 .mapToDouble(source -> source.passes() * source.samples())
                 .sum();
         List<String> warnings = new ArrayList<>();
         for (Passes source : sources) {
-            if (source.passes() < WARN_MIN_PASSES || source.samples() == samples) {
+            if (source.passes() < WARN_MIN_EPOCHS || source.samples() == samples) {
                 continue;
             }
-            double others = (drawn - source.passes() * source.samples()) / (samples - source.samples());
-            if (source.passes() >= WARN_MIN_RATIO * others) {
-                warnings.add("warning: data.train: " + InputReport.visible(source.path())
-                        + " is repeated far more than the other sources (" + number(source.passes())
-                        + " passes against " + number(others)
+            double otherSourcesEpochs = (totalSamplesDrawn - source.passes() * source.samples()) / (samples - source.samples());
+            if (source.passes() >= WARN_MIN_RATIO * otherSourcesEpochs) {
+                warnings.add("warning: data.train: " + InputReport.escapeControlCharacters(source.path())
+                        + " is repeated far more than the other sources (" + formatEpochs(source.passes())
+                        + " passes against " + formatEpochs(otherSourcesEpochs)
                         + "), so the model may memorize it. Lower its weight, which sets its share of the samples");
             }
         }
         return warnings;
     }
 
-    private static String number(double passes) {
+    private static String formatEpochs(double passes) {
         return String.format(Locale.ROOT, passes < 0.01 ? "%.2g" : "%,.2f", passes);
     }
 }

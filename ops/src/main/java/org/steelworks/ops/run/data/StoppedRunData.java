@@ -33,14 +33,14 @@ public final class StoppedRunData {
     private StoppedRunData() {}
 
     /** An actor that changes a stopped job's data in a child process, replies and stops. */
-    public static Behavior<Void> changing(DataRequest request) {
+    public static Behavior<Void> changeBehavior(DataRequest request) {
         return Behaviors.<Object>setup(context -> {
                     CompletionStage<JobAnswer> result =
                             ChildTasks.of(context.getSystem()).start(task(request));
                     context.pipeToSelf(
                             result, (answer, failure) -> failure == null ? answer : DataAnswers.refused(failure));
                     return Behaviors.receiveMessage(answer -> {
-                        request.asked().replyTo().tell((JobAnswer) answer);
+                        request.change().replyTo().tell((JobAnswer) answer);
                         return Behaviors.stopped();
                     });
                 })
@@ -48,10 +48,10 @@ public final class StoppedRunData {
     }
 
     private static ChildTask<JobAnswer> task(DataRequest request) {
-        if (request.asked() instanceof RunCommand.MixData mix) {
+        if (request.change() instanceof RunCommand.MixData mix) {
             return new Mix(request.job(), request.recipe(), request.dir(), mix.weights());
         }
-        RunCommand.AddData add = (RunCommand.AddData) request.asked();
+        RunCommand.AddData add = (RunCommand.AddData) request.change();
         return new Add(
                 request.job(),
                 request.recipe(),
@@ -143,7 +143,7 @@ public final class StoppedRunData {
 
     private static MixtureChange mix(Recipe recipe, Path dir, Map<String, Double> weights) throws IOException {
         Map<Integer, Double> requested = RequestedWeights.of(checkedSpec(recipe, dir), weights);
-        return loadDataFile(recipe, dir).mixStopped(requested);
+        return loadDataFile(recipe, dir).changeMixtureOfStopped(requested);
     }
 
     /**
@@ -175,7 +175,7 @@ public final class StoppedRunData {
         }
         try (RunData opened = RunData.open(spec, dir)) {
             FolderRecipe.requireSame(opened.folder(new RunId("stopped"), dir, recipe, 0), RunRecipes.reader());
-            return opened.record();
+            return opened.dataFile();
         }
     }
 }

@@ -19,40 +19,40 @@ final class TokenizerCompatibility {
     /**
      * Runs the check.
      *
-     * @param packed the packing settings from the indexes of all the run's shards
+     * @param packingSettings the packing settings from the indexes of all the run's shards
      * @return the digest of the recipe's tokenizer, or null if it names none
      * @throws InvalidShard on a mismatch; the message names both sides
      */
-    static String check(RunSpec.Training spec, List<PackedWith> packed) throws IOException {
-        int vocabulary = spec.model().spec().vocabSize();
-        String config = "model.config " + spec.model().config() + " has vocab_size " + vocabulary;
-        for (PackedWith set : packed) {
-            if (set.vocabularySize() > vocabulary) {
+    static String check(RunSpec.Training spec, List<PackedWith> packingSettings) throws IOException {
+        int vocabSize = spec.model().spec().vocabSize();
+        String configDescription = "model.config " + spec.model().config() + " has vocab_size " + vocabSize;
+        for (PackedWith set : packingSettings) {
+            if (set.vocabularySize() > vocabSize) {
                 throw new InvalidShard("the shards in " + set.folder() + " were packed with a tokenizer of "
-                        + set.vocabularySize() + " ids, but " + config
+                        + set.vocabularySize() + " ids, but " + configDescription
                         + ": raise vocab_size, or pack with the model's tokenizer");
             }
         }
-        checkBlocks(packed);
+        checkBlocks(packingSettings);
         if (spec.model().tokenizer() == null) {
-            checkSets(packed);
+            checkSets(packingSettings);
             return null;
         }
-        return checkTokenizer(Path.of(spec.model().tokenizer()), vocabulary, config, packed);
+        return checkTokenizer(Path.of(spec.model().tokenizer()), vocabSize, configDescription, packingSettings);
     }
 
-    private static void checkBlocks(List<PackedWith> packed) throws InvalidShard {
-        for (PackedWith set : packed) {
-            PackedWith first = packed.get(0);
+    private static void checkBlocks(List<PackedWith> packingSettings) throws InvalidShard {
+        for (PackedWith set : packingSettings) {
+            PackedWith first = packingSettings.get(0);
             if (set.blockLength() != first.blockLength() || set.vocabularySize() != first.vocabularySize()) {
                 throw mismatch(set, first);
             }
         }
     }
 
-    private static void checkSets(List<PackedWith> packed) throws IOException {
-        for (PackedWith set : packed) {
-            PackedWith first = packed.get(0);
+    private static void checkSets(List<PackedWith> packingSettings) throws IOException {
+        for (PackedWith set : packingSettings) {
+            PackedWith first = packingSettings.get(0);
             if (!set.tokenizerDigest().equals(first.tokenizerDigest())
                     && !storedTokenizerMatches(set, first.tokenizerDigest())
                     && !storedTokenizerMatches(first, set.tokenizerDigest())) {
@@ -87,14 +87,14 @@ final class TokenizerCompatibility {
                 + set.tokenizerDigest() + ")";
     }
 
-    private static String checkTokenizer(Path folder, int vocabulary, String config, List<PackedWith> packed)
+    private static String checkTokenizer(Path folder, int vocabSize, String configDescription, List<PackedWith> packingSettings)
             throws IOException {
         try (Tokenizer tokenizer = Tokenizer.open(folder)) {
-            if (tokenizer.largestId() >= vocabulary) {
+            if (tokenizer.largestId() >= vocabSize) {
                 throw new InvalidShard("model.tokenizer " + folder + " has ids up to " + tokenizer.largestId()
-                        + ", but " + config + ": they do not match");
+                        + ", but " + configDescription + ": they do not match");
             }
-            for (PackedWith set : packed) {
+            for (PackedWith set : packingSettings) {
                 if (!tokenizer.hasDigest(set.tokenizerDigest())) {
                     throw new InvalidShard("the shards in " + set.folder()
                             + " were packed with another tokenizer (digest "

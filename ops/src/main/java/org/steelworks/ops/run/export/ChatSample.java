@@ -61,14 +61,14 @@ record ChatSample(String turns, boolean system, int tools) {
             return ALL.get(letter.charAt(0) - 'A');
         }
 
-        /** @param number the index of the message, of the call within its message, or of the tool */
-        String marker(int number) {
-            return PREFIX + (char) ('A' + ALL.indexOf(this)) + number;
+        /** @param index the index of the message, of the call within its message, or of the tool */
+        String marker(int index) {
+            return PREFIX + (char) ('A' + ALL.indexOf(this)) + index;
         }
     }
 
     /** Returns a copy with different turns. */
-    ChatSample with(String otherTurns) {
+    ChatSample withTurns(String otherTurns) {
         return new ChatSample(otherTurns, system, tools);
     }
 
@@ -123,18 +123,18 @@ record ChatSample(String turns, boolean system, int tools) {
                                     Slot.RESULT_NAME.marker(turn))
                             : new ChatMessage(role(turn), content(turn), calls));
         }
-        ArrayNode offered = JsonNodeFactory.instance.arrayNode();
-        IntStream.range(0, tools).forEach(number -> offered.add(tool(number)));
-        return new ChatRequest(messages, tools == 0 ? null : offered, Map.of());
+        ArrayNode toolDefinitions = JsonNodeFactory.instance.arrayNode();
+        IntStream.range(0, tools).forEach(index -> toolDefinitions.add(tool(index)));
+        return new ChatRequest(messages, tools == 0 ? null : toolDefinitions, Map.of());
     }
 
     /** Replaces each JSON value of this sample in a template's output by its marker. */
     String withMarkers(String output) {
         String text = output;
-        for (int number = 0; number < tools; number++) {
-            text = replace(text, tool(number), Slot.TOOL.marker(number));
-            text = replace(text, tool(number).at("/function"), Slot.FUNCTION.marker(number));
-            text = replace(text, tool(number).at("/function/parameters"), Slot.PARAMETERS.marker(number));
+        for (int index = 0; index < tools; index++) {
+            text = replace(text, tool(index), Slot.TOOL.marker(index));
+            text = replace(text, tool(index).at("/function"), Slot.FUNCTION.marker(index));
+            text = replace(text, tool(index).at("/function/parameters"), Slot.PARAMETERS.marker(index));
         }
         for (int turn = 0; turn < turns.length(); turn++) {
             for (int call = 0; call < calls(turn); call++) {
@@ -167,22 +167,22 @@ record ChatSample(String turns, boolean system, int tools) {
                 marker);
     }
 
-    private static JsonNode arguments(int number) {
-        return JsonNodeFactory.instance.objectNode().put(PREFIX + "key", PREFIX + "value" + number);
+    private static JsonNode arguments(int index) {
+        return JsonNodeFactory.instance.objectNode().put(PREFIX + "key", PREFIX + "value" + index);
     }
 
-    private static JsonNode tool(int number) {
+    private static JsonNode tool(int index) {
         ObjectNode tool = JsonNodeFactory.instance.objectNode().put("type", "function");
         ObjectNode parameters = tool.putObject("function")
-                .put("name", Slot.TOOL_NAME.marker(number))
-                .put("description", Slot.DESCRIPTION.marker(number))
+                .put("name", Slot.TOOL_NAME.marker(index))
+                .put("description", Slot.DESCRIPTION.marker(index))
                 .putObject("parameters")
                 .put("type", "object");
         parameters
                 .putObject("properties")
                 .putObject(PREFIX + "key")
                 .put("type", "string")
-                .put("description", PREFIX + "text" + number);
+                .put("description", PREFIX + "text" + index);
         parameters.putArray("required").add(PREFIX + "key");
         return tool;
     }

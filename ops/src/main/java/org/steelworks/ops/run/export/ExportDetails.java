@@ -64,7 +64,7 @@ public final class ExportDetails {
         // base model.
         if (model.source() instanceof AdaptedModel adapted
                 && (PeftConfig.isIn(path)
-                        || adapted.hasOtherBase()
+                        || adapted.hasDifferentBase()
                         || FolderRecipe.recorded(RunFolder.of(path)).isEmpty())) {
             ModelLicence adapter = ModelLicence.read(path);
             found = RunLicence.find(adapted.base().folder(), model.spec(), false)
@@ -83,24 +83,24 @@ public final class ExportDetails {
      *
      * @param run the folder that the model was opened from. If it has a ledger, the card lists the run's forks and
      *     chapters.
-     * @param scores the folders to search for evaluation results of these weights
+     * @param resultFolders the folders to search for evaluation results of these weights
      */
-    public static ModelCard card(String title, ModelLicence licence, ModelFolder model, Path run, List<Path> scores)
+    public static ModelCard card(String title, ModelLicence licence, ModelFolder model, Path run, List<Path> resultFolders)
             throws IOException {
-        List<String> origin = new ArrayList<>(List.of(model.origin()));
-        Path folder = model.huggingFace().isPresent() ? run : RunFolder.of(run);
+        List<String> provenance = new ArrayList<>(List.of(model.provenance()));
+        Path folder = model.huggingFaceDir().isPresent() ? run : RunFolder.of(run);
         if (Files.isRegularFile(folder.resolve(StepLedgerFile.FILE))) {
             try (StepLedgerReader ledger = StepLedgerReader.open(new DirectoryStore(folder), "")) {
                 ledger.forks().stream()
                         .map(fork -> "its run was " + fork.describe())
-                        .forEach(origin::add);
+                        .forEach(provenance::add);
                 ledger.replayChapters().stream()
                         .skip(1)
                         .map(chapter -> "chapter " + chapter.number() + " of its run began after step " + chapter.step()
                                 + ": " + chapter.differs())
-                        .forEach(origin::add);
+                        .forEach(provenance::add);
             }
         }
-        return new ModelCard(title, origin, ModelScores.of(model, scores), licence);
+        return new ModelCard(title, provenance, ModelScores.of(model, resultFolders), licence);
     }
 }

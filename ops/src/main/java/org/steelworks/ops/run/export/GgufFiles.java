@@ -75,7 +75,7 @@ public record GgufFiles(Path file, Path modelfile, long bytes, List<String> note
         }
         GgufTokenizer ggufTokenizer = GgufTokenizer.read(tokenizer, spec, usage);
         List<String> notes = new ArrayList<>(ggufTokenizer.notes());
-        byte[] text = (modelfile(name, ggufTokenizer, usage.generation()) + licenceCommands(licence, notes))
+        byte[] text = (modelfile(name, ggufTokenizer, usage.generationConfig()) + licenceCommands(licence, notes))
                 .getBytes(StandardCharsets.UTF_8);
         Path modelfile = modelfilePath(file, text);
 
@@ -124,8 +124,8 @@ public record GgufFiles(Path file, Path modelfile, long bytes, List<String> note
         StringBuilder text = new StringBuilder("FROM \"./" + name + "\"\n");
         Optional<String> template =
                 vocabulary.chatTemplate() == null ? Optional.of("{{ .Prompt }}") : ggufTokenizer.ollamaTemplate();
-        template.ifPresent(go -> text.append("TEMPLATE \"\"\"").append(go).append("\"\"\"\n"));
-        vocabulary.ends().stream()
+        template.ifPresent(goTemplate -> text.append("TEMPLATE \"\"\"").append(goTemplate).append("\"\"\"\n"));
+        vocabulary.eosTokenIds().stream()
                 .map(vocabulary.tokens()::get)
                 .filter(token -> token.kind() == GgufVocabulary.Kind.CONTROL)
                 .filter(token -> !UNQUOTABLE.matcher(token.text()).find())
@@ -181,8 +181,8 @@ public record GgufFiles(Path file, Path modelfile, long bytes, List<String> note
             notes.add("the file's context length is the sliding_window of " + spec.maxPositions()
                     + " tokens, because llama.cpp does not apply the window");
         }
-        if (!vocabulary.omittedEnds().isEmpty()) {
-            notes.add("GGUF stores three end tokens, so llama.cpp may not stop at the ids " + vocabulary.omittedEnds());
+        if (!vocabulary.omittedEosTokenIds().isEmpty()) {
+            notes.add("GGUF stores three end tokens, so llama.cpp may not stop at the ids " + vocabulary.omittedEosTokenIds());
         }
         if (vocabulary.chatTemplate() != null && ggufTokenizer.ollamaTemplate().isEmpty()) {
             notes.add("the chat template could not be translated for Ollama: add a TEMPLATE to the Modelfile;"

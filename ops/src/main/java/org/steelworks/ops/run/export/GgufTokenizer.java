@@ -47,7 +47,7 @@ record GgufTokenizer(GgufVocabulary vocabulary, Optional<String> ollamaTemplate,
     static GgufTokenizer read(Path folder, ModelSpec spec, ModelUsage usage) throws IOException {
         TokenizerDefinition definition = TokenizerDefinition.read(folder);
         if (!definition.merges().isAllPairs()) {
-            throw PreTokenizerRule.refusal(folder, "its merges are not all pairs of tokens without spaces");
+            throw PreTokenizerRule.unsupportedError(folder, "its merges are not all pairs of tokens without spaces");
         }
         List<Token> tokens = tokens(definition, spec.vocabSize(), folder);
         List<String> merges = IntStream.range(0, definition.merges().size())
@@ -63,30 +63,30 @@ record GgufTokenizer(GgufVocabulary vocabulary, Optional<String> ollamaTemplate,
             segmentation = new GgufSegmentation.ByteLevel(PreTokenizerRule.name(definition.frame(), folder), merges);
         }
         try (Tokenizer tokenizer = Tokenizer.open(folder)) {
-            int[] start = tokenizer.promptStart();
-            if (start.length > 1) {
-                throw PreTokenizerRule.refusal(folder, "it puts more than one token before a prompt");
+            int[] promptPrefixIds = tokenizer.promptPrefix();
+            if (promptPrefixIds.length > 1) {
+                throw PreTokenizerRule.unsupportedError(folder, "it puts more than one token before a prompt");
             }
             Optional<ChatTemplateText> chat = chatTemplate(tokenizer, usage);
-            Optional<ModelTemplate> program = chat.flatMap(GgufTokenizer::program);
-            List<Integer> endIds = endIds(tokenizer, program, spec, usage);
-            int bos = start.length == 1 ? start[0] : namedBos(tokenizer, chat, spec, endIds);
-            String addedBos = start.length == 1 ? tokens.get(bos).text() : "";
+            Optional<ModelTemplate> parsedTemplate = chat.flatMap(GgufTokenizer::parseTemplate);
+            List<Integer> eosTokenIds = eosTokenIds(tokenizer, parsedTemplate, spec, usage);
+            int bos = promptPrefixIds.length == 1 ? promptPrefixIds[0] : fallbackBosId(tokenizer, chat, spec, eosTokenIds);
+            String addedBos = promptPrefixIds.length == 1 ? tokens.get(bos).text() : "";
             String jinja = chat.map(GgufTokenizer::forLlamaCpp).orElse(null);
-            Optional<String> ollama = program.flatMap(modelTemplate -> OllamaTemplate.of(
+            Optional<String> ollama = parsedTemplate.flatMap(modelTemplate -> OllamaTemplate.of(
                     modelTemplate, jinja, addedBos, LocalDateTime.now(ZoneId.systemDefault()), notes::add));
             return new GgufTokenizer(
-                    new GgufVocabulary(segmentation, tokens, bos, start.length == 1, endIds, jinja), ollama, notes);
+                    new GgufVocabulary(segmentation, tokens, bos, promptPrefixIds.length == 1, eosTokenIds, jinja), ollama, notes);
         }
     }
 
     /** One token for each row of the embedding. llama.cpp aborts if two have the same text. */
-    private static List<Token> tokens(TokenizerDefinition definition, int rows, Path folder) {
+    private static List<Token> tokens(TokenizerDefinition definition, int vocabSize, Path folder) {
         Map<Integer, Token> byId = new HashMap<>();
         Vocabulary vocabulary = definition.vocabulary();
         for (int number = 0; number < vocabulary.size(); number++) {
             if (byId.put(vocabulary.idOf(number), new Token(vocabulary.text(number), Kind.NORMAL)) != null) {
-                throw PreTokenizerRule.refusal(folder, "two tokens have the id " + vocabulary.idOf(number));
+                throw PreTokenizerRule.unsupportedError(folder, "two tokens have the id " + vocabulary.idOf(number));
             }
         }
         for (JsonNode added : definition.frame().path("added_tokens")) {
@@ -96,17 +96,17 @@ record GgufTokenizer(GgufVocabulary vocabulary, Optional<String> ollamaTemplate,
         Set<String> texts = new HashSet<>();
         for (Token token : byId.values()) {
             if (!texts.add(token.text())) {
-                throw PreTokenizerRule.refusal(folder, "the token '" + token.text() + "' has two ids");
+                throw PreTokenizerRule.unsupportedError(folder, "the token '" + token.text() + "' has two ids");
             }
         }
-        List<Token> tokens = new ArrayList<>(rows);
-        for (int id = 0; id < rows; id++) {
-            tokens.add(byId.containsKey(id) ? byId.get(id) : filler(id, texts));
+        List<Token> tokens = new ArrayList<>(vocabSize);
+        for (int id = 0; id < vocabSize; id++) {
+            tokens.add(byId.containsKey(id) ? byId.get(id) : paddingToken(id, texts));
         }
         return tokens;
     }
 
-    private static Token filler(int id, Set<String> taken) {
+    private static Token paddingToken(int id, Set<String> taken) {
         StringBuilder text = new StringBuilder("[PAD" + id + "]");
         while (taken.contains(text.toString())) {
             text.append('_');
@@ -118,30 +118,30 @@ record GgufTokenizer(GgufVocabulary vocabulary, Optional<String> ollamaTemplate,
     private static Optional<ChatTemplateText> chatTemplate(Tokenizer tokenizer, ModelUsage usage) throws IOException {
         Optional<ChatTemplateText> modelTemplate = tokenizer.chatTemplate();
         if (usage.chat() != null) {
-            Map<String, String> names =
+            Map<String, String> specialTokens =
                     modelTemplate.map(ChatTemplateText::tokens).orElse(Map.of());
             return Optional.of(
-                    new ChatTemplateText("the run's chat template", usage.chat().template(), names));
+                    new ChatTemplateText("the run's chat template", usage.chat().template(), specialTokens));
         }
         boolean chatMl =
-                tokenizer.special().byText().keySet().containsAll(List.of(ChatTemplate.START, ChatTemplate.END));
+                tokenizer.specialTokens().byText().keySet().containsAll(List.of(ChatTemplate.START, ChatTemplate.END));
         return modelTemplate.isEmpty() && chatMl
-                ? TemplateRule.trained(ExamplesSpec.QWEN, null, modelTemplate)
+                ? TemplateRule.forTraining(ExamplesSpec.QWEN, null, modelTemplate)
                 : modelTemplate;
     }
 
     /** llama.cpp gives every template a {@code bos_token}, even if the tokenizer defines none. */
     private static String forLlamaCpp(ChatTemplateText template) {
-        boolean unnamed =
+        boolean bosUndefined =
                 template.text().contains("bos_token") && !template.tokens().containsKey("bos_token");
-        return (unnamed ? "{%- set bos_token = '' %}\n" : "") + template.text();
+        return (bosUndefined ? "{%- set bos_token = '' %}\n" : "") + template.text();
     }
 
     /**
      * Parses the template, or returns empty if it uses unsupported Jinja. The GGUF file still includes the template,
      * because llama.cpp has its own interpreter.
      */
-    private static Optional<ModelTemplate> program(ChatTemplateText template) {
+    private static Optional<ModelTemplate> parseTemplate(ChatTemplateText template) {
         try {
             return Optional.of(ModelTemplate.of(template.text(), template.tokens()));
         } catch (UnknownConstruct e) {
@@ -150,38 +150,38 @@ record GgufTokenizer(GgufVocabulary vocabulary, Optional<String> ollamaTemplate,
     }
 
     /** Returns the end token ids, most important first, because GGUF stores only three. */
-    private static List<Integer> endIds(
+    private static List<Integer> eosTokenIds(
             Tokenizer tokenizer, Optional<ModelTemplate> chat, ModelSpec spec, ModelUsage usage) {
-        Set<Integer> endIds = new LinkedHashSet<>();
-        Map<String, Integer> special = tokenizer.special().byText();
-        tokenizer.special().eos().ifPresent(endIds::add);
+        Set<Integer> eosTokenIds = new LinkedHashSet<>();
+        Map<String, Integer> special = tokenizer.specialTokens().byText();
+        tokenizer.specialTokens().eos().ifPresent(eosTokenIds::add);
         if (usage.chat() != null) {
-            endIds.add(usage.chat().endId());
+            eosTokenIds.add(usage.chat().endTokenId());
         }
-        chat.map(template -> new SpecialTokenMatcher(special.keySet()).first(template.afterAnswer()))
+        chat.map(template -> new SpecialTokenMatcher(special.keySet()).leadingSpecialToken(template.assistantTurnSuffix()))
                 .map(special::get)
-                .ifPresent(endIds::add);
-        endIds.add(spec.eosId());
-        if (usage.generation() != null) {
-            JsonNode listed = usage.generation().path("eos_token_id");
-            endIds.add(listed.asInt(-1));
-            listed.forEach(id -> endIds.add(id.asInt(-1)));
+                .ifPresent(eosTokenIds::add);
+        eosTokenIds.add(spec.eosId());
+        if (usage.generationConfig() != null) {
+            JsonNode configuredEos = usage.generationConfig().path("eos_token_id");
+            eosTokenIds.add(configuredEos.asInt(-1));
+            configuredEos.forEach(id -> eosTokenIds.add(id.asInt(-1)));
         }
-        tokenizer.special().pad().ifPresent(endIds::add);
-        return endIds.stream().filter(id -> id >= 0 && id < spec.vocabSize()).toList();
+        tokenizer.specialTokens().pad().ifPresent(eosTokenIds::add);
+        return eosTokenIds.stream().filter(id -> id >= 0 && id < spec.vocabSize()).toList();
     }
 
     /**
      * Chooses the BOS ID to store for a tokenizer that does not prepend BOS. If the key were missing, llama.cpp would
      * default to ID 11.
      */
-    private static int namedBos(
-            Tokenizer tokenizer, Optional<ChatTemplateText> chat, ModelSpec spec, List<Integer> endIds) {
+    private static int fallbackBosId(
+            Tokenizer tokenizer, Optional<ChatTemplateText> chat, ModelSpec spec, List<Integer> eosTokenIds) {
         int fallback = spec.bosId() >= 0 && spec.bosId() < spec.vocabSize()
                 ? spec.bosId()
-                : endIds.isEmpty() ? -1 : endIds.get(0);
+                : eosTokenIds.isEmpty() ? -1 : eosTokenIds.get(0);
         return chat.map(template -> template.tokens().get("bos_token"))
-                .map(tokenizer.special().byText()::get)
+                .map(tokenizer.specialTokens().byText()::get)
                 .orElse(fallback);
     }
 }

@@ -41,26 +41,26 @@ record GoTemplate(String source, Function<Context, String> output) {
             context -> context.turn == context.sample.turns().indexOf('u'));
     static final Condition LAST_USER = new Condition(
             "eq $i $lastUser", context -> context.turn == context.sample.turns().lastIndexOf('u'));
-    static final Condition AFTER_RESULT = new Condition(
+    static final Condition AFTER_TOOL_RESULT = new Condition(
             "eq $previous \"tool\"",
             context -> context.sample.role(context.turn - 1).equals("tool"));
     /** True if the next message is a tool result. Evaluating it for the last message is an error in Go. */
-    static final Condition BEFORE_RESULT = new Condition(
+    static final Condition BEFORE_TOOL_RESULT = new Condition(
             "eq (index (slice $.Messages $i) 1).Role \"tool\"",
             context -> context.sample.role(context.turn + 1).equals("tool"));
 
     /** @param item the index of the innermost loop */
     record Context(ChatSample sample, int turn, int item) {}
 
-    record Condition(String source, Predicate<Context> holds) {
-        GoTemplate choose(GoTemplate yes, GoTemplate no) {
-            if (yes.source.equals(no.source)) {
-                return yes;
+    record Condition(String source, Predicate<Context> predicate) {
+        GoTemplate ifElse(GoTemplate thenBranch, GoTemplate elseBranch) {
+            if (thenBranch.source.equals(elseBranch.source)) {
+                return thenBranch;
             }
             return new GoTemplate(
-                    "{{ if " + source + " }}" + yes.source + (no.source.isEmpty() ? "" : "{{ else }}" + no.source)
+                    "{{ if " + source + " }}" + thenBranch.source + (elseBranch.source.isEmpty() ? "" : "{{ else }}" + elseBranch.source)
                             + "{{ end }}",
-                    context -> (holds.test(context) ? yes : no).output.apply(context));
+                    context -> (predicate.test(context) ? thenBranch : elseBranch).output.apply(context));
         }
     }
 
@@ -68,7 +68,7 @@ record GoTemplate(String source, Function<Context, String> output) {
         return new Condition(
                         "eq .Role \"" + role + "\"",
                         context -> context.sample.role(context.turn).equals(role))
-                .choose(body, EMPTY);
+                .ifElse(body, EMPTY);
     }
 
     /** Creates a template from literal text, replacing each marker with its Go expression. */
@@ -103,8 +103,8 @@ record GoTemplate(String source, Function<Context, String> output) {
 
     /** Ollama recognizes a generated call by the text that follows {@code if .ToolCalls}, up to the first brace. */
     static GoTemplate eachCall(String opening, String call, String separator) {
-        return new Condition(".ToolCalls", CALLS.holds)
-                .choose(
+        return new Condition(".ToolCalls", CALLS.predicate)
+                .ifElse(
                         join(
                                 text(opening),
                                 each(".ToolCalls", context -> context.sample.calls(context.turn), call, separator)),
@@ -113,7 +113,7 @@ record GoTemplate(String source, Function<Context, String> output) {
 
     private static GoTemplate each(String list, ToIntFunction<Context> size, String item, String separator) {
         GoTemplate body =
-                join(new Condition("$j", context -> context.item > 0).choose(text(separator), EMPTY), text(item));
+                join(new Condition("$j", context -> context.item > 0).ifElse(text(separator), EMPTY), text(item));
         return new GoTemplate(
                 "{{ range $j, $_ := " + list + " }}" + body.source + "{{ end }}",
                 context -> IntStream.range(0, size.applyAsInt(context))
@@ -123,16 +123,16 @@ record GoTemplate(String source, Function<Context, String> output) {
 
     /** The loop over the messages, with the variables that its body uses. */
     static GoTemplate eachMessage(GoTemplate body) {
-        boolean users = body.source.contains(FIRST_USER.source) || body.source.contains(LAST_USER.source);
-        boolean previous = body.source.contains(AFTER_RESULT.source) || body.source.contains(FIRST.source);
+        boolean needsUserIndices = body.source.contains(FIRST_USER.source) || body.source.contains(LAST_USER.source);
+        boolean needsPreviousRole = body.source.contains(AFTER_TOOL_RESULT.source) || body.source.contains(FIRST.source);
         String findUsers =
                 "{{ $firstUser := -1 }}{{ $lastUser := -1 }}{{ range $i, $m := .Messages }}{{ if eq .Role \"user\" }}"
                         + "{{ if lt $firstUser 0 }}{{ $firstUser = $i }}{{ end }}{{ $lastUser = $i }}{{ end }}{{ end }}";
-        String source = (users ? findUsers : "")
-                + (previous ? "{{ $previous := \"none\" }}" : "")
+        String source = (needsUserIndices ? findUsers : "")
+                + (needsPreviousRole ? "{{ $previous := \"none\" }}" : "")
                 + "{{ range $i, $m := .Messages }}{{ $last := eq (len (slice $.Messages $i)) 1 }}"
                 + body.source
-                + (previous ? "{{ if ne .Role \"system\" }}{{ $previous = .Role }}{{ end }}" : "")
+                + (needsPreviousRole ? "{{ if ne .Role \"system\" }}{{ $previous = .Role }}{{ end }}" : "")
                 + "{{ end }}";
         return new GoTemplate(
                 source, context -> IntStream.range(0, context.sample.turns().length())
@@ -141,8 +141,8 @@ record GoTemplate(String source, Function<Context, String> output) {
     }
 
     /** Strips the leading {@code $} from a condition, for use outside all loops. */
-    static Condition atTop(Condition condition) {
-        return new Condition(condition.source.substring(1), condition.holds);
+    static Condition atTopLevel(Condition condition) {
+        return new Condition(condition.source.substring(1), condition.predicate);
     }
 
     String render(ChatSample sample) {

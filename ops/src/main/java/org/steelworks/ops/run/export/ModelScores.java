@@ -32,11 +32,11 @@ import org.steelworks.eval.inference.ModelFolder;
  */
 final class ModelScores {
     /** Results are in OUT/MODEL, three levels below the folder that contains OUT. */
-    private static final int DEPTH = 3;
+    private static final int MAX_SEARCH_DEPTH = 3;
 
     private static final int MAX_ENTRIES = 50_000;
-    private static final String METRIC = ",none";
-    private static final String ERROR = "_stderr";
+    private static final String METRIC_SUFFIX = ",none";
+    private static final String STDERR_MARKER = "_stderr";
 
     private ModelScores() {}
 
@@ -91,12 +91,12 @@ final class ModelScores {
             List<ModelCard.Score> metrics = new ArrayList<>();
             task.getValue().fields().forEachRemaining(metric -> {
                 String name = metric.getKey();
-                if (name.endsWith(METRIC)
-                        && !name.contains(ERROR)
+                if (name.endsWith(METRIC_SUFFIX)
+                        && !name.contains(STDERR_MARKER)
                         && metric.getValue().isNumber()) {
                     metrics.add(new ModelCard.Score(
                             task.getKey() + limitSuffix,
-                            name.substring(0, name.length() - METRIC.length()),
+                            name.substring(0, name.length() - METRIC_SUFFIX.length()),
                             metric.getValue().asDouble()));
                 }
             });
@@ -121,7 +121,7 @@ final class ModelScores {
         if (!Files.isDirectory(root)) {
             return found;
         }
-        Files.walkFileTree(root, EnumSet.noneOf(java.nio.file.FileVisitOption.class), DEPTH, new SimpleFileVisitor<>() {
+        Files.walkFileTree(root, EnumSet.noneOf(java.nio.file.FileVisitOption.class), MAX_SEARCH_DEPTH, new SimpleFileVisitor<>() {
             private int entries;
 
             @Override

@@ -42,38 +42,38 @@ final class OllamaTemplate {
     private final ModelTemplate template;
     private final String bos;
     private final LocalDateTime now;
-    private final boolean tools;
-    private final boolean system;
-    private final String userOpening;
-    private final String userClosing;
-    private final String answerOpening;
-    private final String answerClosing;
+    private final boolean includeTools;
+    private final boolean supportsSystem;
+    private final String userPrefix;
+    private final String userSuffix;
+    private final String assistantPrefix;
+    private final String assistantSuffix;
 
-    private OllamaTemplate(ModelTemplate template, String bos, LocalDateTime now, boolean tools) {
+    private OllamaTemplate(ModelTemplate template, String bos, LocalDateTime now, boolean includeTools) {
         this.template = template;
         this.bos = bos;
         this.now = now;
-        this.tools = tools;
-        system = accepted(new ChatSample("u", true, 0))
+        this.includeTools = includeTools;
+        supportsSystem = tryRender(new ChatSample("u", true, 0))
                 .filter(prompt -> prompt.text().contains(Slot.SYSTEM.marker(0)))
                 .isPresent();
 
-        SampleText chat = prompt(PLAIN.with("uauau"));
-        String toAnswer = chat.user(0).until(chat.answer(1));
-        userClosing =
-                commonPrefix(toAnswer, render(PLAIN.with("u"), false).user(0).after());
-        answerOpening = withoutPrefix(toAnswer, userClosing);
+        SampleText chat = prompt(PLAIN.withTurns("uauau"));
+        String userToAssistant = chat.user(0).textUntil(chat.assistant(1));
+        userSuffix =
+                commonPrefix(userToAssistant, render(PLAIN.withTurns("u"), false).user(0).after());
+        assistantPrefix = withoutPrefix(userToAssistant, userSuffix);
 
-        String toUser = chat.answer(1).until(chat.user(2));
+        String assistantToUser = chat.assistant(1).textUntil(chat.user(2));
         String rest = withoutPrefix(
-                toUser,
-                commonPrefix(toUser, render(PLAIN.with("ua"), false).answer(1).after()));
+                assistantToUser,
+                commonPrefix(assistantToUser, render(PLAIN.withTurns("ua"), false).assistant(1).after()));
         // Text that does not precede the first user message is treated as part of the preceding assistant turn's
         // suffix.
-        userOpening = chat.user(0).before().contains(rest)
+        userPrefix = chat.user(0).before().contains(rest)
                 ? rest
                 : commonSuffix(rest, chat.user(0).before());
-        answerClosing = withoutSuffix(toUser, userOpening);
+        assistantSuffix = withoutSuffix(assistantToUser, userPrefix);
     }
 
     /**
@@ -87,9 +87,9 @@ final class OllamaTemplate {
     static Optional<String> of(
             ModelTemplate template, String jinja, String bos, LocalDateTime now, Consumer<String> notes) {
         boolean hasTools = TOOL_WORDS.matcher(jinja).find();
-        for (boolean tools : hasTools ? List.of(true, false) : List.of(false)) {
+        for (boolean includeTools : hasTools ? List.of(true, false) : List.of(false)) {
             try {
-                OllamaTemplate translation = new OllamaTemplate(template, bos, now, tools);
+                OllamaTemplate translation = new OllamaTemplate(template, bos, now, includeTools);
                 String source = translation.translate();
                 translation.omissions(jinja).forEach(notes);
                 return Optional.of(source);
@@ -102,11 +102,11 @@ final class OllamaTemplate {
 
     private List<String> omissions(String jinja) {
         List<String> notes = new ArrayList<>();
-        if (!tools && TOOL_WORDS.matcher(jinja).find()) {
+        if (!includeTools && TOOL_WORDS.matcher(jinja).find()) {
             notes.add("the Modelfile leaves out tools, because their format could not be translated for Ollama:"
                     + " add them to its TEMPLATE, or use llama.cpp");
         }
-        if (!system) {
+        if (!supportsSystem) {
             notes.add("the Modelfile leaves out system messages, because the chat template has no place for them");
         }
         if (REASONING_WORDS.matcher(jinja).find()) {
@@ -117,27 +117,27 @@ final class OllamaTemplate {
 
     private String translate() {
         GoTemplate user = join(
-                byRequest(GoTemplate.TOOLS, GoTemplate.SYSTEM, this::openUser),
+                branchOnRequest(GoTemplate.TOOLS, GoTemplate.SYSTEM, this::userPrefixTemplate),
                 text(Slot.USER.marker(0)),
-                LAST.choose(text(prompt(PLAIN).user(2).after()), text(userClosing)));
+                LAST.ifElse(text(prompt(PLAIN).user(2).after()), text(userSuffix)));
         // Omit the suffix of a final assistant message, because Ollama continues generating it.
-        GoTemplate answer = join(
-                GoTemplate.FIRST.choose(
-                        GoTemplate.SYSTEM.choose(openGreeting(system), openGreeting(false)), text(answerOpening)),
+        GoTemplate assistant = join(
+                GoTemplate.FIRST.ifElse(
+                        GoTemplate.SYSTEM.ifElse(leadingAssistantPrefix(supportsSystem), leadingAssistantPrefix(false)), text(assistantPrefix)),
                 text(Slot.ANSWER.marker(0)),
-                LAST.choose(EMPTY, text(answerClosing)));
+                LAST.ifElse(EMPTY, text(assistantSuffix)));
         GoTemplate translated = join(
-                byRequest(
-                        GoTemplate.atTop(GoTemplate.TOOLS),
-                        GoTemplate.atTop(GoTemplate.SYSTEM),
-                        request -> withToolLoop(head(request))),
+                branchOnRequest(
+                        GoTemplate.atTopLevel(GoTemplate.TOOLS),
+                        GoTemplate.atTopLevel(GoTemplate.SYSTEM),
+                        request -> withToolLoop(preamble(request))),
                 GoTemplate.eachMessage(join(
                         GoTemplate.forRole("user", user),
-                        GoTemplate.forRole("assistant", tools ? GoTemplate.CALLS.choose(calls(), answer) : answer),
-                        GoTemplate.forRole("tool", tools ? result() : EMPTY))));
+                        GoTemplate.forRole("assistant", includeTools ? GoTemplate.CALLS.ifElse(toolCallTemplate(), assistant) : assistant),
+                        GoTemplate.forRole("tool", includeTools ? toolResultTemplate() : EMPTY))));
         require(!ChatSample.hasUnmarkedValue(translated.source()));
         check(translated, CHECKED_CHATS, 0);
-        if (tools) {
+        if (includeTools) {
             require(prompt(WITH_TOOLS).hasTools());
             check(translated, CHECKED_CHATS, 1);
             check(translated, CHECKED_CALLS, 3);
@@ -148,58 +148,58 @@ final class OllamaTemplate {
     private void check(GoTemplate translated, List<String> conversations, int toolCount) {
         for (String turns : conversations) {
             for (ChatSample sample :
-                    List.of(new ChatSample(turns, false, toolCount), new ChatSample(turns, system, toolCount))) {
-                accepted(sample)
+                    List.of(new ChatSample(turns, false, toolCount), new ChatSample(turns, supportsSystem, toolCount))) {
+                tryRender(sample)
                         .ifPresent(expected -> require(translated.render(sample).equals(expected.text())));
             }
         }
     }
 
     /** Builds a fragment that branches on whether the request has tools and a system message. */
-    private GoTemplate byRequest(Condition hasTools, Condition hasSystem, Function<ChatSample, GoTemplate> part) {
-        Function<ChatSample, GoTemplate> bySystem = sample -> hasSystem.choose(
-                part.apply(new ChatSample(sample.turns(), system, sample.tools())), part.apply(sample));
-        return hasTools.choose(bySystem.apply(tools ? WITH_TOOLS : PLAIN), bySystem.apply(PLAIN));
+    private GoTemplate branchOnRequest(Condition hasTools, Condition hasSystem, Function<ChatSample, GoTemplate> part) {
+        Function<ChatSample, GoTemplate> bySystem = sample -> hasSystem.ifElse(
+                part.apply(new ChatSample(sample.turns(), supportsSystem, sample.tools())), part.apply(sample));
+        return hasTools.ifElse(bySystem.apply(includeTools ? WITH_TOOLS : PLAIN), bySystem.apply(PLAIN));
     }
 
     /** Returns the text before the first user message's prefix. */
-    private String head(ChatSample request) {
+    private String preamble(ChatSample request) {
         String start = prompt(request).user(0).before();
-        return start.contains(userOpening) ? start.substring(0, start.lastIndexOf(userOpening)) : start;
+        return start.contains(userPrefix) ? start.substring(0, start.lastIndexOf(userPrefix)) : start;
     }
 
     /**
      * Builds the prefix of a user message. Llama inserts the system prompt or the tools into the first user message,
      * and Mistral into the last.
      */
-    private GoTemplate openUser(ChatSample request) {
-        String first = withoutPrefix(prompt(request).user(0).before(), head(request));
-        GoTemplate earlier = GoTemplate.FIRST_USER.choose(withToolLoop(first), text(userOpening));
-        String last = secondUserOpening(request);
-        String beforeCall = tools ? secondUserOpening(request.with("uaucr")) : last;
-        return last.equals(userOpening) && beforeCall.equals(userOpening)
+    private GoTemplate userPrefixTemplate(ChatSample request) {
+        String first = withoutPrefix(prompt(request).user(0).before(), preamble(request));
+        GoTemplate earlier = GoTemplate.FIRST_USER.ifElse(withToolLoop(first), text(userPrefix));
+        String last = secondUserPrefix(request);
+        String beforeCall = includeTools ? secondUserPrefix(request.withTurns("uaucr")) : last;
+        return last.equals(userPrefix) && beforeCall.equals(userPrefix)
                 ? earlier
-                : GoTemplate.LAST_USER.choose(LAST.choose(withToolLoop(last), withToolLoop(beforeCall)), earlier);
+                : GoTemplate.LAST_USER.ifElse(LAST.ifElse(withToolLoop(last), withToolLoop(beforeCall)), earlier);
     }
 
     /**
      * Builds the prefix of an assistant message that starts the conversation. Falls back to the normal assistant prefix
      * if the template does not support that case.
      */
-    private GoTemplate openGreeting(boolean afterSystem) {
+    private GoTemplate leadingAssistantPrefix(boolean afterSystem) {
         ChatSample sample = new ChatSample("au", afterSystem, 0);
-        String head = head(sample.with(PLAIN.turns()));
-        return text(accepted(sample)
+        String preamble = preamble(sample.withTurns(PLAIN.turns()));
+        return text(tryRender(sample)
                 .filter(chat -> chat.text().contains(Slot.ANSWER.marker(0)))
-                .map(chat -> chat.answer(0).before())
-                .filter(start -> start.startsWith(head))
-                .map(start -> withoutPrefix(start, head))
-                .orElse(answerOpening));
+                .map(chat -> chat.assistant(0).before())
+                .filter(start -> start.startsWith(preamble))
+                .map(start -> withoutPrefix(start, preamble))
+                .orElse(assistantPrefix));
     }
 
-    private String secondUserOpening(ChatSample sample) {
+    private String secondUserPrefix(ChatSample sample) {
         SampleText chat = prompt(sample);
-        return withoutPrefix(chat.answer(1).until(chat.user(2)), answerClosing);
+        return withoutPrefix(chat.assistant(1).textUntil(chat.user(2)), assistantSuffix);
     }
 
     private static GoTemplate withToolLoop(String part) {
@@ -210,56 +210,56 @@ final class OllamaTemplate {
         SampleText.Item first = list.tool(0);
         return join(
                 text(first.before()),
-                GoTemplate.eachTool(first.text(), first.until(list.tool(1))),
+                GoTemplate.eachTool(first.text(), first.textUntil(list.tool(1))),
                 text(list.tool(1).after()));
     }
 
-    private GoTemplate calls() {
-        SampleText bare = prompt(WITH_TOOLS.with("ucr"));
-        SampleText withText = prompt(WITH_TOOLS.with("ubr"));
+    private GoTemplate toolCallTemplate() {
+        SampleText callOnly = prompt(WITH_TOOLS.withTurns("ucr"));
+        SampleText withText = prompt(WITH_TOOLS.withTurns("ubr"));
         // Ollama looks for the name and a JSON object in what the model generates
-        require(bare.text().contains(Slot.CALL_NAME.marker(0)) && bare.text().contains(Slot.ARGUMENTS.marker(0)));
-        String opening = withoutPrefix(bare.user(0).until(bare.call(0)), userClosing);
-        String openingWithText = withoutPrefix(withText.user(0).until(withText.call(0)), userClosing);
+        require(callOnly.text().contains(Slot.CALL_NAME.marker(0)) && callOnly.text().contains(Slot.ARGUMENTS.marker(0)));
+        String prefix = withoutPrefix(callOnly.user(0).textUntil(callOnly.toolCall(0)), userSuffix);
+        String prefixWithText = withoutPrefix(withText.user(0).textUntil(withText.toolCall(0)), userSuffix);
         // Ollama detects a tool call by its opening tag, so the tag must contain only text that the model generates.
         String generated = withoutPrefix(
-                bare.user(0).after(),
-                commonPrefix(bare.user(0).after(), prompt(PLAIN).user(2).after()));
-        String tag = commonSuffix(new SampleText(generated).call(0).before(), commonSuffix(opening, openingWithText));
+                callOnly.user(0).after(),
+                commonPrefix(callOnly.user(0).after(), prompt(PLAIN).user(2).after()));
+        String tag = commonSuffix(new SampleText(generated).toolCall(0).before(), commonSuffix(prefix, prefixWithText));
         // if a message may have only one call, each call becomes a message
-        String separator = accepted(WITH_TOOLS.with("udrr"))
-                .map(two -> two.call(0).until(two.call(1)))
-                .orElse(callClosing() + opening);
+        String separator = tryRender(WITH_TOOLS.withTurns("udrr"))
+                .map(twoCalls -> twoCalls.toolCall(0).textUntil(twoCalls.toolCall(1)))
+                .orElse(toolCallSuffix() + prefix);
         return join(
-                GoTemplate.CONTENT.choose(text(withoutSuffix(openingWithText, tag)), text(withoutSuffix(opening, tag))),
-                GoTemplate.eachCall(tag, bare.call(0).text(), separator),
-                text(callClosing()));
+                GoTemplate.CONTENT.ifElse(text(withoutSuffix(prefixWithText, tag)), text(withoutSuffix(prefix, tag))),
+                GoTemplate.eachCall(tag, callOnly.toolCall(0).text(), separator),
+                text(toolCallSuffix()));
     }
 
-    private String callClosing() {
-        SampleText chat = prompt(WITH_TOOLS.with("ucr"));
+    private String toolCallSuffix() {
+        SampleText chat = prompt(WITH_TOOLS.withTurns("ucr"));
         return commonPrefix(
-                chat.call(0).until(chat.result(2)),
-                render(WITH_TOOLS.with("uc"), false).call(0).after());
+                chat.toolCall(0).textUntil(chat.toolResult(2)),
+                render(WITH_TOOLS.withTurns("uc"), false).toolCall(0).after());
     }
 
-    private GoTemplate result() {
-        SampleText chat = prompt(WITH_TOOLS.with("ucrau"));
-        String opening = withoutPrefix(chat.call(0).until(chat.result(2)), callClosing());
-        String closing = withoutSuffix(chat.result(2).until(chat.answer(3)), answerOpening);
-        String separator = accepted(WITH_TOOLS.with("udrr"))
-                .map(two -> two.result(2).until(two.result(3)))
-                .orElse(closing + opening);
+    private GoTemplate toolResultTemplate() {
+        SampleText chat = prompt(WITH_TOOLS.withTurns("ucrau"));
+        String prefix = withoutPrefix(chat.toolCall(0).textUntil(chat.toolResult(2)), toolCallSuffix());
+        String suffix = withoutSuffix(chat.toolResult(2).textUntil(chat.assistant(3)), assistantPrefix);
+        String separator = tryRender(WITH_TOOLS.withTurns("udrr"))
+                .map(twoCalls -> twoCalls.toolResult(2).textUntil(twoCalls.toolResult(3)))
+                .orElse(suffix + prefix);
         return join(
-                GoTemplate.AFTER_RESULT.choose(text(separator), text(opening)),
-                text(chat.result(2).text()),
-                LAST.choose(
-                        text(prompt(WITH_TOOLS.with("ucr")).result(2).after()),
-                        GoTemplate.BEFORE_RESULT.choose(EMPTY, text(closing))));
+                GoTemplate.AFTER_TOOL_RESULT.ifElse(text(separator), text(prefix)),
+                text(chat.toolResult(2).text()),
+                LAST.ifElse(
+                        text(prompt(WITH_TOOLS.withTurns("ucr")).toolResult(2).after()),
+                        GoTemplate.BEFORE_TOOL_RESULT.ifElse(EMPTY, text(suffix))));
     }
 
     /** Renders the prompt, or returns empty if the template rejects the conversation. */
-    private Optional<SampleText> accepted(ChatSample sample) {
+    private Optional<SampleText> tryRender(ChatSample sample) {
         try {
             return Optional.of(prompt(sample));
         } catch (RefusedConversation e) {
@@ -271,8 +271,8 @@ final class OllamaTemplate {
         return render(sample, true);
     }
 
-    private SampleText render(ChatSample sample, boolean isPrompt) {
-        String output = template.write(sample.request(), isPrompt, now).toString();
+    private SampleText render(ChatSample sample, boolean addGenerationPrompt) {
+        String output = template.render(sample.request(), addGenerationPrompt, now).toString();
         return new SampleText(sample.withMarkers(output.startsWith(bos) ? output.substring(bos.length()) : output));
     }
 }

@@ -42,7 +42,7 @@ final class PreTokenizerRule {
     }
 
     /** The error for a tokenizer that llama.cpp cannot reproduce. */
-    static FormatException refusal(Path folder, String reason) {
+    static FormatException unsupportedError(Path folder, String reason) {
         return new FormatException("tokenizer " + folder + " cannot be exported as GGUF because " + reason
                 + ": export without --format gguf, and run the model with steel serve or transformers");
     }
@@ -109,24 +109,24 @@ final class PreTokenizerRule {
     }
 
     /** Flattens a {@code tokenizer.json} component, expanding nested Sequence nodes into a list of steps. */
-    static List<JsonNode> steps(JsonNode part, String listKey) {
+    static List<JsonNode> steps(JsonNode component, String listKey) {
         List<JsonNode> steps = new ArrayList<>();
-        if (type(part).equals("Sequence")) {
-            part.path(listKey).forEach(inner -> steps.addAll(steps(inner, listKey)));
-        } else if (part.isObject()) {
-            steps.add(part);
+        if (type(component).equals("Sequence")) {
+            component.path(listKey).forEach(inner -> steps.addAll(steps(inner, listKey)));
+        } else if (component.isObject()) {
+            steps.add(component);
         }
         return steps;
     }
 
     /** Returns a component's type. Older files omit the type of a BPE model. */
-    private static String type(JsonNode part) {
-        return part.path("type").asText(part.has("merges") ? "BPE" : "of an unnamed type");
+    private static String type(JsonNode component) {
+        return component.path("type").asText(component.has("merges") ? "BPE" : "of an unnamed type");
     }
 
     private void require(boolean supported, String reason) {
         if (!supported) {
-            throw refusal(folder, reason);
+            throw unsupportedError(folder, reason);
         }
     }
 }

@@ -37,37 +37,37 @@ record SampleText(String text) {
             return output.substring(end);
         }
 
-        String until(Item next) {
+        String textUntil(Item next) {
             require(end <= next.start);
             return output.substring(end, next.start);
         }
     }
 
     Item user(int turn) {
-        return item(Set.of(Slot.USER), turn);
+        return span(Set.of(Slot.USER), turn);
     }
 
-    Item answer(int turn) {
-        return item(Set.of(Slot.ANSWER), turn);
+    Item assistant(int turn) {
+        return span(Set.of(Slot.ANSWER), turn);
     }
 
-    Item result(int turn) {
-        return item(Set.of(Slot.RESULT, Slot.QUOTED_RESULT, Slot.RESULT_ID, Slot.RESULT_NAME), turn);
+    Item toolResult(int turn) {
+        return span(Set.of(Slot.RESULT, Slot.QUOTED_RESULT, Slot.RESULT_ID, Slot.RESULT_NAME), turn);
     }
 
-    Item call(int number) {
-        return item(Set.of(Slot.CALL_NAME, Slot.CALL_ID, Slot.ARGUMENTS), number);
+    Item toolCall(int number) {
+        return span(Set.of(Slot.CALL_NAME, Slot.CALL_ID, Slot.ARGUMENTS), number);
     }
 
     Item tool(int number) {
-        return item(TOOL_SLOTS, number);
+        return span(TOOL_SLOTS, number);
     }
 
     boolean hasTools() {
         return TOOL_SLOTS.stream().anyMatch(slot -> text.contains(slot.marker(0)));
     }
 
-    private Item item(Set<Slot> slots, int number) {
+    private Item span(Set<Slot> slots, int number) {
         List<MatchResult> markers = ChatSample.MARKER
                 .matcher(text)
                 .results()
@@ -108,8 +108,8 @@ record SampleText(String text) {
         return text.substring(0, text.length() - suffix.length());
     }
 
-    static void require(boolean fits) {
-        if (!fits) {
+    static void require(boolean condition) {
+        if (!condition) {
             throw new Mismatch();
         }
     }

@@ -20,12 +20,12 @@ import org.steelworks.checkpoint.gguf.GgufVocabulary.Token;
  * Converts the {@code tokenizer.json} form of a SentencePiece BPE tokenizer into the form that llama.cpp reads.
  *
  * @param folder the tokenizer's folder, for error messages
- * @param notes receives a warning for each case in which llama.cpp would produce different token ids
+ * @param warnings receives a warning for each case in which llama.cpp would produce different token ids
  */
-record SentencePieceRule(JsonNode definition, Path folder, Consumer<String> notes) {
+record SentencePieceRule(JsonNode definition, Path folder, Consumer<String> warnings) {
 
-    private static final String SPACE = "▁";
-    private static final Set<String> BYTES =
+    private static final String METASPACE = "▁";
+    private static final Set<String> BYTE_TOKENS =
             IntStream.range(0, 256).mapToObj("<0x%02X>"::formatted).collect(Collectors.toUnmodifiableSet());
 
     /** Whether a tokenizer replaces spaces with "▁", as SentencePiece does. */
@@ -41,7 +41,7 @@ record SentencePieceRule(JsonNode definition, Path folder, Consumer<String> note
     List<Token> classify(List<Token> tokens) {
         String unknown = definition.at("/model/unk_token").textValue();
         return tokens.stream()
-                .map(token -> BYTES.contains(token.text()) ? new Token(token.text(), Kind.BYTE) : token)
+                .map(token -> BYTE_TOKENS.contains(token.text()) ? new Token(token.text(), Kind.BYTE) : token)
                 .map(token -> token.text().equals(unknown) ? new Token(unknown, Kind.UNKNOWN) : token)
                 .toList();
     }
@@ -59,14 +59,14 @@ record SentencePieceRule(JsonNode definition, Path folder, Consumer<String> note
                         && tokens.stream()
                                         .filter(token -> token.kind() == Kind.BYTE)
                                         .count()
-                                == BYTES.size(),
+                                == BYTE_TOKENS.size(),
                 "llama.cpp needs byte_fallback and the tokens <0x00> to <0xFF> in a SentencePiece tokenizer");
         require(!definition.at("/model/ignore_merges").asBoolean(), "llama.cpp has no ignore_merges for SentencePiece");
         Set<String> pieces = tokens.stream()
                 .filter(token -> token.kind() == Kind.NORMAL)
                 .map(Token::text)
                 .collect(Collectors.toSet());
-        noteUnlistedPairs(pieces, new HashSet<>(merges));
+        warnAboutMissingMerges(pieces, new HashSet<>(merges));
         boolean prepends = normalizerPrepends();
         boolean metaspacePrepends = metaspacePrepends(pieces);
         return new GgufSegmentation.SentencePiece(scores(tokens, merges), prepends || metaspacePrepends);
@@ -84,16 +84,16 @@ record SentencePieceRule(JsonNode definition, Path folder, Consumer<String> note
                 .toList();
     }
 
-    private void noteUnlistedPairs(Set<String> pieces, Set<String> merges) {
+    private void warnAboutMissingMerges(Set<String> pieces, Set<String> merges) {
         long unlisted = pieces.stream()
-                .filter(piece -> IntStream.range(1, piece.length()).anyMatch(at -> {
-                    String left = piece.substring(0, at);
-                    String right = piece.substring(at);
+                .filter(piece -> IntStream.range(1, piece.length()).anyMatch(splitIndex -> {
+                    String left = piece.substring(0, splitIndex);
+                    String right = piece.substring(splitIndex);
                     return pieces.contains(left) && pieces.contains(right) && !merges.contains(left + " " + right);
                 }))
                 .count();
         if (unlisted > 0) {
-            notes.accept("llama.cpp joins any two pieces that form a token, so it may split some words differently;"
+            warnings.accept("llama.cpp joins any two pieces that form a token, so it may split some words differently;"
                     + " tokens with a pair that the tokenizer's merges do not list: " + unlisted);
         }
     }
@@ -101,7 +101,7 @@ record SentencePieceRule(JsonNode definition, Path folder, Consumer<String> note
     private boolean normalizerPrepends() {
         boolean prepends = false;
         for (JsonNode step : steps(definition.path("normalizer"), "normalizers")) {
-            if (!prepends && is(step, "type", "Prepend") && is(step, "prepend", SPACE)) {
+            if (!prepends && fieldEquals(step, "type", "Prepend") && fieldEquals(step, "prepend", METASPACE)) {
                 prepends = true;
             } else {
                 require(
@@ -113,7 +113,7 @@ record SentencePieceRule(JsonNode definition, Path folder, Consumer<String> note
         if (prepends
                 && definition.path("added_tokens").findValues("normalized").stream()
                         .anyMatch(JsonNode::asBoolean)) {
-            notes.accept(
+            warnings.accept(
                     "GGUF cannot store the setting normalized of added tokens, so llama.cpp gives other ids next to them");
         }
         return prepends;
@@ -125,12 +125,12 @@ record SentencePieceRule(JsonNode definition, Path folder, Consumer<String> note
             require(isMetaspace(step), "llama.cpp does not have its pre_tokenizer step " + step);
             require(
                     !step.path("split").asBoolean(true)
-                            || pieces.stream().noneMatch(piece -> piece.lastIndexOf(SPACE) > 0),
+                            || pieces.stream().noneMatch(piece -> piece.lastIndexOf(METASPACE) > 0),
                     "its Metaspace step splits text at spaces, and llama.cpp would join pieces across them");
-            if (step.path("add_prefix_space").asBoolean(true) && !is(step, "prepend_scheme", "never")) {
+            if (step.path("add_prefix_space").asBoolean(true) && !fieldEquals(step, "prepend_scheme", "never")) {
                 prepends = true;
-                notes.accept("unlike this tokenizer, llama.cpp adds a space before a text that already starts with one"
-                        + (is(step, "prepend_scheme", "first") ? ", and after each special token" : "")
+                warnings.accept("unlike this tokenizer, llama.cpp adds a space before a text that already starts with one"
+                        + (fieldEquals(step, "prepend_scheme", "first") ? ", and after each special token" : "")
                         + "; send token ids to llama.cpp if a prompt must be exact");
             }
         }
@@ -138,20 +138,20 @@ record SentencePieceRule(JsonNode definition, Path folder, Consumer<String> note
     }
 
     private static boolean replacesSpaces(JsonNode step) {
-        return is(step, "type", "Replace") && is(step.path("pattern"), "String", " ") && is(step, "content", SPACE);
+        return fieldEquals(step, "type", "Replace") && fieldEquals(step.path("pattern"), "String", " ") && fieldEquals(step, "content", METASPACE);
     }
 
     private static boolean isMetaspace(JsonNode step) {
-        return is(step, "type", "Metaspace") && is(step, "replacement", SPACE);
+        return fieldEquals(step, "type", "Metaspace") && fieldEquals(step, "replacement", METASPACE);
     }
 
-    private static boolean is(JsonNode step, String key, String value) {
+    private static boolean fieldEquals(JsonNode step, String key, String value) {
         return step.path(key).asText().equals(value);
     }
 
     private void require(boolean supported, String reason) {
         if (!supported) {
-            throw PreTokenizerRule.refusal(folder, reason);
+            throw PreTokenizerRule.unsupportedError(folder, reason);
         }
     }
 }

@@ -31,20 +31,20 @@ final class CheckpointSaves {
     private final RunFolder folder;
     private final BucketPlan buckets;
     private final ActorRef<CheckpointKeeper.Command> keeper;
-    private final ActorRef<CheckpointKeeper.Answer> answers;
+    private final ActorRef<CheckpointKeeper.Answer> replyTo;
     private GenerationPlan plan;
     private Fingerprint fingerprint = new Fingerprint(Map.of());
     private long step = -1;
 
     CheckpointSaves(
-            RunFolder folder, ActorRef<CheckpointKeeper.Command> keeper, ActorRef<CheckpointKeeper.Answer> answers) {
+            RunFolder folder, ActorRef<CheckpointKeeper.Command> keeper, ActorRef<CheckpointKeeper.Answer> replyTo) {
         this.folder = folder;
         this.buckets = BucketPlan.of(ParameterTable.of(folder.model()));
         this.keeper = keeper;
-        this.answers = answers;
+        this.replyTo = replyTo;
     }
 
-    void generation(GenerationPlan next, Fingerprint nextFingerprint) {
+    void onNewGeneration(GenerationPlan next, Fingerprint nextFingerprint) {
         if (plan != null && plan.savesSince() != next.savesSince() && step >= 0) {
             abandon(step, "generation " + next.generation().number() + " began");
         }
@@ -57,9 +57,9 @@ final class CheckpointSaves {
         step = step == abandonedStep ? -1 : step;
     }
 
-    void part(WorkerProtocol.PartReport part, boolean timed) {
+    void part(WorkerProtocol.PartReport part, boolean timeTriggered) {
         if (part instanceof WorkerProtocol.Saved saved) {
-            saved(saved, timed);
+            saved(saved, timeTriggered);
         } else {
             failed((WorkerProtocol.SaveFailed) part);
         }
@@ -69,8 +69,8 @@ final class CheckpointSaves {
         return plan.savesSince();
     }
 
-    private void saved(WorkerProtocol.Saved saved, boolean timed) {
-        begin(saved.step(), saved.appliedSteps(), timed);
+    private void saved(WorkerProtocol.Saved saved, boolean timeTriggered) {
+        begin(saved.step(), saved.appliedSteps(), timeTriggered);
         try {
             keeper.tell(new CheckpointKeeper.PartWritten(saveGeneration(), group(saved)));
         } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
@@ -91,28 +91,28 @@ final class CheckpointSaves {
                 saveGeneration(), failed.step(), failed.member().toString(), failed.reason()));
     }
 
-    private void begin(long next, long appliedSteps, boolean timed) {
-        if (next == step) {
+    private void begin(long saveStep, long appliedSteps, boolean timeTriggered) {
+        if (saveStep == step) {
             return;
         }
-        step = next;
-        long nextSample = folder.feed().nextSample(next);
-        CheckpointFacts facts = new CheckpointFacts(
+        step = saveStep;
+        long nextSample = folder.feed().nextSample(saveStep);
+        CheckpointFacts metadata = new CheckpointFacts(
                 folder.recipeDigest(),
                 fingerprint,
-                next,
+                saveStep,
                 appliedSteps,
                 folder.data().ledger().usedBefore(nextSample).toCanonicalJson(),
                 nextSample,
                 folder.model(),
                 folder.tokenizerDigest(),
                 folder.base());
-        keeper.tell(new CheckpointKeeper.Begin(saveGeneration(), facts, writers(), timed, answers));
+        keeper.tell(new CheckpointKeeper.Begin(saveGeneration(), metadata, writers(), timeTriggered, replyTo));
     }
 
     /** Returns the members that write checkpoint parts, which are the primaries of at least one bucket. */
     private Set<String> writers() {
-        return plan.generation().writers().stream().map(Member::toString).collect(Collectors.toSet());
+        return plan.generation().checkpointWriters().stream().map(Member::toString).collect(Collectors.toSet());
     }
 
     private BucketGroup group(WorkerProtocol.Saved saved) {

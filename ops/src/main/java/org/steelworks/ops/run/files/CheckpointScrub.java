@@ -13,7 +13,7 @@ import org.steelworks.checkpoint.store.DirectoryStore;
 public final class CheckpointScrub {
     private final CheckpointCatalog catalog;
     /** The steps checked in the current round. */
-    private final Set<Long> seen = new HashSet<>();
+    private final Set<Long> checkedSteps = new HashSet<>();
 
     /**
      * A damaged checkpoint.
@@ -28,14 +28,14 @@ public final class CheckpointScrub {
     }
 
     /** Checks the newest checkpoint not yet checked in this round, and returns its fault, if any. */
-    public Optional<Fault> next() throws IOException {
+    public Optional<Fault> checkNext() throws IOException {
         List<CheckpointCatalog.Listing> all = catalog.list();
-        if (all.stream().allMatch(candidate -> seen.contains(candidate.step()))) {
-            seen.clear();
+        if (all.stream().allMatch(candidate -> checkedSteps.contains(candidate.step()))) {
+            checkedSteps.clear();
         }
         for (int i = all.size() - 1; i >= 0; i--) {
             CheckpointCatalog.Listing candidate = all.get(i);
-            if (seen.add(candidate.step())) {
+            if (checkedSteps.add(candidate.step())) {
                 return check(candidate);
             }
         }

@@ -34,7 +34,7 @@ final class CompletionFiles {
 
     private final Path dir;
     private final int promptsPerStep;
-    private final long limit;
+    private final long maxBytes;
     private final NavigableMap<Long, NavigableMap<Long, AnsweredPrompt>> pending = new TreeMap<>();
     private boolean writeFailing;
 
@@ -46,10 +46,10 @@ final class CompletionFiles {
         this(dir, promptsPerStep, MAX_BYTES);
     }
 
-    CompletionFiles(Path dir, int promptsPerStep, long limit) {
+    CompletionFiles(Path dir, int promptsPerStep, long maxBytes) {
         this.dir = dir;
         this.promptsPerStep = promptsPerStep;
-        this.limit = limit;
+        this.maxBytes = maxBytes;
     }
 
     /** Name of a step's file. */
@@ -88,7 +88,7 @@ final class CompletionFiles {
         try {
             DirectoryStore store = new DirectoryStore(dir);
             new AtomicPublish(store).file("", name(step), lines.toString().getBytes(StandardCharsets.UTF_8));
-            for (long dropped : KeptCompletions.dropped(steps(dir), limit)) {
+            for (long dropped : KeptCompletions.stepsToDelete(steps(dir), maxBytes)) {
                 store.delete(name(dropped));
             }
             writeFailing = false;

@@ -5,7 +5,7 @@ public interface Copies {
     /** No replication. */
     Copies NONE = new Copies() {
         @Override
-        public long changed() {
+        public long markChanged() {
             return 0;
         }
 
@@ -16,7 +16,7 @@ public interface Copies {
     };
 
     /** Signals that the files have changed, and returns a version number for their current state. */
-    long changed();
+    long markChanged();
 
     /**
      * Whether all in-sync replicas have that version. Lagging replicas are ignored.

@@ -12,23 +12,23 @@ import java.util.List;
 final class CopyGate {
     private record Waiting(long change, boolean all, Runnable then) {}
 
-    private final Copies copies;
-    private final Deque<Waiting> waiting = new ArrayDeque<>();
+    private final Copies replication;
+    private final Deque<Waiting> pending = new ArrayDeque<>();
 
-    CopyGate(Copies copies) {
-        this.copies = copies;
+    CopyGate(Copies replication) {
+        this.replication = replication;
     }
 
     /** Runs the action once the files' current state is replicated, or immediately if there are no replicas. */
     void whenReplicated(boolean includeSubfolders, Runnable action) {
-        waiting.add(new Waiting(copies.changed(), includeSubfolders, action));
+        pending.add(new Waiting(replication.markChanged(), includeSubfolders, action));
         poll();
     }
 
     /** Runs, in order, the actions whose version has been replicated. */
     void poll() {
         List<Waiting> due = new ArrayList<>();
-        waiting.removeIf(entry -> copies.have(entry.change(), entry.all()) && due.add(entry));
+        pending.removeIf(entry -> replication.have(entry.change(), entry.all()) && due.add(entry));
         due.forEach(entry -> entry.then().run());
     }
 }

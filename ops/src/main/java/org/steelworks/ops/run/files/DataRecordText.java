@@ -79,11 +79,11 @@ final class DataRecordText {
         try {
             root = JSON.readTree(text);
         } catch (JsonProcessingException e) {
-            throw damaged(
+            throw corruptFileError(
                     file, "it is not valid JSON" + JsonErrorPosition.of(e) + " (" + e.getOriginalMessage() + ")", e);
         }
         if (!root.path("format").asText().equals(FORMAT) || root.path("version").asInt() != VERSION) {
-            throw damaged(
+            throw corruptFileError(
                     file,
                     "it is '" + root.path("format").asText() + "' version "
                             + root.path("version").asText() + ", but this release reads " + FORMAT + " version "
@@ -101,7 +101,7 @@ final class DataRecordText {
             }
             return new DataRecord(first, changes);
         } catch (IllegalArgumentException e) {
-            throw damaged(file, e.getMessage(), e);
+            throw corruptFileError(file, e.getMessage(), e);
         }
     }
 
@@ -110,7 +110,7 @@ final class DataRecordText {
         for (JsonNode path : list(node, "paths")) {
             paths.add(path.asText());
         }
-        return new Addition(Math.toIntExact(number(node, "set")), paths, shards(node), place(node));
+        return new Addition(Math.toIntExact(number(node, "set")), paths, shards(node), effectivePosition(node));
     }
 
     private static MixtureChange mixture(JsonNode node) {
@@ -121,10 +121,10 @@ final class DataRecordText {
             }
             weights.add(weight.doubleValue());
         }
-        return new MixtureChange(weights, place(node));
+        return new MixtureChange(weights, effectivePosition(node));
     }
 
-    private static DataPlace place(JsonNode node) {
+    private static DataPlace effectivePosition(JsonNode node) {
         return node.path("after_step").isNull()
                 ? null
                 : new DataPlace(number(node, "after_step"), number(node, "generation"));
@@ -154,7 +154,7 @@ final class DataRecordText {
         return node.path(key).longValue();
     }
 
-    private static InvalidShard damaged(Path file, String problem, Throwable cause) {
+    private static InvalidShard corruptFileError(Path file, String problem, Throwable cause) {
         return new InvalidShard(
                 file + ": " + problem + "; this file lists the run's shards and was edited or damaged: restore it",
                 cause);

@@ -5,8 +5,8 @@ package org.steelworks.ops.run.files;
  * exponentially weighted afterwards, so that a slow start or a pause does not distort the estimate for long.
  */
 public final class Eta {
-    private static final double WEIGHT = 0.1;
-    private static final long DAY = 86_400;
+    private static final double EMA_ALPHA = 0.1;
+    private static final long SECONDS_PER_DAY = 86_400;
 
     private double meanSeconds;
     private long steps;
@@ -14,7 +14,7 @@ public final class Eta {
     /** Records a step's duration. */
     public void recordStep(double seconds) {
         steps++;
-        meanSeconds += Math.max(WEIGHT, 1.0 / steps) * (seconds - meanSeconds);
+        meanSeconds += Math.max(EMA_ALPHA, 1.0 / steps) * (seconds - meanSeconds);
     }
 
     /** Seconds for {@code remainingSteps} steps; NaN before the first step. */
@@ -25,13 +25,13 @@ public final class Eta {
     /**
      * Formats a duration as {@code 1:05}, as {@code 41 d 21 h} from two days on, or as {@code -:--} if it is unknown.
      */
-    public static String text(double seconds) {
+    public static String format(double seconds) {
         if (Double.isNaN(seconds)) {
             return "-:--";
         }
         long rounded = Math.round(seconds);
-        if (rounded >= 2 * DAY) {
-            return rounded / DAY + " d " + rounded % DAY / 3600 + " h";
+        if (rounded >= 2 * SECONDS_PER_DAY) {
+            return rounded / SECONDS_PER_DAY + " d " + rounded % SECONDS_PER_DAY / 3600 + " h";
         }
         return rounded >= 3600
                 ? String.format("%d:%02d:%02d", rounded / 3600, rounded / 60 % 60, rounded % 60)

@@ -21,12 +21,12 @@ import org.steelworks.core.reason.Reason;
 final class EventFile implements Closeable {
     static final String FILE = "events.jsonl";
     /** The queue's capacity. When it is full, the oldest event is dropped. */
-    static final int MAX_WAITING = 10_000;
+    static final int MAX_QUEUED = 10_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(EventFile.class);
 
     private final JsonLinesFile file;
-    private final Deque<ObjectNode> waiting = new ArrayDeque<>();
+    private final Deque<ObjectNode> queued = new ArrayDeque<>();
 
     private EventFile(JsonLinesFile file) {
         this.file = file;
@@ -60,22 +60,22 @@ final class EventFile implements Closeable {
     }
 
     void add(ObjectNode line) {
-        if (waiting.size() >= MAX_WAITING) {
-            waiting.removeFirst();
-            LOG.warn("more than {} events are waiting for the disk; the oldest is dropped", MAX_WAITING);
+        if (queued.size() >= MAX_QUEUED) {
+            queued.removeFirst();
+            LOG.warn("more than {} events are waiting for the disk; the oldest is dropped", MAX_QUEUED);
         }
-        waiting.add(line);
+        queued.add(line);
     }
 
     /** The number of queued lines. */
-    int waiting() {
-        return waiting.size();
+    int queued() {
+        return queued.size();
     }
 
     /** Writes the oldest queued line. It stays queued if the write fails. */
     void writeNext() throws IOException {
-        file.append(waiting.element());
-        waiting.remove();
+        file.append(queued.element());
+        queued.remove();
     }
 
     /** Forces the written lines to disk. See {@link JsonLinesFile#sync}. */

@@ -54,7 +54,7 @@ public final class FolderLock implements Closeable {
                         + " run another folder";
         FolderLock acquired = open(dir, fence, waitNs, lockedMessage);
         try {
-            acquired.check();
+            acquired.checkNotFenced();
             acquired.channel.write(
                     ByteBuffer.wrap(String.format("%020d%n", fence).getBytes(StandardCharsets.UTF_8)), 0);
             acquired.channel.force(true);
@@ -70,12 +70,12 @@ public final class FolderLock implements Closeable {
      *
      * @throws IOException if a coordinator is using the folder
      */
-    public static FolderLock borrow(Path dir) throws IOException {
-        return borrow(dir, 0);
+    public static FolderLock acquireUnfenced(Path dir) throws IOException {
+        return acquireUnfenced(dir, 0);
     }
 
-    /** Like {@link #borrow(Path)}, but waits up to {@code waitNs} for the lock. */
-    public static FolderLock borrow(Path dir, long waitNs) throws IOException {
+    /** Like {@link #acquireUnfenced(Path)}, but waits up to {@code waitNs} for the lock. */
+    public static FolderLock acquireUnfenced(Path dir, long waitNs) throws IOException {
         String lockedMessage =
                 dir + " has a run that is active or starting: use its cluster (steel data add ID, steel data mix"
                         + " ID), or stop it first";
@@ -83,7 +83,7 @@ public final class FolderLock implements Closeable {
     }
 
     /** The folders that this process has locked or is trying to lock. */
-    public static List<Path> held() {
+    public static List<Path> lockedFolders() {
         return LOCKED_FILES.stream().map(Path::getParent).toList();
     }
 
@@ -107,7 +107,7 @@ public final class FolderLock implements Closeable {
         long deadline = System.nanoTime() + waitNs;
         Path file = dir.toRealPath().resolve(FILE);
         while (!LOCKED_FILES.add(file)) {
-            pause(deadline, lockedMessage);
+            sleepOrTimeOut(deadline, lockedMessage);
         }
         FileChannel channel = null;
         try {
@@ -115,7 +115,7 @@ public final class FolderLock implements Closeable {
                     file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
             FileLock lock = channel.tryLock();
             while (lock == null) {
-                pause(deadline, lockedMessage);
+                sleepOrTimeOut(deadline, lockedMessage);
                 lock = channel.tryLock();
             }
             return new FolderLock(channel, lock, file, fence);
@@ -128,7 +128,7 @@ public final class FolderLock implements Closeable {
         }
     }
 
-    private static void pause(long deadline, String lockedMessage) throws IOException {
+    private static void sleepOrTimeOut(long deadline, String lockedMessage) throws IOException {
         if (System.nanoTime() - deadline >= 0) {
             throw new IOException(lockedMessage);
         }
@@ -139,7 +139,7 @@ public final class FolderLock implements Closeable {
      * Throws if a newer scheduler's coordinator has taken over. This can happen on file systems whose locks do not span
      * machines.
      */
-    void check() throws IOException {
+    void checkNotFenced() throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(FENCE_BYTES);
         int read = channel.read(bytes, 0);
         String text = new String(bytes.array(), 0, Math.max(0, read), StandardCharsets.UTF_8).strip();

@@ -28,8 +28,8 @@ public final class FolderRecipe {
 
     /** The text of {@code recipe.resolved.yaml}: the digest in its first line, then every key. */
     static byte[] text(RunFolder folder) {
-        String head = "# recipe digest " + folder.recipeDigest() + " of model, data and training settings\n";
-        return (head + folder.resolvedRecipe()).getBytes(StandardCharsets.UTF_8);
+        String header = "# recipe digest " + folder.recipeDigest() + " of model, data and training settings\n";
+        return (header + folder.resolvedRecipe()).getBytes(StandardCharsets.UTF_8);
     }
 
     /**
@@ -42,20 +42,20 @@ public final class FolderRecipe {
         long steps = steps(folder.dir());
         String digest = digestIn(steps > 0 ? recorded : "");
         if (digest == null) {
-            digest = newest(folder.checkpoints())
+            digest = newestCheckpoint(folder.checkpoints())
                     .map(CheckpointFacts::recipeDigest)
                     .orElse(null);
         }
-        FolderRule.Found found = new FolderRule.Found(
+        FolderRule.Found contents = new FolderRule.Found(
                 folder.dir().toString(),
                 folder.checkpoints().toString(),
                 steps,
                 checkpoints(folder.checkpoints(), steps),
                 digest);
-        String refusal = FolderRule.refusal(
-                found, folder.recipeDigest(), differences(folder.dir(), recorded, folder.resolvedRecipe(), recipes));
-        if (refusal != null) {
-            throw new IOException(refusal);
+        String mismatchError = FolderRule.mismatchError(
+                contents, folder.recipeDigest(), differences(folder.dir(), recorded, folder.resolvedRecipe(), recipes));
+        if (mismatchError != null) {
+            throw new IOException(mismatchError);
         }
     }
 
@@ -65,43 +65,43 @@ public final class FolderRecipe {
      * @param resolved the text of the run's resolved recipe
      * @return an error message with a remedy, or null if the run may use the folder
      */
-    public static String refusal(Path dir, String resolved, RecipeReader recipes) throws IOException {
-        return refusal(dir, recorded(dir), resolved, recipes);
+    public static String mismatchError(Path dir, String resolved, RecipeReader recipes) throws IOException {
+        return mismatchError(dir, recorded(dir), resolved, recipes);
     }
 
     /** Compares the settings, using the newest chapter's thread count instead of the recorded recipe's. */
-    public static String refusal(Path dir, RunThreads threads, String resolved, RecipeReader recipes)
+    public static String mismatchError(Path dir, RunThreads threads, String resolved, RecipeReader recipes)
             throws IOException {
         String recorded = recorded(dir);
-        return refusal(
+        return mismatchError(
                 dir,
-                threads == null ? recorded : RunThreads.withThreads(recorded, threads.present()),
+                threads == null ? recorded : RunThreads.withThreads(recorded, threads.current()),
                 resolved,
                 recipes);
     }
 
-    private static String refusal(Path dir, String recorded, String resolved, RecipeReader recipes) throws IOException {
+    private static String mismatchError(Path dir, String recorded, String resolved, RecipeReader recipes) throws IOException {
         long steps = steps(dir);
-        FolderRule.Found found = new FolderRule.Found(
+        FolderRule.Found contents = new FolderRule.Found(
                 dir.toString(),
                 dir.resolve("checkpoints").toString(),
                 steps,
                 checkpoints(dir.resolve("checkpoints"), steps),
                 null);
-        return FolderRule.refusal(found, null, differences(dir, recorded, resolved, recipes));
+        return FolderRule.mismatchError(contents, null, differences(dir, recorded, resolved, recipes));
     }
 
     /**
      * Fills in an omitted {@code data.template} or omitted mixture weights from the run in the folder, if there is one.
      */
-    public static Recipe resuming(Recipe recipe, Path dir, RecipeReader recipes) throws IOException {
+    public static Recipe inheritRunDefaults(Recipe recipe, Path dir, RecipeReader recipes) throws IOException {
         String recorded = TemplateDefault.applies(recipe) || WeightDefault.applies(recipe) ? recorded(dir) : "";
         if (recorded.isEmpty()) {
             return recipe;
         }
         try {
             FixedRecipeKeys run = recipes.fixedKeys(recorded, RunFolder.RECIPE, dir);
-            return WeightDefault.ofRun(TemplateDefault.ofRun(recipe, run), run);
+            return WeightDefault.inheritFromRun(TemplateDefault.applyRunDefault(recipe, run), run);
         } catch (RecipeException e) {
             // The later comparison with the recorded recipe reports this error.
             return recipe;
@@ -121,14 +121,14 @@ public final class FolderRecipe {
 
     /** Counts the checkpoints. Incomplete checkpoints alone do not bind a folder to a recipe. */
     private static int checkpoints(Path dir, long steps) throws IOException {
-        return Files.isDirectory(dir) && (steps > 0 || newest(dir).isPresent())
+        return Files.isDirectory(dir) && (steps > 0 || newestCheckpoint(dir).isPresent())
                 ? new CheckpointCatalog(new DirectoryStore(dir))
                         .publishedSteps()
                         .size()
                 : 0;
     }
 
-    private static Optional<CheckpointFacts> newest(Path checkpoints) throws IOException {
+    private static Optional<CheckpointFacts> newestCheckpoint(Path checkpoints) throws IOException {
         return Files.isDirectory(checkpoints)
                 ? new CheckpointCatalog(new DirectoryStore(checkpoints)).newest(any -> true)
                 : Optional.empty();
@@ -141,12 +141,12 @@ public final class FolderRecipe {
      * @throws IOException if the folder has no recipe, or the write fails
      */
     public static void replace(Path dir, String resolved) throws IOException {
-        String head = recorded(dir).lines().findFirst().orElse("");
-        if (!DIGEST.matcher(head).matches()) {
+        String header = recorded(dir).lines().findFirst().orElse("");
+        if (!DIGEST.matcher(header).matches()) {
             throw new IOException(dir.resolve(RunFolder.RECIPE)
                     + " does not begin with the recipe's digest: it was edited; restore the first line");
         }
-        byte[] text = (head + "\n" + resolved).getBytes(StandardCharsets.UTF_8);
+        byte[] text = (header + "\n" + resolved).getBytes(StandardCharsets.UTF_8);
         new AtomicPublish(new DirectoryStore(dir)).file("", RunFolder.RECIPE, text);
     }
 

@@ -28,13 +28,13 @@ final class FolderRule {
      * @param digest the run's recipe digest, or null to compare only the settings
      * @param differences the known differences between the two recipes' settings, one sentence each
      */
-    static String refusal(Found found, String digest, List<String> differences) {
-        if (found.steps() == 0 && found.checkpoints() == 0) {
+    static String mismatchError(Found contents, String digest, List<String> differences) {
+        if (contents.steps() == 0 && contents.checkpoints() == 0) {
             return null;
         }
-        boolean same = (found.digest() == null || digest == null)
+        boolean same = (contents.digest() == null || digest == null)
                 ? differences.isEmpty()
-                : found.digest().equals(digest);
+                : contents.digest().equals(digest);
         if (same) {
             return null;
         }
@@ -43,13 +43,13 @@ final class FolderRule {
                 : String.join("; ", differences);
         String digests = digest == null
                 ? ""
-                : ". Recipe digest there " + abbreviate(found.digest()) + ", here " + abbreviate(digest)
+                : ". Recipe digest there " + abbreviate(contents.digest()) + ", here " + abbreviate(digest)
                         + " (it covers model, data and training settings, not workers, checkpoints or"
                         + " file locations)";
-        return found.folder() + " holds " + found.steps() + " steps and " + found.checkpointFolder() + " "
-                + found.checkpoints() + " checkpoints of another recipe: " + cause + digests
+        return contents.folder() + " holds " + contents.steps() + " steps and " + contents.checkpointFolder() + " "
+                + contents.checkpoints() + " checkpoints of another recipe: " + cause + digests
                 + ". Nothing was written. Give the run another folder, or resume with the recipe recorded in "
-                + found.folder() + "/" + RunFolder.RECIPE;
+                + contents.folder() + "/" + RunFolder.RECIPE;
     }
 
     private static String abbreviate(String digest) {

@@ -57,8 +57,8 @@ public final class JobEventWriter implements Consumer<RunNews>, Closeable {
 
     private void write() {
         try {
-            lock.check();
-            while (events.waiting() > 0) {
+            lock.checkNotFenced();
+            while (events.queued() > 0) {
                 events.writeNext();
             }
             events.sync();

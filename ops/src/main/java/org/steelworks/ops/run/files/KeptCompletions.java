@@ -12,7 +12,7 @@ import java.util.TreeMap;
  */
 final class KeptCompletions {
     /** The number of newest steps that are always kept. */
-    static final int NEWEST = 10;
+    static final int KEEP_NEWEST = 10;
 
     private KeptCompletions() {}
 
@@ -21,18 +21,18 @@ final class KeptCompletions {
      *
      * @param bytes the file size of each step
      */
-    static Set<Long> dropped(NavigableMap<Long, Long> bytes, long limit) {
+    static Set<Long> stepsToDelete(NavigableMap<Long, Long> bytes, long maxBytes) {
         NavigableMap<Long, Long> kept = new TreeMap<>(bytes);
         Set<Long> newest =
-                new HashSet<>(bytes.descendingKeySet().stream().limit(NEWEST).toList());
+                new HashSet<>(bytes.descendingKeySet().stream().limit(KEEP_NEWEST).toList());
         long last = bytes.isEmpty() ? 0 : bytes.lastKey();
-        for (long every = 2; sum(kept.values()) > limit && every <= 2 * last; every *= 2) {
-            long n = every;
+        for (long stride = 2; sum(kept.values()) > maxBytes && stride <= 2 * last; stride *= 2) {
+            long n = stride;
             kept.keySet().removeIf(step -> !newest.contains(step) && (step - 1) % n != 0);
         }
-        Set<Long> dropped = new HashSet<>(bytes.keySet());
-        dropped.removeAll(kept.keySet());
-        return dropped;
+        Set<Long> stepsToDelete = new HashSet<>(bytes.keySet());
+        stepsToDelete.removeAll(kept.keySet());
+        return stepsToDelete;
     }
 
     private static long sum(Collection<Long> bytes) {

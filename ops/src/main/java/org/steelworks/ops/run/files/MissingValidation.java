@@ -17,7 +17,7 @@ final class MissingValidation {
     /** The number of padding spaces, enough for any formatted {@code double}. */
     private static final int PADDING = 24;
 
-    private static final String END = "null}" + " ".repeat(PADDING) + "\n";
+    private static final String PLACEHOLDER_SUFFIX = "null}" + " ".repeat(PADDING) + "\n";
 
     private MissingValidation() {}
 
@@ -25,7 +25,7 @@ final class MissingValidation {
      * Moves a null validation result to the end of a line. Returns the number of padding spaces to append, which is 0
      * if there is no null result.
      */
-    static int prepare(ObjectNode line) {
+    static int reserveSpace(ObjectNode line) {
         for (String key : new String[] {StepMetricsJson.VALIDATION_LOSS, StepMetricsJson.VALIDATION_REWARD}) {
             if (line.path(key).isNull()) {
                 line.remove(key);
@@ -37,27 +37,27 @@ final class MissingValidation {
     }
 
     /** Whether the last metrics line ends with the placeholder. */
-    static boolean isIn(Path metrics) throws IOException {
+    static boolean isPresentIn(Path metrics) throws IOException {
         try (RandomAccessFile file = new RandomAccessFile(metrics.toFile(), "r")) {
-            if (file.length() < END.length()) {
+            if (file.length() < PLACEHOLDER_SUFFIX.length()) {
                 return false;
             }
-            byte[] end = new byte[END.length()];
+            byte[] end = new byte[PLACEHOLDER_SUFFIX.length()];
             file.seek(file.length() - end.length);
             file.readFully(end);
-            return Arrays.equals(end, END.getBytes(StandardCharsets.US_ASCII));
+            return Arrays.equals(end, PLACEHOLDER_SUFFIX.getBytes(StandardCharsets.US_ASCII));
         }
     }
 
     /** Durably replaces the placeholder with the validation result. Does nothing if there is no placeholder. */
     static void fill(Path metrics, double result) throws IOException {
-        if (!isIn(metrics)) {
+        if (!isPresentIn(metrics)) {
             return;
         }
         String value = Double.isFinite(result) ? Double.toString(result) : "null";
-        String end = value + " ".repeat(END.length() - value.length() - 2) + "}\n";
+        String end = value + " ".repeat(PLACEHOLDER_SUFFIX.length() - value.length() - 2) + "}\n";
         try (RandomAccessFile file = new RandomAccessFile(metrics.toFile(), "rwd")) {
-            file.seek(file.length() - END.length());
+            file.seek(file.length() - PLACEHOLDER_SUFFIX.length());
             file.write(end.getBytes(StandardCharsets.US_ASCII));
         }
     }

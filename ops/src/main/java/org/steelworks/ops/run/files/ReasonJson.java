@@ -51,25 +51,25 @@ public final class ReasonJson {
     /** Parses the reason of a stored event. Falls back to the stored text if the reason code is unknown. */
     public static Reason read(JsonNode event) {
         return ReasonCode.find(event.path(PREFIX + "code").asText()).isPresent()
-                ? parts(event, PREFIX)
-                : ofOldText(event.path("reason").asText(""));
+                ? readParts(event, PREFIX)
+                : fromLegacyText(event.path("reason").asText(""));
     }
 
-    private static Reason parts(JsonNode object, String prefix) {
+    private static Reason readParts(JsonNode object, String prefix) {
         return new Reason(
                 object.path(prefix + "code").asText(),
                 "",
-                all(object.path(prefix + "arguments")),
-                all(object.path(prefix + "details")));
+                readAll(object.path(prefix + "arguments")),
+                readAll(object.path(prefix + "details")));
     }
 
-    private static List<Reason> all(JsonNode array) {
+    private static List<Reason> readAll(JsonNode array) {
         List<Reason> reasons = new ArrayList<>();
-        array.forEach(element -> reasons.add(element.isObject() ? parts(element, "") : Reason.plain(element.asText())));
+        array.forEach(element -> reasons.add(element.isObject() ? readParts(element, "") : Reason.plain(element.asText())));
         return reasons;
     }
 
-    private static Reason ofOldText(String text) {
+    private static Reason fromLegacyText(String text) {
         if (text.equals(OLD_SUSPENDED)) {
             return ReasonCode.SUSPENDED.of();
         }
@@ -79,6 +79,6 @@ public final class ReasonJson {
         int details = text.indexOf(OLD_LEAF_RANGES);
         return details < 0
                 ? Reason.plain(text)
-                : Reason.plain(text.substring(0, details)).with(Reason.plain(text.substring(details + 2)));
+                : Reason.plain(text.substring(0, details)).withDetail(Reason.plain(text.substring(details + 2)));
     }
 }

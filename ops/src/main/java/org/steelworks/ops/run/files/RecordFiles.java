@@ -31,7 +31,7 @@ import org.steelworks.core.run.machine.RunNotice;
 final class RecordFiles implements Closeable {
     static final String METRICS = "metrics.jsonl";
     /** The maximum number of steps queued while writes fail. */
-    static final int MAX_WAITING = 10_000;
+    static final int MAX_QUEUED = 10_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(RecordFiles.class);
 
@@ -56,11 +56,11 @@ final class RecordFiles implements Closeable {
     private final EventFile events;
     private final Deque<PendingStep> pending = new ArrayDeque<>();
     private int unsynced;
-    private long oldestNs;
+    private long oldestUnsyncedNs;
     private Reason writeError = Reason.NONE;
-    private RunProgress newest;
-    private long reached;
-    private long reachedDurable;
+    private RunProgress latestProgress;
+    private long reachedStep;
+    private long durableStep;
     /** The last metrics step that the current chapter supersedes, until a metrics line has recorded it; otherwise 0. */
     private long supersededTo;
 
@@ -90,8 +90,8 @@ final class RecordFiles implements Closeable {
         JsonLinesFile metrics = JsonLinesFile.openAtBookmark(store, "", METRICS);
         EventFile events = EventFile.openAtBookmark(folder.dir());
         RecordFiles files = new RecordFiles(folder, lock, clock, nanoTime, ledger, metrics, events);
-        files.followChapter();
-        files.rewindTo(files.recorded());
+        files.syncMetricsChapter();
+        files.rewindTo(files.lastRecordedStep());
         return files;
     }
 
@@ -111,12 +111,12 @@ final class RecordFiles implements Closeable {
      * @throws IOException if the write failed; the files must be reopened, and are then in either the old or the new
      *     chapter
      */
-    void begin(Chapter chapter) throws IOException {
+    void beginChapter(Chapter chapter) throws IOException {
         flush();
         pending.clear();
         ledger.begin(chapter);
-        followChapter();
-        newest = null;
+        syncMetricsChapter();
+        latestProgress = null;
         mismatch = null;
         rewindTo(chapter.step());
     }
@@ -125,7 +125,7 @@ final class RecordFiles implements Closeable {
      * Moves the metrics to the ledger's chapter. The ledger is authoritative, and the metrics record the change in
      * their next line.
      */
-    private void followChapter() {
+    private void syncMetricsChapter() {
         Chapter chapter = ledger.chapter();
         if (metrics.chapter() < chapter.number()) {
             supersededTo = Math.max(supersededTo, metrics.lastStep());
@@ -138,26 +138,26 @@ final class RecordFiles implements Closeable {
      * ledger one group commit ahead. Those steps are then recorded again, compared with the ledger and added to the
      * metrics.
      */
-    long recorded() {
+    long lastRecordedStep() {
         return Math.min(ledger.lastStep(), metrics.lastStep());
     }
 
     /** Whether the last recorded step lacks its validation, because the run was stopped during it. */
     boolean validationMissing() throws IOException {
-        return metrics.lastStep() == recorded() && supersededTo == 0 && MissingValidation.isIn(metricsPath);
+        return metrics.lastStep() == lastRecordedStep() && supersededTo == 0 && MissingValidation.isPresentIn(metricsPath);
     }
 
     /** Fills in the validation result of the last metrics line, if that line is for this step and lacks one. */
     void addValidation(long step, double result) throws IOException {
         if (step == metrics.lastStep() && supersededTo == 0) {
-            lock.check();
+            lock.checkNotFenced();
             MissingValidation.fill(metricsPath, result);
         }
     }
 
     /** Throws if a newer coordinator owns the folder. */
     void requireOwner() throws IOException {
-        lock.check();
+        lock.checkNotFenced();
     }
 
     /** Last step that the ledger has. */
@@ -165,15 +165,15 @@ final class RecordFiles implements Closeable {
         return ledger.lastStep();
     }
 
-    /** The last durable step of the current execution. It is lower than {@link #recorded} during a replay. */
-    long reached() {
-        return unsynced == 0 ? reached : Math.min(reached, reachedDurable);
+    /** The last durable step of the current execution. It is lower than {@link #lastRecordedStep} during a replay. */
+    long reachedStep() {
+        return unsynced == 0 ? reachedStep : Math.min(reachedStep, durableStep);
     }
 
     /** Rewinds to {@code step}. Later steps in the ledger will be replayed. */
     void rewindTo(long step) {
-        reached = step;
-        reachedDurable = step;
+        reachedStep = step;
+        durableStep = step;
     }
 
     /**
@@ -190,9 +190,9 @@ final class RecordFiles implements Closeable {
 
     /** Writes a step, or queues it if the write fails. */
     void add(PendingStep step) throws IOException {
-        if (pending.size() >= MAX_WAITING) {
+        if (pending.size() >= MAX_QUEUED) {
             throw new IOException(
-                    "writing to disk failed for " + MAX_WAITING + " steps in a row: free space, then resume the run");
+                    "writing to disk failed for " + MAX_QUEUED + " steps in a row: free space, then resume the run");
         }
         pending.add(step);
         write();
@@ -205,8 +205,8 @@ final class RecordFiles implements Closeable {
 
     /** Whether a group commit is due. */
     FlushSchedule.Decision due(FlushSchedule schedule) {
-        int count = unsynced + pending.size() + events.waiting();
-        return schedule.decide(count, count == 0 ? 0 : nanoTime.getAsLong() - oldestNs);
+        int count = unsynced + pending.size() + events.queued();
+        return schedule.decide(count, count == 0 ? 0 : nanoTime.getAsLong() - oldestUnsyncedNs);
     }
 
     /**
@@ -216,20 +216,20 @@ final class RecordFiles implements Closeable {
      */
     void flush() throws IOException {
         write();
-        lock.check();
-        oldestNs = nanoTime.getAsLong();
+        lock.checkNotFenced();
+        oldestUnsyncedNs = nanoTime.getAsLong();
         if (unsynced > 0) {
             ledger.sync();
             metrics.sync();
             events.sync();
             unsynced = 0;
-            reachedDurable = reached;
+            durableStep = reachedStep;
         }
     }
 
     private void write() {
-        if (unsynced == 0 && pending.size() + events.waiting() == 1) {
-            oldestNs = nanoTime.getAsLong();
+        if (unsynced == 0 && pending.size() + events.queued() == 1) {
+            oldestUnsyncedNs = nanoTime.getAsLong();
         }
         try {
             while (mismatch == null && !pending.isEmpty()) {
@@ -237,7 +237,7 @@ final class RecordFiles implements Closeable {
                 pending.removeFirst();
                 unsynced++;
             }
-            while (events.waiting() > 0) {
+            while (events.queued() > 0) {
                 events.writeNext();
                 unsynced++;
             }
@@ -252,19 +252,19 @@ final class RecordFiles implements Closeable {
 
     private void writeStep(PendingStep step) throws IOException {
         Decision decision = step.decision();
-        if (ledger.record(lines.record(decision)) instanceof StepLedgerFile.Differs found) {
-            mismatch = found.reason();
+        if (ledger.record(lines.record(decision)) instanceof StepLedgerFile.Differs difference) {
+            mismatch = difference.reason();
             return;
         }
         ObjectNode line = lines.metrics(step, chapter(), supersededTo);
-        if (metrics.appendStep(line, MissingValidation.prepare(line))) {
+        if (metrics.appendStep(line, MissingValidation.reserveSpace(line))) {
             supersededTo = 0;
         } else if (decision.validationLoss() != null
                 && !decision.validationLoss().isNaN()) {
             addValidation(decision.step(), decision.validationLoss());
         }
-        reached = decision.step();
-        newest = new RunProgress(
+        reachedStep = decision.step();
+        latestProgress = new RunProgress(
                 decision.step(),
                 decision.loss(),
                 decision.learningRate(),
@@ -279,8 +279,8 @@ final class RecordFiles implements Closeable {
         if (mismatch != null) {
             return new RunPorts.Differs(mismatch);
         }
-        boolean durable = newest != null && newest.step() >= step && reached() >= step;
-        return durable ? new RunPorts.Durable(newest) : null;
+        boolean durable = latestProgress != null && latestProgress.step() >= step && reachedStep() >= step;
+        return durable ? new RunPorts.Durable(latestProgress) : null;
     }
 
     @Override

@@ -23,23 +23,23 @@ import org.steelworks.data.shard.format.InvalidShard;
  * A run's {@code data.json}: its initial shards and all later data changes. A change is durable when the call returns.
  *
  * <p>A writer must hold the {@link FolderLock}. The writers are the thread of {@link RunFiles}, {@link #addToStopped}
- * and {@link #mixStopped}. Any thread may call {@link #ledger} and {@link #record}.
+ * and {@link #changeMixtureOfStopped}. Any thread may call {@link #ledger} and {@link #record}.
  */
 public final class RunDataFile {
     public static final String FILE = "data.json";
 
     private final Path dir;
-    private final List<Double> weights;
+    private final List<Double> initialWeights;
     private final int globalBatch;
     private volatile DataRecord record;
     private volatile DataLedger ledger;
 
-    private RunDataFile(Path dir, List<Double> weights, int globalBatch, DataRecord record) {
+    private RunDataFile(Path dir, List<Double> initialWeights, int globalBatch, DataRecord record) {
         this.dir = dir;
-        this.weights = List.copyOf(weights);
+        this.initialWeights = List.copyOf(initialWeights);
         this.globalBatch = globalBatch;
         this.record = record;
-        this.ledger = record.ledger(weights, globalBatch);
+        this.ledger = record.ledger(initialWeights, globalBatch);
     }
 
     /** Reads the record in a run folder, or returns null if the run has none yet. */
@@ -51,14 +51,14 @@ public final class RunDataFile {
     /**
      * Wraps a record without writing anything.
      *
-     * @param weights the recipe's mixture weights
+     * @param initialWeights the recipe's mixture weights
      * @param globalBatch the number of samples per step
      * @throws InvalidShard if the record does not form a valid data ledger
      */
-    public static RunDataFile of(Path dir, List<Double> weights, int globalBatch, DataRecord record)
+    public static RunDataFile of(Path dir, List<Double> initialWeights, int globalBatch, DataRecord record)
             throws InvalidShard {
         try {
-            return new RunDataFile(dir, weights, globalBatch, record);
+            return new RunDataFile(dir, initialWeights, globalBatch, record);
         } catch (IllegalArgumentException e) {
             throw new InvalidShard(dir.resolve(FILE) + ": " + e.getMessage(), e);
         }
@@ -75,13 +75,13 @@ public final class RunDataFile {
     }
 
     /** The run's initial data ledger. */
-    public DataLedger firstLedger() {
-        return record.firstLedger(weights);
+    public DataLedger initialLedger() {
+        return record.initialLedger(initialWeights);
     }
 
     /** Returns why the shards cannot be added, or null if they can. */
-    public String refusal(Addition addition) {
-        return record.refusal(addition, weights, globalBatch);
+    public String validationError(Addition addition) {
+        return record.validationError(addition, initialWeights, globalBatch);
     }
 
     /**
@@ -99,27 +99,27 @@ public final class RunDataFile {
         }
     }
 
-    /** Stores added shards as a pending change, which {@link #place} later schedules for a step. */
+    /** Stores added shards as a pending change, which {@link #schedulePending} later schedules for a step. */
     void add(Addition addition) throws IOException {
-        String refusal = refusal(addition);
-        if (refusal != null) {
-            throw new InvalidShard(refusal);
+        String validationError = validationError(addition);
+        if (validationError != null) {
+            throw new InvalidShard(validationError);
         }
         append(addition);
     }
 
     /**
-     * Stores new mixture weights as a pending change, which {@link #place} later schedules for a step.
+     * Stores new mixture weights as a pending change, which {@link #schedulePending} later schedules for a step.
      *
      * @param newWeights the weights by dataset index; omitted datasets keep their latest weights
      * @throws InvalidMixture if the weights are invalid for the run
      */
-    MixtureChange mix(Map<Integer, Double> newWeights) throws IOException {
+    MixtureChange changeMixture(Map<Integer, Double> newWeights) throws IOException {
         try {
-            MixtureChange change = record.changeWeights(newWeights, weights);
-            String refusal = record.refusal(change, weights, globalBatch);
-            if (refusal != null) {
-                throw new InvalidMixture(refusal);
+            MixtureChange change = record.changeWeights(newWeights, initialWeights);
+            String validationError = record.validationError(change, initialWeights, globalBatch);
+            if (validationError != null) {
+                throw new InvalidMixture(validationError);
             }
             append(change);
             return change;
@@ -138,20 +138,20 @@ public final class RunDataFile {
      * Schedules the pending changes by choosing the step after which they take effect.
      *
      * @param earliest the earliest allowed point, which may follow steps that are not in the ledger yet
-     * @param recorded the last step in the step ledger
+     * @param lastRecordedStep the last step in the step ledger
      * @return a description of the changes to the data ledger
      */
-    DataEffect place(DataPlace earliest, long recorded) throws IOException {
+    DataEffect schedulePending(DataPlace earliest, long lastRecordedStep) throws IOException {
         if (!record.hasPending()) {
             return new DataEffect("", "");
         }
-        long step = Math.max(Math.max(earliest.step(), recorded), record.place().step());
+        long step = Math.max(Math.max(earliest.step(), lastRecordedStep), record.place().step());
         DataPlace assigned = new DataPlace(step, earliest.generation());
-        List<DataRecord.Effect> effects = record.effects(assigned, weights, globalBatch);
-        DataRecord placed = record.scheduledAt(assigned);
-        DataLedger updated = placed.ledger(weights, globalBatch);
-        write(placed);
-        record = placed;
+        List<DataRecord.Effect> effects = record.effects(assigned, initialWeights, globalBatch);
+        DataRecord scheduled = record.scheduledAt(assigned);
+        DataLedger updated = scheduled.ledger(initialWeights, globalBatch);
+        write(scheduled);
+        record = scheduled;
         ledger = updated;
         return new DataEffect(describe(effects, Addition.class, step), describe(effects, MixtureChange.class, step));
     }
@@ -171,22 +171,22 @@ public final class RunDataFile {
      * @throws IOException if a run is using the folder, or the write fails
      */
     public void addToStopped(Addition addition) throws IOException {
-        try (FolderLock lock = FolderLock.borrow(dir)) {
+        try (FolderLock lock = FolderLock.acquireUnfenced(dir)) {
             reload();
             add(addition);
         }
     }
 
     /**
-     * Changes a stopped run's mixture weights, like {@link #mix}. They take effect when it resumes.
+     * Changes a stopped run's mixture weights, like {@link #changeMixture}. They take effect when it resumes.
      *
      * @throws InvalidMixture if the weights are invalid for the run
      * @throws IOException if a run is using the folder, or the write fails
      */
-    public MixtureChange mixStopped(Map<Integer, Double> newWeights) throws IOException {
-        try (FolderLock lock = FolderLock.borrow(dir)) {
+    public MixtureChange changeMixtureOfStopped(Map<Integer, Double> newWeights) throws IOException {
+        try (FolderLock lock = FolderLock.acquireUnfenced(dir)) {
             reload();
-            return mix(newWeights);
+            return changeMixture(newWeights);
         }
     }
 
@@ -194,7 +194,7 @@ public final class RunDataFile {
         DataRecord stored = read(dir);
         if (stored != null) {
             record = stored;
-            ledger = stored.ledger(weights, globalBatch);
+            ledger = stored.ledger(initialWeights, globalBatch);
         }
     }
 

@@ -14,7 +14,7 @@ import java.util.Optional;
 
 /** Determines from a run's folder alone whether the run is still training. Reads only the tails of its files. */
 public final class RunEnd {
-    private static final int END_BYTES = 1 << 16;
+    private static final int TAIL_BYTES = 1 << 16;
 
     private RunEnd() {}
 
@@ -36,7 +36,7 @@ public final class RunEnd {
     }
 
     private static JsonNode lastEvent(Path file) throws IOException {
-        List<String> lines = FileEnd.lines(file, END_BYTES);
+        List<String> lines = FileEnd.lines(file, TAIL_BYTES);
         for (int i = lines.size() - 1; i >= 0; i--) {
             try {
                 JsonNode event = JSON.readTree(lines.get(i));

@@ -76,7 +76,7 @@ public final class RunFiles implements RunPorts {
     private final RunFolder folder;
     private final Clock clock;
     private final LongSupplier nanoTime;
-    private final Consumer<RunNews> watcher;
+    private final Consumer<RunNews> eventListener;
     private final Duration lockWait;
     private final FlushSchedule schedule;
     private final ScheduledExecutorService executor;
@@ -90,14 +90,14 @@ public final class RunFiles implements RunPorts {
     private boolean closing;
     private volatile Supplier<CompletionStage<Void>> beforeClosing = () -> CompletableFuture.completedFuture(null);
     /** The chapter being replayed in replay-only mode, or null. */
-    private Chapter replayed;
+    private Chapter replayedChapter;
 
     // confined to the I/O thread
     private final List<Waiter> waiters = new ArrayList<>();
-    private final List<Gate> gates = new ArrayList<>();
-    private final CheckpointVerdicts verdicts = new CheckpointVerdicts();
+    private final List<Gate> durabilityWaiters = new ArrayList<>();
+    private final CheckpointVerdicts checkpointCheckCache = new CheckpointVerdicts();
     private final CopyGate gate;
-    private final ShardTrust shards;
+    private final ShardTrust shardIntegrity;
     private boolean runFailed;
     private RecordFiles files;
     /** Events received before the files were open. */
@@ -116,9 +116,9 @@ public final class RunFiles implements RunPorts {
      * Creates the instance without opening any file.
      *
      * @param nanoTime a monotonic clock in nanoseconds
-     * @param watcher receives the run's events on the I/O thread, and must not block
+     * @param eventListener receives the run's events on the I/O thread, and must not block
      * @param lockWait how long to wait for another coordinator to release the folder
-     * @param copies the replication state; a step counts as recorded, and a checkpoint as published, only once it is
+     * @param replication the replication state; a step counts as recorded, and a checkpoint as published, only once it is
      *     replicated
      */
     public RunFiles(
@@ -126,10 +126,10 @@ public final class RunFiles implements RunPorts {
             ShardTrust.Setup shardSetup,
             Clock clock,
             LongSupplier nanoTime,
-            Consumer<RunNews> watcher,
+            Consumer<RunNews> eventListener,
             Duration lockWait,
-            Copies copies) {
-        this(folder, shardSetup, clock, nanoTime, watcher, lockWait, copies, FlushSchedule.DEFAULT);
+            Copies replication) {
+        this(folder, shardSetup, clock, nanoTime, eventListener, lockWait, replication, FlushSchedule.DEFAULT);
     }
 
     RunFiles(
@@ -137,22 +137,22 @@ public final class RunFiles implements RunPorts {
             ShardTrust.Setup shardSetup,
             Clock clock,
             LongSupplier nanoTime,
-            Consumer<RunNews> watcher,
+            Consumer<RunNews> eventListener,
             Duration lockWait,
-            Copies copies,
+            Copies replication,
             FlushSchedule schedule) {
         this.folder = folder;
         this.clock = clock;
         this.nanoTime = nanoTime;
-        this.watcher = watcher;
+        this.eventListener = eventListener;
         this.lockWait = lockWait;
-        this.gate = new CopyGate(copies);
+        this.gate = new CopyGate(replication);
         this.schedule = schedule;
-        this.shards = new ShardTrust(folder, shardSetup, clock);
+        this.shardIntegrity = new ShardTrust(folder, shardSetup, clock);
         this.publisher = new CheckpointPublisher(
                 new DirectoryStore(folder.checkpoints()),
-                folder.retention().newest(),
-                step -> folder.retention().isPermanent(step) || chapterStarts.contains(step) || shards.protects(step));
+                folder.retention().keepNewest(),
+                step -> folder.retention().isPermanent(step) || chapterStarts.contains(step) || shardIntegrity.protects(step));
         this.catalog = publisher.catalog();
         this.completions = new CompletionFiles(folder.dir(), folder.feed().globalBatch());
         this.executor = Executors.newSingleThreadScheduledExecutor(Daemons.named("run-files-" + folder.run()));
@@ -164,8 +164,8 @@ public final class RunFiles implements RunPorts {
      * Switches to replaying an earlier chapter. Call it before {@link #open}. The coordinator then sees a history that
      * ends at the newest checkpoint, so it reports every later step, and each is compared with the ledger.
      */
-    public void onlyReplay(Chapter chapter) {
-        replayed = chapter;
+    public void enableReplayOnly(Chapter chapter) {
+        replayedChapter = chapter;
     }
 
     @Override
@@ -189,26 +189,26 @@ public final class RunFiles implements RunPorts {
             chapterStarts = files.chapterStarts();
             publisher.chapter(files.chapter());
             folder.data().begin();
-            shards.open(lock, files.recorded(), newest == null ? 0 : newest.step());
+            shardIntegrity.open(lock, files.lastRecordedStep(), newest == null ? 0 : newest.step());
             new AtomicPublish(new DirectoryStore(folder.dir())).file("", RunFolder.RECIPE, FolderRecipe.text(folder));
             RunTokenizer.ensureCopied(folder);
             StartCopy.saveConfig(folder.model(), folder.dir());
             var unused = executor.scheduleWithFixedDelay(
                     () -> run(this::flushWhenDue), GROUP_CHECK_MS, GROUP_CHECK_MS, TimeUnit.MILLISECONDS);
             opened.complete(Done.getInstance());
-            if (replayed != null) {
+            if (replayedChapter != null) {
                 long saved = newest == null ? 0 : newest.step();
                 files.rewindTo(saved);
-                return new History(saved, saved, DataPlace.NONE, false, replayed, false, null);
+                return new History(saved, saved, DataPlace.NONE, false, replayedChapter, false, null);
             }
             return new History(
-                    files.recorded(),
+                    files.lastRecordedStep(),
                     newest == null ? 0 : newest.step(),
                     folder.data().record().place(),
                     folder.data().record().hasPending(),
                     chapter(newest),
                     files.validationMissing(),
-                    shards.doubt());
+                    shardIntegrity.pendingRollback());
         });
     }
 
@@ -227,7 +227,7 @@ public final class RunFiles implements RunPorts {
     private CheckpointFacts newestValid() throws IOException {
         return catalog.newest(checkpoint ->
                         checkpoint.manifest().facts().recipeDigest().equals(folder.recipeDigest())
-                                && verdicts.fault(checkpoint) == null)
+                                && checkpointCheckCache.verificationError(checkpoint) == null)
                 .orElse(null);
     }
 
@@ -235,10 +235,10 @@ public final class RunFiles implements RunPorts {
      * Checks a checkpoint against {@code data.json}. A lost or altered list of additions would give later steps the
      * wrong samples.
      */
-    private void requireSameData(CheckpointFacts facts) throws IOException {
-        String listed = folder.data().ledger().usedBefore(facts.nextSample()).toCanonicalJson();
-        if (!facts.dataLedger().equals(listed)) {
-            throw new IOException("checkpoint " + facts.folder() + " in " + folder.checkpoints()
+    private void requireSameData(CheckpointFacts metadata) throws IOException {
+        String listed = folder.data().ledger().usedBefore(metadata.nextSample()).toCanonicalJson();
+        if (!metadata.dataLedger().equals(listed)) {
+            throw new IOException("checkpoint " + metadata.folder() + " in " + folder.checkpoints()
                     + " was trained on other data than " + folder.dir().resolve(RunDataFile.FILE)
                     + " lists for its steps: restore that file as the run left it");
         }
@@ -263,8 +263,8 @@ public final class RunFiles implements RunPorts {
                         published.bytes(),
                         published.deleted(),
                         String.join("; ", published.notes()));
-                run(() -> shards.stored(published.step()));
-                host.stored(published.step());
+                run(() -> shardIntegrity.onCheckpointStored(published.step()));
+                host.onCheckpointStored(published.step());
                 run(() -> gate.whenReplicated(true, () -> host.published(published.step())));
             } else if (answer instanceof CheckpointKeeper.Failed failed) {
                 host.publishFailed(failed.step(), failed.reason());
@@ -276,13 +276,13 @@ public final class RunFiles implements RunPorts {
     // ---- steps and events
 
     @Override
-    public void generation(GenerationPlan plan, Fingerprint fingerprint, double peak) {
-        saves.generation(plan, fingerprint);
+    public void onNewGeneration(GenerationPlan plan, Fingerprint fingerprint, double peak) {
+        saves.onNewGeneration(plan, fingerprint);
         run(() -> {
             workers = plan.generation().members().size();
             generation = plan.generation().number();
             peakFlops = peak;
-            shards.generation();
+            shardIntegrity.onGenerationJournalled();
             if (plan.base().source() != Base.Source.MEMBERS) {
                 files.rewindTo(plan.base().step());
             }
@@ -306,7 +306,7 @@ public final class RunFiles implements RunPorts {
     private void add(List<StableStep> steps) throws IOException {
         // Drop the cached checkpoint checks here too, because after a failover training may continue without a call to
         // findBase.
-        verdicts.clear();
+        checkpointCheckCache.clear();
         for (StableStep step : steps) {
             files.add(new RecordFiles.PendingStep(step, workers, generation, peakFlops));
         }
@@ -332,10 +332,10 @@ public final class RunFiles implements RunPorts {
      * @param weights the weights by dataset index; omitted datasets keep their latest weights
      * @return a future that fails if the weights are rejected or the write fails; the run then keeps its weights
      */
-    public CompletionStage<MixtureChange> mixData(Map<Integer, Double> weights) {
+    public CompletionStage<MixtureChange> changeMixture(Map<Integer, Double> weights) {
         return opened.thenCompose(done -> submitReplicated(() -> {
             files.requireOwner();
-            return folder.data().mix(weights);
+            return folder.data().changeMixture(weights);
         }));
     }
 
@@ -345,26 +345,26 @@ public final class RunFiles implements RunPorts {
 
     /** An operation on the run's shard integrity state. */
     public interface ShardWork<T> {
-        T on(ShardTrust shards) throws IOException;
+        T apply(ShardTrust shardIntegrity) throws IOException;
     }
 
     /** Runs the operation on the I/O thread, once the files are open. */
     public <T> CompletionStage<T> withShards(ShardWork<T> work) {
-        return opened.thenCompose(done -> submit(() -> work.on(shards)));
+        return opened.thenCompose(done -> submit(() -> work.apply(shardIntegrity)));
     }
 
     @Override
-    public CompletionStage<DataEffect> placeData(DataPlace place) {
+    public CompletionStage<DataEffect> scheduleDataChanges(DataPlace place) {
         return submitReplicated(() -> {
             files.requireOwner();
-            return folder.data().place(place, files.lastLedgerStep());
+            return folder.data().schedulePending(place, files.lastLedgerStep());
         });
     }
 
     @Override
     public void recordValidation(long step, double loss) {
-        boolean rewards = folder.objective() != null && folder.objective().kind() == RunKind.GRPO;
-        Reason result = rewards
+        boolean isGrpo = folder.objective() != null && folder.objective().kind() == RunKind.GRPO;
+        Reason result = isGrpo
                 ? ReasonCode.VALIDATION_REWARD.of(String.format(Locale.ROOT, "%.3f", loss))
                 : ReasonCode.VALIDATION_LOSS.of(String.format(Locale.ROOT, "%.4f", loss));
         run(() -> {
@@ -380,14 +380,14 @@ public final class RunFiles implements RunPorts {
 
     @Override
     public void event(RunNotice notice) {
-        if (replayed == null || !notice.cause().is(ReasonCode.COMPLETED)) {
+        if (replayedChapter == null || !notice.cause().is(ReasonCode.COMPLETED)) {
             run(() -> add(notice));
         }
     }
 
     private void add(RunNotice notice) {
         runFailed |= notice.type() == RunNotice.Type.FAILED;
-        watcher.accept(new RunNews.Noticed(folder.run(), clock.instant(), notice));
+        eventListener.accept(new RunNews.Noticed(folder.run(), clock.instant(), notice));
         if (files == null) {
             earlyEvents.add(notice);
         } else {
@@ -398,7 +398,7 @@ public final class RunFiles implements RunPorts {
     private CompletionStage<Long> durableThrough(long step) {
         CompletableFuture<Long> done = new CompletableFuture<>();
         boolean accepted = run(() -> {
-            gates.add(new Gate(step, done));
+            durabilityWaiters.add(new Gate(step, done));
             flushNow();
         });
         if (!accepted) {
@@ -416,7 +416,7 @@ public final class RunFiles implements RunPorts {
 
     private void flushNow() throws IOException {
         files.flush();
-        shards.reached(files.reached());
+        shardIntegrity.reached(files.reachedStep());
         reportWriteError();
         Outcome last = null;
         for (Iterator<Waiter> iterator = waiters.iterator(); iterator.hasNext(); ) {
@@ -429,13 +429,13 @@ public final class RunFiles implements RunPorts {
             }
         }
         if (last instanceof Durable durable) {
-            watcher.accept(new RunNews.Stepped(folder.run(), durable.progress()));
+            eventListener.accept(new RunNews.Stepped(folder.run(), durable.progress()));
         }
-        for (Iterator<Gate> iterator = gates.iterator(); iterator.hasNext(); ) {
+        for (Iterator<Gate> iterator = durabilityWaiters.iterator(); iterator.hasNext(); ) {
             Gate gate = iterator.next();
-            if (files.reached() >= gate.step()) {
+            if (files.reachedStep() >= gate.step()) {
                 iterator.remove();
-                gate.done().complete(files.reached());
+                gate.done().complete(files.reachedStep());
             }
         }
     }
@@ -443,7 +443,7 @@ public final class RunFiles implements RunPorts {
     private void reportWriteError() {
         if (host != null && !files.writeError().equals(reportedWriteError)) {
             reportedWriteError = files.writeError();
-            host.waiting(reportedWriteError);
+            host.onStorageBlocked(reportedWriteError);
         }
     }
 
@@ -453,15 +453,15 @@ public final class RunFiles implements RunPorts {
     public CompletionStage<FoundBase> findBase(Chapter chapter) {
         return submit(() -> {
             CheckpointCatalog.Recovery recovery = catalog.recover(
-                    RecoveryRule.Requirements.of(folder.recipeDigest(), chapter), Long.MAX_VALUE, verdicts);
-            verdicts.clear();
+                    RecoveryRule.Requirements.of(folder.recipeDigest(), chapter), Long.MAX_VALUE, checkpointCheckCache);
+            checkpointCheckCache.clear();
             CheckpointFolder checkpoint = recovery.checkpoint();
             if (checkpoint == null) {
                 return new FoundBase(recovery.lost() ? null : Base.initial(), recovery.reason());
             }
-            CheckpointFacts facts = checkpoint.manifest().facts();
+            CheckpointFacts metadata = checkpoint.manifest().facts();
             return new FoundBase(
-                    Base.checkpoint(facts.step(), facts.appliedSteps(), facts.folder()), recovery.reason());
+                    Base.checkpoint(metadata.step(), metadata.appliedSteps(), metadata.folder()), recovery.reason());
         });
     }
 
@@ -469,24 +469,24 @@ public final class RunFiles implements RunPorts {
     public CompletionStage<Chapter> beginChapter(Chapter current, Fingerprint fingerprint) {
         return submitReplicated(() -> {
             endChapter();
-            CheckpointFacts opening = newestValid();
-            return begin(current.next(opening == null ? 0 : opening.step(), fingerprint));
+            CheckpointFacts startCheckpoint = newestValid();
+            return begin(current.next(startCheckpoint == null ? 0 : startCheckpoint.step(), fingerprint));
         });
     }
 
     @Override
-    public CompletionStage<Chapter> rollBack(Chapter current, long trusted, String reason) {
+    public CompletionStage<Chapter> rollBack(Chapter current, long trustedStep, String reason) {
         return submitReplicated(() -> {
             endChapter();
-            if (replayed != null) {
-                catalog.setAside(Math.max(trusted, replayed.step()));
+            if (replayedChapter != null) {
+                catalog.setAside(Math.max(trustedStep, replayedChapter.step()));
                 throw new IOException("the replay starts again from a checkpoint: " + reason);
             }
-            List<String> aside =
-                    catalog.setAside(Math.max(trusted, folder.retention().forkStep()));
-            CheckpointFacts opening = newestValid();
-            String fullReason = aside.isEmpty() ? reason : reason + "; set aside: " + String.join(", ", aside);
-            long step = opening == null ? 0 : opening.step();
+            List<String> quarantined =
+                    catalog.setAside(Math.max(trustedStep, folder.retention().forkStep()));
+            CheckpointFacts startCheckpoint = newestValid();
+            String fullReason = quarantined.isEmpty() ? reason : reason + "; set aside: " + String.join(", ", quarantined);
+            long step = startCheckpoint == null ? 0 : startCheckpoint.step();
             return begin(new Chapter(current.number() + 1, step, current.fingerprint(), fullReason));
         });
     }
@@ -500,9 +500,9 @@ public final class RunFiles implements RunPorts {
         setAsideSuspectCheckpoints();
         flushNow();
         waiters.clear();
-        gates.forEach(gate ->
+        durabilityWaiters.forEach(gate ->
                 gate.done().completeExceptionally(new IOException("a new chapter began before step " + gate.step())));
-        gates.clear();
+        durabilityWaiters.clear();
     }
 
     /**
@@ -510,18 +510,18 @@ public final class RunFiles implements RunPorts {
      * use them.
      */
     private void setAsideSuspectCheckpoints() throws IOException {
-        Doubt doubt = shards.doubt();
-        if (doubt != null) {
+        Doubt rollback = shardIntegrity.pendingRollback();
+        if (rollback != null) {
             files.requireOwner();
-            List<String> aside = catalog.setAside(
-                    Math.max(doubt.trusted(), folder.retention().forkStep()));
-            LOG.info("run {}: {}; checkpoints set aside: {}", folder.run(), doubt.reason(), aside);
+            List<String> quarantined = catalog.setAside(
+                    Math.max(rollback.trusted(), folder.retention().forkStep()));
+            LOG.info("run {}: {}; checkpoints set aside: {}", folder.run(), rollback.reason(), quarantined);
         }
     }
 
     private Chapter begin(Chapter next) throws IOException {
-        files.begin(next);
-        shards.chapter(next.step());
+        files.beginChapter(next);
+        shardIntegrity.onChapterStarted(next.step());
         chapterStarts = files.chapterStarts();
         publisher.chapter(next);
         return next;
@@ -538,8 +538,8 @@ public final class RunFiles implements RunPorts {
     }
 
     @Override
-    public void answered(AnsweredPrompt prompt) {
-        if (replayed == null) {
+    public void recordAnswers(AnsweredPrompt prompt) {
+        if (replayedChapter == null) {
             run(() -> completions.add(prompt));
         }
     }
@@ -572,8 +572,8 @@ public final class RunFiles implements RunPorts {
             if (files != null) {
                 if (fatalError == null) {
                     flushNow();
-                    completions.close(files.reached());
-                    shards.saveProgress();
+                    completions.close(files.reachedStep());
+                    shardIntegrity.saveProgress();
                     if (runFailed) {
                         setAsideSuspectCheckpoints();
                     }
@@ -624,9 +624,9 @@ public final class RunFiles implements RunPorts {
 
     private void fail(Throwable cause) {
         waiters.forEach(waiter -> waiter.done().completeExceptionally(cause));
-        gates.forEach(gate -> gate.done().completeExceptionally(cause));
+        durabilityWaiters.forEach(gate -> gate.done().completeExceptionally(cause));
         waiters.clear();
-        gates.clear();
+        durabilityWaiters.clear();
     }
 
     /**

@@ -46,11 +46,11 @@ public record RunFolder(
     /**
      * The checkpoint retention policy.
      *
-     * @param newest the number of newest checkpoints to keep
-     * @param every checkpoints at multiples of this step are permanent; 0 for none
+     * @param keepNewest the number of newest checkpoints to keep
+     * @param keepEvery checkpoints at multiples of this step are permanent; 0 for none
      * @param forkStep the step of a fork's first checkpoint, which is permanent; 0 for other runs
      */
-    public record Retention(int newest, long every, long forkStep) {
+    public record Retention(int keepNewest, long keepEvery, long forkStep) {
 
         public static Retention of(RunSpec.Training spec) {
             return new Retention(
@@ -60,7 +60,7 @@ public record RunFolder(
         }
 
         boolean isPermanent(long step) {
-            return step == forkStep || (every > 0 && step % every == 0);
+            return step == forkStep || (keepEvery > 0 && step % keepEvery == 0);
         }
     }
 
@@ -68,7 +68,7 @@ public record RunFolder(
     public static final String RECIPE = "recipe.resolved.yaml";
 
     /** The number of folders to try when searching upwards: a checkpoint, its parent and the run. */
-    private static final int LEVELS = 3;
+    private static final int MAX_SEARCH_DEPTH = 3;
 
     /** Where a run in the folder {@code dir} keeps its checkpoints. */
     public static Path checkpoints(Path dir, CheckpointSpec spec) {
@@ -82,14 +82,14 @@ public record RunFolder(
     public static Path of(Path path) {
         Path absolute = path.toAbsolutePath().normalize();
         return Stream.iterate(absolute, Objects::nonNull, Path::getParent)
-                .limit(LEVELS)
+                .limit(MAX_SEARCH_DEPTH)
                 .filter(folder -> Files.isRegularFile(folder.resolve(RECIPE)))
                 .findFirst()
                 .orElse(absolute);
     }
 
     /** Returns the number of tokens per training step. */
-    public long stepTokens() {
+    public long tokensPerStep() {
         return (long) feed.globalBatch() * sequenceLength;
     }
 }

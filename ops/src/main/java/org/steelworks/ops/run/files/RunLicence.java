@@ -51,7 +51,7 @@ public final class RunLicence {
     }
 
     /** Reads the licence copy in a run folder, if there is one. */
-    public static Optional<ModelLicence> kept(Path run) throws IOException {
+    public static Optional<ModelLicence> savedCopy(Path run) throws IOException {
         Path copy = run.resolve(FOLDER);
         return Files.isDirectory(copy) ? Optional.of(ModelLicence.read(copy)) : Optional.empty();
     }
@@ -69,7 +69,7 @@ public final class RunLicence {
         store.delete(temporary);
         store.makeFolder(temporary);
         AtomicPublish publish = new AtomicPublish(store);
-        for (Map.Entry<String, byte[]> file : licence.get().asFolder().entrySet()) {
+        for (Map.Entry<String, byte[]> file : licence.get().toFiles().entrySet()) {
             publish.file(temporary, file.getKey(), file.getValue());
         }
         publish.folder("", temporary, FOLDER);
@@ -88,8 +88,8 @@ public final class RunLicence {
             return ofRun(RunFolder.of(folder));
         }
         // Transformers does not download the model card or licence into the hub cache.
-        boolean partial = HubName.ofSnapshot(folder).isPresent() && !Files.exists(folder.resolve(ModelLicence.CARD));
-        return Optional.of(ModelLicence.read(folder)).filter(licence -> !partial || !licence.isEmpty());
+        boolean cardNotDownloaded = HubName.ofSnapshot(folder).isPresent() && !Files.exists(folder.resolve(ModelLicence.CARD));
+        return Optional.of(ModelLicence.read(folder)).filter(licence -> !cardNotDownloaded || !licence.isEmpty());
     }
 
     private Optional<ModelLicence> ofBase(Path adapter) throws IOException {
@@ -103,14 +103,14 @@ public final class RunLicence {
     }
 
     private Optional<ModelLicence> ofRun(Path run) throws IOException {
-        Optional<ModelLicence> kept = kept(run);
-        String recorded = FolderRecipe.recorded(run);
-        if (kept.isPresent() || recorded.isEmpty()) {
-            return kept;
+        Optional<ModelLicence> savedCopy = savedCopy(run);
+        String recipeYaml = FolderRecipe.recorded(run);
+        if (savedCopy.isPresent() || recipeYaml.isEmpty()) {
+            return savedCopy;
         }
         JsonNode recipe;
         try {
-            recipe = new YAMLMapper().readTree(recorded);
+            recipe = new YAMLMapper().readTree(recipeYaml);
         } catch (JsonProcessingException e) {
             return Optional.empty();
         }
@@ -124,7 +124,7 @@ public final class RunLicence {
         // A fork's model.init has only the weights, so use the parent run's licence.
         String parent = recipe.at("/fork/run").asText("");
         String start = parent.isEmpty() ? init : parent;
-        return ofModel(HubName.unlessLocal(start, run)
+        return ofModel(HubName.parseUnlessLocal(start, run)
                 .flatMap(HubCache.ofProcess()::snapshot)
                 .orElse(run.resolve(start)));
     }

@@ -32,11 +32,11 @@ public final class RunLog implements Consumer<RunNews> {
 
     private static final Logger LOG = LoggerFactory.getLogger(RunLog.class);
     private static final long STEP_INTERVAL_MS = 1000;
-    private static final int MAX_WAITING = 10_000;
+    private static final int MAX_PENDING_LINES = 10_000;
 
     private final Path file;
     private final Clock clock;
-    private final Deque<ByteBuffer> waiting = new ArrayDeque<>();
+    private final Deque<ByteBuffer> pendingLines = new ArrayDeque<>();
     private RunProgress pendingStep;
     private long lastStepMs = Long.MIN_VALUE / 2;
     private long droppedLines;
@@ -50,33 +50,33 @@ public final class RunLog implements Consumer<RunNews> {
     }
 
     @Override
-    public void accept(RunNews news) {
-        if (news instanceof RunNews.Noticed noticed) {
+    public void accept(RunNews event) {
+        if (event instanceof RunNews.Noticed noticed) {
             writePendingStep();
-            line(notice(noticed.time(), noticed.notice()));
-        } else if (news instanceof RunNews.JobNotice jobEvent) {
-            line(jobEvent(jobEvent));
-        } else if (news instanceof RunNews.Stepped stepped) {
+            enqueue(notice(noticed.time(), noticed.notice()));
+        } else if (event instanceof RunNews.JobNotice jobEvent) {
+            enqueue(jobEvent(jobEvent));
+        } else if (event instanceof RunNews.Stepped stepped) {
             pendingStep = stepped.progress();
             // abs, so that setting the clock back does not suspend step logging
             if (Math.abs(clock.millis() - lastStepMs) >= STEP_INTERVAL_MS) {
                 writePendingStep();
             }
         }
-        write();
+        flush();
     }
 
     /** Writes the step that rate limiting held back, so that the last step before an event is always logged. */
     private void writePendingStep() {
         if (pendingStep != null) {
             lastStepMs = clock.millis();
-            line(step(clock.instant(), pendingStep));
+            enqueue(step(clock.instant(), pendingStep));
             pendingStep = null;
         }
     }
 
     static String notice(Instant time, RunNotice notice) {
-        StringBuilder text = start(time, notice.type().key());
+        StringBuilder text = linePrefix(time, notice.type().key());
         if (notice.generation() > 0) {
             text.append("  generation ").append(notice.generation());
         }
@@ -96,19 +96,19 @@ public final class RunLog implements Consumer<RunNews> {
     }
 
     private static String jobEvent(RunNews.JobNotice jobEvent) {
-        StringBuilder text = start(jobEvent.time(), jobEvent.type());
+        StringBuilder text = linePrefix(jobEvent.time(), jobEvent.type());
         if (!jobEvent.node().isEmpty()) {
             text.append("  node ").append(jobEvent.node());
         }
         return text.append("  ").append(oneLine(jobEvent.cause().english())).toString();
     }
 
-    private static String oneLine(String sentence) {
-        return sentence.replace("\r", "").replace("\n", " | ");
+    private static String oneLine(String text) {
+        return text.replace("\r", "").replace("\n", " | ");
     }
 
     static String step(Instant time, RunProgress step) {
-        return start(time, "step")
+        return linePrefix(time, "step")
                 .append(String.format(
                         Locale.ROOT,
                         "  step %d  loss %.5f  lr %.3e  grad %.4f  %.0f tok/s  %d workers",
@@ -121,14 +121,14 @@ public final class RunLog implements Consumer<RunNews> {
                 .toString();
     }
 
-    private static StringBuilder start(Instant time, String type) {
+    private static StringBuilder linePrefix(Instant time, String type) {
         return new StringBuilder(time.truncatedTo(ChronoUnit.MILLIS).toString())
                 .append("  ")
                 .append(String.format(Locale.ROOT, "%-17s", type));
     }
 
-    private void line(String text) {
-        if (waiting.size() >= MAX_WAITING) {
+    private void enqueue(String text) {
+        if (pendingLines.size() >= MAX_PENDING_LINES) {
             droppedLines++;
             return;
         }
@@ -137,20 +137,20 @@ public final class RunLog implements Consumer<RunNews> {
                     + " lines before this one are missing: they could not be written to disk)";
             droppedLines = 0;
         }
-        waiting.add(ByteBuffer.wrap((text + "\n").getBytes(StandardCharsets.UTF_8)));
+        pendingLines.add(ByteBuffer.wrap((text + "\n").getBytes(StandardCharsets.UTF_8)));
     }
 
-    private void write() {
-        if (waiting.isEmpty()) {
+    private void flush() {
+        if (pendingLines.isEmpty()) {
             return;
         }
         try (FileChannel channel =
                 FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
             channel.position(channel.size());
-            endTornLine(channel);
-            while (!waiting.isEmpty()) {
-                Disk.write(channel, waiting.peekFirst());
-                waiting.removeFirst();
+            terminatePartialLine(channel);
+            while (!pendingLines.isEmpty()) {
+                Disk.write(channel, pendingLines.peekFirst());
+                pendingLines.removeFirst();
             }
             writeFailing = false;
         } catch (IOException e) {
@@ -162,7 +162,7 @@ public final class RunLog implements Consumer<RunNews> {
     }
 
     /** Terminates a partial last line left by a crash. */
-    private void endTornLine(FileChannel channel) throws IOException {
+    private void terminatePartialLine(FileChannel channel) throws IOException {
         if (tailChecked) {
             return;
         }

@@ -43,10 +43,10 @@ public final class RunRecipes {
         };
         return new RecipeReader(configs, templates)
                 .withHub(Hub.cacheOnly(HubSettings.ofProcess()))
-                .withS3(RunRecipes::describe);
+                .withS3(RunRecipes::fetchModelMetadata);
     }
 
-    private static void describe(String key, S3Url model) throws IOException {
+    private static void fetchModelMetadata(String key, S3Url model) throws IOException {
         try (S3Copies copies = new S3Copies(S3Progress.NONE)) {
             if (key.equals("model.init")) {
                 copies.requireModel(model);
@@ -58,12 +58,12 @@ public final class RunRecipes {
     /** @param file a configuration, or the folder of a model, checkpoint or run */
     private static ModelSpec modelConfig(Path file) {
         try {
-            if (Files.isDirectory(file) && S3Cache.ofProcess().holds(file)) {
+            if (Files.isDirectory(file) && S3Cache.fromEnvironment().contains(file)) {
                 // The weights may not be downloaded yet.
                 return ModelConfigReader.read(file.resolve("config.json"));
             }
             if (Files.isDirectory(file)) {
-                try (ModelFolder model = ModelFolder.describe(file)) {
+                try (ModelFolder model = ModelFolder.openMetadata(file)) {
                     return model.spec();
                 }
             }

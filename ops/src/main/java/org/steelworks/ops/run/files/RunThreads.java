@@ -13,9 +13,9 @@ import org.steelworks.gpu.kernel.DeviceFacts;
  * The number of compute threads per worker of a stored run.
  *
  * @param recorded the count in the recipe, which keeps its initial value
- * @param present the count in the newest chapter
+ * @param current the count in the newest chapter
  */
-public record RunThreads(int recorded, int present) {
+public record RunThreads(int recorded, int current) {
     private static final String KEY = FixedRecipeKeys.THREADS.substring(FixedRecipeKeys.THREADS.indexOf('.') + 1);
 
     /** Reads the counts from a run folder, or returns null if it has no steps. Blocks on disk I/O. */

@@ -48,8 +48,8 @@ public final class RunTokenizer {
      */
     public static void ensureCopied(Path source, Path dir) throws IOException {
         Path copy = dir.resolve(FOLDER);
-        if (Files.exists(copy) && !KeptInputs.hasBegun(dir) && !source.startsWith(copy) && differs(source, copy)) {
-            StartCopy.setAside(copy);
+        if (Files.exists(copy) && !KeptInputs.hasStarted(dir) && !source.startsWith(copy) && differs(source, copy)) {
+            StartCopy.moveToBackup(copy);
         }
         if (!Files.exists(copy)) {
             copy(source, dir);

@@ -23,16 +23,16 @@ public final class SettingsRule {
     /** Toy models such as the quickstart's need higher rates: its recipes use 4e-3 for SFT and 1e-4 for DPO. */
     private static final long TOY_PARAMETERS = 10_000_000;
 
-    private record Rates(String usual, double max, double toyMax) {}
+    private record Rates(String typicalRange, double max, double toyMax) {}
 
     /**
      * One finding.
      *
      * @param key the recipe key to change
-     * @param what the problem and its consequence
+     * @param problem the problem and its consequence
      * @param hint the remedy
      */
-    public record Warning(String key, String what, String hint) {}
+    public record Warning(String key, String problem, String hint) {}
 
     /**
      * The CPUs available to a run.
@@ -66,12 +66,12 @@ public final class SettingsRule {
     }
 
     /** Warns of a learning rate that is likely to cause catastrophic forgetting. */
-    public static Optional<Warning> rate(RunKind kind, double lr, long parameters) {
-        return rate(kind, lr, parameters, false);
+    public static Optional<Warning> checkLearningRate(RunKind kind, double lr, long parameters) {
+        return checkLearningRate(kind, lr, parameters, false);
     }
 
     /** @param parameters the model's parameter count, without its adapter */
-    public static Optional<Warning> rate(RunKind kind, double lr, long parameters, boolean lora) {
+    public static Optional<Warning> checkLearningRate(RunKind kind, double lr, long parameters, boolean lora) {
         if (kind != RunKind.SFT && kind != RunKind.DPO) {
             return Optional.empty();
         }
@@ -85,15 +85,15 @@ public final class SettingsRule {
                 format(
                         "the learning rate %.1e is far above the usual range of %s, %s, so the model may lose what it has"
                                 + " learnt",
-                        lr, kind.name() + (lora ? " with LoRA" : ""), rates.usual()),
+                        lr, kind.name() + (lora ? " with LoRA" : ""), rates.typicalRange()),
                 isToy ? format("Lower it; a model this small takes up to %.0e", rates.toyMax()) : "Lower it");
     }
 
     /** Warns if more than half of the cores stay idle. A step can use at most one worker per leaf. */
-    public static Optional<Warning> idleCores(TrainSpec train, Cpus cpus) {
+    public static Optional<Warning> checkIdleCores(TrainSpec train, Cpus cpus) {
         long workers = Math.min(cpus.workers(), train.leaves());
-        long busy = workers * cpus.threads();
-        if (train.device() != TrainSpec.Device.CPU || workers == 0 || 2 * busy >= cpus.cores()) {
+        long busyCores = workers * cpus.threads();
+        if (train.device() != TrainSpec.Device.CPU || workers == 0 || 2 * busyCores >= cpus.cores()) {
             return Optional.empty();
         }
         String alternative = workers < train.leaves()
@@ -103,14 +103,14 @@ public final class SettingsRule {
                 "cluster.threads_per_worker",
                 format(
                         "the run uses %d of %d cores (workers: %d, threads of each: %d), so most cores stay idle",
-                        busy, cpus.cores(), workers, cpus.threads()),
+                        busyCores, cpus.cores(), workers, cpus.threads()),
                 format(
                         "Set it to %d (--threads of steel train, up or node), or %s",
                         cpus.cores() / workers, alternative));
     }
 
-    private static Optional<Warning> warning(String key, String what, String hint) {
-        return Optional.of(new Warning(key, what, hint));
+    private static Optional<Warning> warning(String key, String problem, String hint) {
+        return Optional.of(new Warning(key, problem, hint));
     }
 
     private static String format(String pattern, Object... values) {

@@ -23,48 +23,48 @@ final class ShardChecks {
     private static final int VERSION = 1;
 
     /** For each shard, the last step recorded before its latest successful checksum verification began. */
-    final List<Long> checkedAfter = new ArrayList<>();
+    final List<Long> verifiedThroughStep = new ArrayList<>();
 
     /** For each node, the last step for which it is known to have served training data. */
-    final Map<String, Long> feeds = new TreeMap<>();
+    final Map<String, Long> lastStepByFeedNode = new TreeMap<>();
 
     /** The ids of the {@code ShardDamage} incidents that have been handled. */
     final Set<String> incidents = new TreeSet<>();
 
     /** Index of the shard to check next. */
-    int next;
+    int nextShardIndex;
 
     /** The step of a checkpoint that precedes all unverified shard reads, or 0 for the start of the run. */
-    long fallback;
+    long fallbackStep;
 
     /** The checkpoint that becomes the fallback once every shard has been checked after it. */
-    long nextFallback = NONE;
+    long nextFallbackStep = NONE;
 
     long fallbackChosenMs;
 
     /** The last step known to be unaffected by a corrupt shard. It is {@link #NONE} unless a rollback is pending. */
-    long trusted = NONE;
+    long lastTrustedStep = NONE;
 
     String damagedFile = "";
 
     static ShardChecks read(Path file) throws IOException {
         try {
             JsonNode root = JSON.readTree(Files.readAllBytes(file));
-            if (number(root.path("version")) != VERSION
+            if (nonNegativeLong(root.path("version")) != VERSION
                     || !root.path("checked_after").isArray()) {
                 throw new IllegalArgumentException("it is not a record of version " + VERSION);
             }
             ShardChecks checks = new ShardChecks();
-            root.path("checked_after").forEach(step -> checks.checkedAfter.add(number(step)));
+            root.path("checked_after").forEach(step -> checks.verifiedThroughStep.add(nonNegativeLong(step)));
             root.required("feeds")
                     .properties()
-                    .forEach(feed -> checks.feeds.put(feed.getKey(), number(feed.getValue())));
+                    .forEach(feed -> checks.lastStepByFeedNode.put(feed.getKey(), nonNegativeLong(feed.getValue())));
             root.required("incidents").forEach(id -> checks.incidents.add(id.asText()));
-            checks.next = (int) Math.min(number(root.required("next")), checks.checkedAfter.size());
-            checks.fallback = number(root.required("fallback"));
-            checks.nextFallback = root.has("next_fallback") ? number(root.get("next_fallback")) : NONE;
-            checks.fallbackChosenMs = number(root.required("fallback_chosen_ms"));
-            checks.trusted = root.has("trusted") ? number(root.get("trusted")) : NONE;
+            checks.nextShardIndex = (int) Math.min(nonNegativeLong(root.required("next")), checks.verifiedThroughStep.size());
+            checks.fallbackStep = nonNegativeLong(root.required("fallback"));
+            checks.nextFallbackStep = root.has("next_fallback") ? nonNegativeLong(root.get("next_fallback")) : NONE;
+            checks.fallbackChosenMs = nonNegativeLong(root.required("fallback_chosen_ms"));
+            checks.lastTrustedStep = root.has("trusted") ? nonNegativeLong(root.get("trusted")) : NONE;
             checks.damagedFile = root.path("damaged_file").asText();
             return checks;
         } catch (JsonProcessingException | CharConversionException | IllegalArgumentException e) {
@@ -76,7 +76,7 @@ final class ShardChecks {
         }
     }
 
-    private static long number(JsonNode node) {
+    private static long nonNegativeLong(JsonNode node) {
         if (!node.isIntegralNumber() || node.longValue() < 0) {
             throw new IllegalArgumentException("'" + node.asText() + "' is not a whole number of at least 0");
         }
@@ -84,17 +84,17 @@ final class ShardChecks {
     }
 
     byte[] bytes() throws IOException {
-        ObjectNode root = JSON.createObjectNode().put("version", VERSION).put("next", next);
-        root.put("fallback", fallback).put("fallback_chosen_ms", fallbackChosenMs);
-        if (nextFallback != NONE) {
-            root.put("next_fallback", nextFallback);
+        ObjectNode root = JSON.createObjectNode().put("version", VERSION).put("next", nextShardIndex);
+        root.put("fallback", fallbackStep).put("fallback_chosen_ms", fallbackChosenMs);
+        if (nextFallbackStep != NONE) {
+            root.put("next_fallback", nextFallbackStep);
         }
-        if (trusted != NONE) {
-            root.put("trusted", trusted).put("damaged_file", damagedFile);
+        if (lastTrustedStep != NONE) {
+            root.put("trusted", lastTrustedStep).put("damaged_file", damagedFile);
         }
-        feeds.forEach(root.putObject("feeds")::put);
+        lastStepByFeedNode.forEach(root.putObject("feeds")::put);
         incidents.forEach(root.putArray("incidents")::add);
-        checkedAfter.forEach(root.putArray("checked_after")::add);
+        verifiedThroughStep.forEach(root.putArray("checked_after")::add);
         return JSON.writeValueAsBytes(root);
     }
 }

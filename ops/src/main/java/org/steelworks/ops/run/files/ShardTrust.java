@@ -70,15 +70,15 @@ public final class ShardTrust {
     private final Clock clock;
     private FolderLock lock;
     private ShardChecks checks;
-    private DataRecord listed;
+    private DataRecord cachedRecord;
     private List<ShardEntry> shards;
     private String node;
     private int chapters;
     private boolean rolledBack;
-    private boolean unsaved;
+    private boolean dirty;
     private long savedMs;
     private volatile long reached;
-    private volatile boolean inDoubt;
+    private volatile boolean rollbackPending;
     private volatile List<Long> fallbacks = List.of();
 
     ShardTrust(RunFolder folder, Setup setup, Clock clock) {
@@ -91,34 +91,34 @@ public final class ShardTrust {
      * Loads the state file. If there is none, the newest checkpoint is trusted: the run is new, is a fork, or comes
      * from a release that hashed all shards at every start.
      */
-    void open(FolderLock folderLock, long recorded, long newestCheckpoint) throws IOException {
+    void open(FolderLock folderLock, long lastRecordedStep, long newestCheckpoint) throws IOException {
         lock = folderLock;
         Path file = folder.dir().resolve(FILE);
         if (Files.exists(file)) {
             checks = ShardChecks.read(file);
         } else {
             checks = new ShardChecks();
-            checks.fallback = Math.max(newestCheckpoint, folder.retention().forkStep());
+            checks.fallbackStep = Math.max(newestCheckpoint, folder.retention().forkStep());
             checks.fallbackChosenMs = clock.millis();
         }
         // A copied run folder may have fewer steps than this file records.
-        forgetAfter(recorded);
+        resetTo(lastRecordedStep);
         node = setup.node();
-        noteRepairs(setup.repaired());
+        recordPastDamage(setup.repaired());
         save();
     }
 
     /** Validation shards come first, so that added shards change no index. */
     private List<ShardEntry> shards() {
         DataRecord record = folder.data().record();
-        if (!record.equals(listed)) {
-            listed = record;
+        if (!record.equals(cachedRecord)) {
+            cachedRecord = record;
             shards = new ArrayList<>(setup.validation());
             Stream.concat(record.first().stream(), record.additions().stream().map(Addition::shards))
                     .flatMap(List::stream)
                     .forEach(shard -> shards.add(shard.entry()));
-            while (checks.checkedAfter.size() < shards.size()) {
-                checks.checkedAfter.add(checks.fallback);
+            while (checks.verifiedThroughStep.size() < shards.size()) {
+                checks.verifiedThroughStep.add(checks.fallbackStep);
             }
         }
         return shards;
@@ -130,25 +130,25 @@ public final class ShardTrust {
 
     // ---- the background check
 
-    public Check next() {
-        int index = checks.next % shards().size();
-        Set<String> nodes = checks.feeds.keySet().stream()
-                .filter(name -> checks.feeds.get(name) >= checks.checkedAfter.get(index))
+    public Check nextCheck() {
+        int index = checks.nextShardIndex % shards().size();
+        Set<String> nodes = checks.lastStepByFeedNode.keySet().stream()
+                .filter(name -> checks.lastStepByFeedNode.get(name) >= checks.verifiedThroughStep.get(index))
                 .collect(Collectors.toSet());
         return new Check(index, shards.get(index).sha256(), reached, nodes, chapters);
     }
 
     /** Records that the shard is intact. Returns whether this completes a pass over all shards. */
-    public boolean passed(Check check) {
-        if (check.chapters() == chapters && !inDoubt) {
-            checks.checkedAfter.set(check.index(), Math.max(check.after(), checks.checkedAfter.get(check.index())));
+    public boolean markVerified(Check check) {
+        if (check.chapters() == chapters && !rollbackPending) {
+            checks.verifiedThroughStep.set(check.index(), Math.max(check.after(), checks.verifiedThroughStep.get(check.index())));
         }
-        checks.next = (check.index() + 1) % shards().size();
-        unsaved = true;
-        if (checks.next == 0 || Math.abs(clock.millis() - savedMs) >= SAVE_INTERVAL_MS) {
+        checks.nextShardIndex = (check.index() + 1) % shards().size();
+        dirty = true;
+        if (checks.nextShardIndex == 0 || Math.abs(clock.millis() - savedMs) >= SAVE_INTERVAL_MS) {
             saveProgress();
         }
-        return checks.next == 0;
+        return checks.nextShardIndex == 0;
     }
 
     // ---- checkpoints
@@ -159,7 +159,7 @@ public final class ShardTrust {
      */
     public static List<Long> rollbackSteps(Path dir) throws IOException {
         ShardChecks checks = storedChecks(dir);
-        return Stream.of(checks.fallback, checks.nextFallback, checks.trusted)
+        return Stream.of(checks.fallbackStep, checks.nextFallbackStep, checks.lastTrustedStep)
                 .filter(step -> step > 0)
                 .toList();
     }
@@ -167,9 +167,9 @@ public final class ShardTrust {
     /** Returns a warning if the run in a folder may have read a damaged shard by this step. */
     public static Optional<Reason> damageWarning(Path dir, long step) throws IOException {
         ShardChecks checks = storedChecks(dir);
-        return checks.trusted == ShardChecks.NONE || step <= checks.trusted
+        return checks.lastTrustedStep == ShardChecks.NONE || step <= checks.lastTrustedStep
                 ? Optional.empty()
-                : Optional.of(ReasonCode.SHARD_DOUBT.of(checks.trusted, checks.damagedFile));
+                : Optional.of(ReasonCode.SHARD_DOUBT.of(checks.lastTrustedStep, checks.damagedFile));
     }
 
     private static ShardChecks storedChecks(Path dir) throws IOException {
@@ -178,17 +178,17 @@ public final class ShardTrust {
 
     /** Whether retention must keep the checkpoint of a step. Thread-safe. */
     boolean protects(long step) {
-        return inDoubt || (reached < setup.steps() && fallbacks.contains(step));
+        return rollbackPending || (reached < setup.steps() && fallbacks.contains(step));
     }
 
-    void stored(long step) {
+    void onCheckpointStored(long step) {
         long now = clock.millis();
-        if (checks.nextFallback == ShardChecks.NONE
+        if (checks.nextFallbackStep == ShardChecks.NONE
                 && Math.abs(now - checks.fallbackChosenMs) >= FALLBACK_INTERVAL_MS) {
-            checks.nextFallback = step;
+            checks.nextFallbackStep = step;
             checks.fallbackChosenMs = now;
             fallbacks = Stream.concat(fallbacks.stream(), Stream.of(step)).toList();
-            unsaved = true;
+            dirty = true;
             saveProgress();
         }
     }
@@ -200,14 +200,14 @@ public final class ShardTrust {
      *
      * @return the reason to stop, if the run may have read damaged data from that node earlier; otherwise empty
      */
-    public Reason moved(String newNode, List<ShardDamage> repaired) throws IOException {
-        checks.feeds.put(node, reached);
+    public Reason onFeedMoved(String newNode, List<ShardDamage> repaired) throws IOException {
+        checks.lastStepByFeedNode.put(node, reached);
         node = newNode;
-        List<ShardDamage> newDamage = noteRepairs(repaired);
+        List<ShardDamage> newDamage = recordPastDamage(repaired);
         if (!newDamage.isEmpty()) {
-            return damaged(newNode, newDamage.get(0));
+            return recordDamage(newNode, newDamage.get(0));
         }
-        unsaved = true;
+        dirty = true;
         saveProgress();
         return Reason.NONE;
     }
@@ -216,10 +216,10 @@ public final class ShardTrust {
      * Records past corruption on the current feed node, and returns the new incidents that affect this run. An incident
      * can be new because another run detected it, or because its report was lost in a crash.
      */
-    private List<ShardDamage> noteRepairs(List<ShardDamage> repaired) {
+    private List<ShardDamage> recordPastDamage(List<ShardDamage> repaired) {
         List<ShardDamage> newDamage = new ArrayList<>();
         for (ShardDamage damage : repaired) {
-            if (checks.incidents.add(damage.id()) && checks.feeds.containsKey(node) && distrust(damage)) {
+            if (checks.incidents.add(damage.id()) && checks.lastStepByFeedNode.containsKey(node) && markUntrusted(damage)) {
                 newDamage.add(damage);
             }
         }
@@ -227,47 +227,47 @@ public final class ShardTrust {
     }
 
     /** Records damage durably, and returns why the run must stop. */
-    public Reason damaged(String foundBy, ShardDamage damage) throws IOException {
+    public Reason recordDamage(String foundBy, ShardDamage damage) throws IOException {
         checks.incidents.add(damage.id());
-        distrust(damage);
+        markUntrusted(damage);
         save();
         Reason reason = ReasonCode.SHARD_DAMAGED.of(damage.file(), foundBy, damage.sha256());
-        return inDoubt ? reason.and(ReasonCode.RESUMES_BEFORE.of(checks.trusted + 1)) : reason;
+        return rollbackPending ? reason.and(ReasonCode.RESUMES_BEFORE.of(checks.lastTrustedStep + 1)) : reason;
     }
 
     /**
      * Marks the steps that may have read the corrupt shard as untrusted. Returns false for a validation shard, which
      * never affects the weights.
      */
-    private boolean distrust(ShardDamage damage) {
+    private boolean markUntrusted(ShardDamage damage) {
         int index = shards().stream().map(ShardEntry::sha256).toList().lastIndexOf(damage.sha256());
         if (index < setup.validation().size()) {
             return false;
         }
-        long after = checks.checkedAfter.get(index);
+        long afterStep = checks.verifiedThroughStep.get(index);
         // a pending data change may still alter the sample order
-        long trusted = listed.hasPending()
-                ? after
+        long lastTrustedStep = cachedRecord.hasPending()
+                ? afterStep
                 : FirstRead.stepBefore(
                         damage.sha256(),
-                        after,
+                        afterStep,
                         folder.data().ledger(),
                         setup.order(),
                         setup.seed(),
                         folder.feed().globalBatch());
-        if (checks.trusted == ShardChecks.NONE || trusted < checks.trusted) {
-            checks.trusted = trusted;
+        if (checks.lastTrustedStep == ShardChecks.NONE || lastTrustedStep < checks.lastTrustedStep) {
+            checks.lastTrustedStep = lastTrustedStep;
             checks.damagedFile = damage.file();
         }
-        inDoubt = true;
+        rollbackPending = true;
         rolledBack = false;
         return true;
     }
 
     /** Null unless the run must roll back. */
-    Doubt doubt() {
-        return inDoubt
-                ? new Doubt(checks.trusted, ReasonCode.SHARD_DOUBT.of(checks.trusted, checks.damagedFile), List.of())
+    Doubt pendingRollback() {
+        return rollbackPending
+                ? new Doubt(checks.lastTrustedStep, ReasonCode.SHARD_DOUBT.of(checks.lastTrustedStep, checks.damagedFile), List.of())
                 : null;
     }
 
@@ -275,10 +275,10 @@ public final class ShardTrust {
      * Called when a chapter starts after this step. Later steps read their data again, so their verification state is
      * reset.
      */
-    void chapter(long step) throws IOException {
+    void onChapterStarted(long step) throws IOException {
         chapters++;
-        rolledBack = inDoubt;
-        forgetAfter(step);
+        rolledBack = rollbackPending;
+        resetTo(step);
         save();
     }
 
@@ -286,19 +286,19 @@ public final class ShardTrust {
      * Completes a rollback once a generation is journalled. Before that, a new coordinator could wrongly trust the
      * workers' state.
      */
-    void generation() throws IOException {
+    void onGenerationJournalled() throws IOException {
         if (rolledBack) {
             rolledBack = false;
-            checks.trusted = ShardChecks.NONE;
+            checks.lastTrustedStep = ShardChecks.NONE;
             save();
         }
     }
 
-    private void forgetAfter(long step) {
+    private void resetTo(long step) {
         reached = step;
-        checks.checkedAfter.replaceAll(after -> Math.min(after, step));
-        checks.fallback = Math.min(checks.fallback, step);
-        checks.nextFallback = checks.nextFallback > step ? ShardChecks.NONE : checks.nextFallback;
+        checks.verifiedThroughStep.replaceAll(afterStep -> Math.min(afterStep, step));
+        checks.fallbackStep = Math.min(checks.fallbackStep, step);
+        checks.nextFallbackStep = checks.nextFallbackStep > step ? ShardChecks.NONE : checks.nextFallbackStep;
     }
 
     // ---- the file
@@ -306,7 +306,7 @@ public final class ShardTrust {
     /** Saves pending changes, and only logs a failure. A stale file merely causes some shards to be verified again. */
     void saveProgress() {
         try {
-            if (unsaved) {
+            if (dirty) {
                 save();
             }
         } catch (IOException e) {
@@ -318,19 +318,19 @@ public final class ShardTrust {
     }
 
     private void save() throws IOException {
-        List<Long> checked = checks.checkedAfter;
+        List<Long> checked = checks.verifiedThroughStep;
         int count = shards().size();
-        if (checks.nextFallback != ShardChecks.NONE
-                && checks.nextFallback <= Collections.min(checked.subList(0, count))) {
-            checks.fallback = checks.nextFallback;
-            checks.nextFallback = ShardChecks.NONE;
+        if (checks.nextFallbackStep != ShardChecks.NONE
+                && checks.nextFallbackStep <= Collections.min(checked.subList(0, count))) {
+            checks.fallbackStep = checks.nextFallbackStep;
+            checks.nextFallbackStep = ShardChecks.NONE;
         }
-        checks.feeds.merge(node, reached, Math::max);
+        checks.lastStepByFeedNode.merge(node, reached, Math::max);
         savedMs = clock.millis();
-        lock.check();
+        lock.checkNotFenced();
         new AtomicPublish(new DirectoryStore(folder.dir())).file("", FILE, checks.bytes());
-        unsaved = false;
-        fallbacks = List.of(checks.fallback, checks.nextFallback);
-        inDoubt = checks.trusted != ShardChecks.NONE;
+        dirty = false;
+        fallbacks = List.of(checks.fallbackStep, checks.nextFallbackStep);
+        rollbackPending = checks.lastTrustedStep != ShardChecks.NONE;
     }
 }

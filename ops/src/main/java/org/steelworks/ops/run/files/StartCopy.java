@@ -32,30 +32,30 @@ public final class StartCopy {
      *
      * @param immutable whether nobody writes to the files of {@code source}
      */
-    public static void make(Path source, ModelSpec model, boolean immutable, Path run) throws IOException {
+    public static void create(Path source, ModelSpec model, boolean immutable, Path run) throws IOException {
         String stamp = stamp(source, model);
-        Path unfinished = run.resolve(KeptInputs.START + ".tmp");
-        Disk.delete(unfinished);
-        Files.createDirectories(unfinished);
-        List<Path> neighbours = neighbours(run);
+        Path tempFolder = run.resolve(KeptInputs.INITIAL_MODEL_FOLDER + ".tmp");
+        Disk.delete(tempFolder);
+        Files.createDirectories(tempFolder);
+        List<Path> siblingCopies = siblingCopies(run);
         try {
             for (Path file : Disk.list(source, FileCopies::isModelFile)) {
-                Path copy = unfinished.resolve(file.getFileName());
+                Path copy = tempFolder.resolve(file.getFileName());
                 if (!(immutable && FileCopies.tryLink(file.toRealPath(), copy))
-                        && !linkedToEqual(file, neighbours, copy)) {
+                        && !tryLinkIdentical(file, siblingCopies, copy)) {
                     Disk.sync(Files.copy(file, copy));
                 }
             }
         } catch (IOException e) {
-            Disk.delete(unfinished);
+            Disk.delete(tempFolder);
             throw new IOException(
                     "the starting model " + source + " cannot be copied into " + run + " (" + e.getMessage()
                             + "): check the free space and the permissions, and start the run again",
                     e);
         }
-        Disk.sync(unfinished);
-        new StartOrigin(source.toString(), stamp, stamp(unfinished, model)).write(run);
-        Disk.rename(unfinished, run.resolve(KeptInputs.START));
+        Disk.sync(tempFolder);
+        new StartOrigin(source.toString(), stamp, stamp(tempFolder, model)).write(run);
+        Disk.rename(tempFolder, run.resolve(KeptInputs.INITIAL_MODEL_FOLDER));
         Disk.sync(run);
     }
 
@@ -63,12 +63,12 @@ public final class StartCopy {
      * Replaces the weight files in a run's {@code start} folder with hard links to identical files of neighbouring
      * runs.
      */
-    public static void share(Path run) throws IOException {
-        List<Path> neighbours = neighbours(run);
-        Path link = run.resolve(KeptInputs.START + ".tmp");
-        for (Path file : Disk.list(run.resolve(KeptInputs.START))) {
+    public static void deduplicateWithHardLinks(Path run) throws IOException {
+        List<Path> siblingCopies = siblingCopies(run);
+        Path link = run.resolve(KeptInputs.INITIAL_MODEL_FOLDER + ".tmp");
+        for (Path file : Disk.list(run.resolve(KeptInputs.INITIAL_MODEL_FOLDER))) {
             Disk.delete(link);
-            if (linkedToEqual(file, neighbours, link)) {
+            if (tryLinkIdentical(file, siblingCopies, link)) {
                 Disk.rename(link, file);
             }
         }
@@ -86,10 +86,10 @@ public final class StartCopy {
      * Moves an existing folder away from a copy's destination. It is renamed rather than deleted, because it may belong
      * to the user.
      */
-    public static void setAside(Path folder) throws IOException {
-        Path aside = Files.createTempDirectory(folder.getParent(), folder.getFileName() + ".replaced-");
-        Files.move(folder, aside, StandardCopyOption.REPLACE_EXISTING);
-        LoggerFactory.getLogger(StartCopy.class).warn("{} is not of this run, and was renamed to {}", folder, aside);
+    public static void moveToBackup(Path folder) throws IOException {
+        Path backup = Files.createTempDirectory(folder.getParent(), folder.getFileName() + ".replaced-");
+        Files.move(folder, backup, StandardCopyOption.REPLACE_EXISTING);
+        LoggerFactory.getLogger(StartCopy.class).warn("{} is not of this run, and was renamed to {}", folder, backup);
     }
 
     private static String stamp(Path folder, ModelSpec model) throws IOException {
@@ -102,14 +102,14 @@ public final class StartCopy {
      * The {@code start} folders of neighbouring runs. Pipelines and {@code steel finetune} keep their runs one level
      * deeper.
      */
-    private static List<Path> neighbours(Path dir) {
+    private static List<Path> siblingCopies(Path dir) {
         Path run = dir.toAbsolutePath().normalize();
         Path parent = run.getParent();
-        Stream<Path> cousins =
+        Stream<Path> nestedSiblings =
                 children(parent == null ? null : parent.getParent()).map(other -> other.resolve(run.getFileName()));
-        return Stream.concat(children(parent), cousins)
+        return Stream.concat(children(parent), nestedSiblings)
                 .filter(other -> !other.equals(run) && Files.isRegularFile(other.resolve(StartOrigin.FILE)))
-                .map(other -> other.resolve(KeptInputs.START))
+                .map(other -> other.resolve(KeptInputs.INITIAL_MODEL_FOLDER))
                 .filter(start -> Files.isDirectory(start, LinkOption.NOFOLLOW_LINKS))
                 .toList();
     }
@@ -127,11 +127,11 @@ public final class StartCopy {
      * Tries to create {@code link} as a hard link to an identical weight file of a sibling run. The contents are
      * compared after linking, because the sibling's file may be deleted or replaced concurrently.
      */
-    private static boolean linkedToEqual(Path file, List<Path> neighbours, Path link) throws IOException {
+    private static boolean tryLinkIdentical(Path file, List<Path> siblingCopies, Path link) throws IOException {
         if (!file.toString().endsWith(".safetensors")) {
             return false;
         }
-        for (Path start : neighbours) {
+        for (Path start : siblingCopies) {
             Path other = start.resolve(file.getFileName());
             if (other.toFile().length() == Files.size(file) && FileCopies.tryLink(other, link)) {
                 if (Files.isRegularFile(link, LinkOption.NOFOLLOW_LINKS)

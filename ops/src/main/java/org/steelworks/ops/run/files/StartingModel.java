@@ -25,22 +25,22 @@ import org.steelworks.text.tokens.InvalidTokenizer;
  *
  * @param tokenizer the recipe's tokenizer folder, or else the one stored with the model
  * @param template the model's chat template
- * @param generation its generation settings; null if Steelworks pretrained it and it has none
+ * @param generationConfig its generation settings; null if Steelworks pretrained it and it has none
  */
 public record StartingModel(
-        ModelSource model, Path tokenizer, Optional<ChatTemplateText> template, ObjectNode generation) {
+        ModelSource model, Path tokenizer, Optional<ChatTemplateText> template, ObjectNode generationConfig) {
     /** Reads the files stored with the model's weights. */
     public static StartingModel of(ModelSource model) throws IOException {
         Path configuredTokenizer = model.tokenizer() == null ? null : Path.of(model.tokenizer());
         Path init = StepName.folderOf(Path.of(model.init()));
-        boolean downloaded =
-                HubName.ofSnapshot(init).isPresent() || S3Cache.ofProcess().holds(init);
-        if (downloaded && !RepositoryFiles.usable(init, HubPart.MODEL)) {
+        boolean isRemote =
+                HubName.ofSnapshot(init).isPresent() || S3Cache.fromEnvironment().contains(init);
+        if (isRemote && !RepositoryFiles.isComplete(init, HubPart.MODEL)) {
             // recipes are read, and examples shown, before the weights are downloaded
             Path tokenizer = configuredTokenizer == null ? init : configuredTokenizer;
-            return new StartingModel(model, tokenizer, ChatTemplateText.in(tokenizer), ModelUsage.generationOf(init));
+            return new StartingModel(model, tokenizer, ChatTemplateText.in(tokenizer), ModelUsage.readGenerationConfig(init));
         }
-        try (ModelFolder folder = ModelFolder.describe(init)) {
+        try (ModelFolder folder = ModelFolder.openMetadata(init)) {
             Path tokenizer = Optional.ofNullable(configuredTokenizer)
                     .or(folder::tokenizer)
                     .orElseThrow(() -> new InvalidTokenizer(
@@ -50,12 +50,12 @@ public record StartingModel(
             if (trained != null) {
                 return new StartingModel(model, tokenizer, Optional.of(trained.template()), trained.generation());
             }
-            Path files = folder.huggingFace().orElse(null);
+            Path files = folder.huggingFaceDir().orElse(null);
             return new StartingModel(
                     model,
                     tokenizer,
                     ChatTemplateText.in(tokenizer),
-                    files == null ? null : ModelUsage.generationOf(files));
+                    files == null ? null : ModelUsage.readGenerationConfig(files));
         }
     }
 
@@ -83,7 +83,7 @@ public record StartingModel(
     }
 
     private static String defaultTemplate(Optional<ChatTemplateText> modelTemplate, Path tokenizer) throws IOException {
-        if (modelTemplate.isPresent() || RepositoryFiles.usable(tokenizer, HubPart.TOKENIZER)) {
+        if (modelTemplate.isPresent() || RepositoryFiles.isComplete(tokenizer, HubPart.TOKENIZER)) {
             return TemplateRule.defaultName(modelTemplate, tokenizer);
         }
         // A hub model's vocabulary is not downloaded yet, but this file lists its special tokens.

@@ -50,27 +50,27 @@ final class StepLines {
         put(line, "grad_norm", decision.gradNorm());
         ObjectiveMetrics.of(folder.objective(), decision.figures()).forEach((name, value) -> put(line, name, value));
         put(line, "lr", decision.learningRate());
-        line.put("tokens", folder.stepTokens());
-        line.put("tokens_total", folder.stepTokens() * decision.step());
+        line.put("tokens", folder.tokensPerStep());
+        line.put("tokens_total", folder.tokensPerStep() * decision.step());
         put(line, "seconds", seconds);
         put(line, "tokens_per_second", tokensPerSecond(seconds));
         put(line, "mfu", stepFlops / seconds / (step.peakFlops() * step.workers()));
         line.put("workers", step.workers()).put("generation", step.generation());
-        boolean rewards = folder.objective() != null && folder.objective().kind() == RunKind.GRPO;
+        boolean reportsReward = folder.objective() != null && folder.objective().kind() == RunKind.GRPO;
         if (decision.validationLoss() != null) {
             put(
                     line,
-                    rewards ? StepMetricsJson.VALIDATION_REWARD : StepMetricsJson.VALIDATION_LOSS,
+                    reportsReward ? StepMetricsJson.VALIDATION_REWARD : StepMetricsJson.VALIDATION_LOSS,
                     decision.validationLoss());
         }
         if (decision.validationLossBefore() != null) {
             put(
                     line,
-                    rewards ? StepMetricsJson.VALIDATION_REWARD_BEFORE : StepMetricsJson.VALIDATION_LOSS_BEFORE,
+                    reportsReward ? StepMetricsJson.VALIDATION_REWARD_BEFORE : StepMetricsJson.VALIDATION_LOSS_BEFORE,
                     decision.validationLossBefore());
         }
         if (step.step().blocksWaitNs() > 0) {
-            put(line, "data_wait", step.step().blocksWaitSeconds());
+            put(line, "data_wait", step.step().dataWaitSeconds());
         }
         if (chapter.number() > 1) {
             line.put(JsonLinesFile.CHAPTER, chapter.number());
@@ -82,7 +82,7 @@ final class StepLines {
     }
 
     double tokensPerSecond(double seconds) {
-        return folder.stepTokens() / seconds;
+        return folder.tokensPerStep() / seconds;
     }
 
     static ObjectNode event(Instant time, RunNotice notice) {

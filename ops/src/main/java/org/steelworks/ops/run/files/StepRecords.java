@@ -21,6 +21,6 @@ public final class StepRecords {
                 decision.weightsDigest(),
                 samples.first(),
                 samples.end(),
-                ObjectiveMetrics.answers(objective, decision.figures()));
+                ObjectiveMetrics.answerDigest(objective, decision.figures()));
     }
 }

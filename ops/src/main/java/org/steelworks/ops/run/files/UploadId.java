@@ -15,13 +15,13 @@ public record UploadId(String space, String id) {
     /** The name of the folder that holds all uploads. */
     public static final String FOLDER = "uploads";
 
-    public static final String SPACE = "[0-9a-f]{16}";
+    public static final String NAMESPACE_PATTERN = "[0-9a-f]{16}";
     public static final String ID = "[0-9a-f]{32}";
 
-    private static final Pattern IN_PATH = Pattern.compile(FOLDER + "/(" + SPACE + ")/(" + ID + ")");
+    private static final Pattern IN_PATH = Pattern.compile(FOLDER + "/(" + NAMESPACE_PATTERN + ")/(" + ID + ")");
 
     public UploadId {
-        if (!space.matches(SPACE) || !isId(id)) {
+        if (!space.matches(NAMESPACE_PATTERN) || !isId(id)) {
             throw new IllegalArgumentException("'" + space + "/" + id + "' is not the name of an upload");
         }
     }
@@ -31,15 +31,15 @@ public record UploadId(String space, String id) {
     }
 
     /** Returns the namespace of the API token with this id. */
-    public static String spaceOf(String token) {
+    public static String namespaceOf(String token) {
         return Sha256.of(token).substring(0, 16);
     }
 
     /** The uploads whose paths occur in a text, such as a recipe. */
-    public static Set<UploadId> in(String text) {
+    public static Set<UploadId> findAll(String text) {
         return IN_PATH.matcher(text)
                 .results()
-                .map(found -> new UploadId(found.group(1), found.group(2)))
+                .map(match -> new UploadId(match.group(1), match.group(2)))
                 .collect(Collectors.toSet());
     }
 }

@@ -68,46 +68,46 @@ public final class AnswerJudge implements RewardFunction {
     }
 
     @Override
-    public List<Judged> judge(int[] prompt, String json, List<Answer> answers, Runnable heartbeat) {
+    public List<Judged> score(int[] prompt, String json, List<Answer> completions, Runnable heartbeat) {
         RewardRow row = RewardRow.of(json);
         String promptText = prompt(prompt, json);
-        return answers.stream()
-                .map(answer -> {
+        return completions.stream()
+                .map(completion -> {
                     heartbeat.run();
-                    String text = tokenizer().decode(answer.ids(), true);
+                    String text = tokenizer().decode(completion.ids(), true);
                     return program == null
-                            ? byRule(row, answer, text, includesPrompt ? all(prompt, answer) : text)
-                            : byProgram(row, promptText, answer, text, heartbeat);
+                            ? scoreWithRule(row, completion, text, includesPrompt ? decodeFullSequence(prompt, completion) : text)
+                            : scoreWithProgram(row, promptText, completion, text, heartbeat);
                 })
                 .toList();
     }
 
     /** Decodes prompt and completion with their special tokens, which is the input of Steel-LLM's reward rules. */
-    private String all(int[] prompt, Answer answer) {
+    private String decodeFullSequence(int[] prompt, Answer completion) {
         return tokenizer()
                 .decode(
-                        IntStream.concat(IntStream.of(prompt), IntStream.of(answer.ids()))
+                        IntStream.concat(IntStream.of(prompt), IntStream.of(completion.ids()))
                                 .toArray(),
                         false);
     }
 
-    private Judged byRule(RewardRow row, Answer answer, String text, String ruleInput) {
-        AnswerKey key = row.key()
+    private Judged scoreWithRule(RewardRow row, Answer completion, String text, String ruleInput) {
+        AnswerKey reference = row.referenceAnswer()
                 .orElseThrow(
                         () -> new RewardFailed("a prompt has no 'answer' to compare answers with: " + row.fields()));
-        Optional<ExtractedAnswer> found = rule.find(ruleInput, key);
-        AnswerKey canonical = row.canonicalKey().orElse(key);
-        if (found.isPresent() && (rule.isRight(found.get(), key) || rule.isRight(found.get(), canonical))) {
+        Optional<ExtractedAnswer> extracted = rule.extract(ruleInput, reference);
+        AnswerKey canonical = row.canonicalReferenceAnswer().orElse(reference);
+        if (extracted.isPresent() && (rule.isRight(extracted.get(), reference) || rule.isRight(extracted.get(), canonical))) {
             return new Judged(text, 1, Verdict.RIGHT);
         }
-        boolean explicitAnswer = found.isPresent() && !found.get().guessed();
-        Verdict fallbackVerdict = found.isPresent() ? Verdict.WRONG : Verdict.NO_ANSWER;
-        return new Judged(text, 0, explicitAnswer ? Verdict.WRONG : answer.ended() ? fallbackVerdict : Verdict.CUT_OFF);
+        boolean explicitAnswer = extracted.isPresent() && !extracted.get().guessed();
+        Verdict fallbackVerdict = extracted.isPresent() ? Verdict.WRONG : Verdict.NO_ANSWER;
+        return new Judged(text, 0, explicitAnswer ? Verdict.WRONG : completion.ended() ? fallbackVerdict : Verdict.CUT_OFF);
     }
 
-    private Judged byProgram(RewardRow row, String promptText, Answer answer, String text, Runnable heartbeat) {
+    private Judged scoreWithProgram(RewardRow row, String promptText, Answer completion, String text, Runnable heartbeat) {
         double reward = program.reward(row.line(promptText, text), heartbeat);
-        Verdict fallbackVerdict = answer.ended() ? Verdict.WRONG : Verdict.CUT_OFF;
+        Verdict fallbackVerdict = completion.ended() ? Verdict.WRONG : Verdict.CUT_OFF;
         return new Judged(text, reward, reward > 0 ? Verdict.RIGHT : fallbackVerdict);
     }
 
@@ -118,24 +118,24 @@ public final class AnswerJudge implements RewardFunction {
 
     @Override
     public Set<Integer> stopTokens() {
-        Set<Integer> ends;
+        Set<Integer> eosTokenIds;
         try {
-            ends = ends(folder, tokenizer());
+            eosTokenIds = eosTokenIds(folder, tokenizer());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        ends.addAll(listedEnds);
-        if (ends.isEmpty()) {
+        eosTokenIds.addAll(listedEnds);
+        if (eosTokenIds.isEmpty()) {
             throw new RewardFailed("the tokenizer in " + folder + " has neither " + ChatTemplate.END
                     + " nor another token that ends an answer: set model.tokenizer to a tokenizer that has one");
         }
-        return ends;
+        return eosTokenIds;
     }
 
     /** Returns the EOS token ids that workers derive from a tokenizer folder. */
-    public static Set<Integer> ends(Path folder) throws IOException {
+    public static Set<Integer> eosTokenIds(Path folder) throws IOException {
         try (Tokenizer tokenizer = Tokenizer.open(folder)) {
-            return ends(folder, tokenizer);
+            return eosTokenIds(folder, tokenizer);
         }
     }
 
@@ -144,9 +144,9 @@ public final class AnswerJudge implements RewardFunction {
      * folder.
      */
     static List<Integer> listedEnds(TrainedPrompt prompt, Path start) throws IOException {
-        Set<Integer> found = ends(start);
-        return ModelUsage.endIds(prompt.generation()).stream()
-                .filter(id -> !found.contains(id))
+        Set<Integer> derivedIds = eosTokenIds(start);
+        return ModelUsage.eosTokenIds(prompt.generation()).stream()
+                .filter(id -> !derivedIds.contains(id))
                 .toList();
     }
 
@@ -154,13 +154,13 @@ public final class AnswerJudge implements RewardFunction {
      * A template's end token counts only if the folder declares it, so that runs of earlier versions resume
      * bit-exactly.
      */
-    private static Set<Integer> ends(Path folder, Tokenizer tokenizer) throws IOException {
-        Set<Integer> ends = new HashSet<>();
-        Map<String, Integer> special = tokenizer.special().byText();
-        Optional.ofNullable(special.get(ChatTemplate.END)).ifPresent(ends::add);
-        tokenizer.special().eos().ifPresent(ends::add);
-        ModelUsage.endToken(folder).map(special::get).ifPresent(ends::add);
-        return ends;
+    private static Set<Integer> eosTokenIds(Path folder, Tokenizer tokenizer) throws IOException {
+        Set<Integer> eosTokenIds = new HashSet<>();
+        Map<String, Integer> special = tokenizer.specialTokens().byText();
+        Optional.ofNullable(special.get(ChatTemplate.END)).ifPresent(eosTokenIds::add);
+        tokenizer.specialTokens().eos().ifPresent(eosTokenIds::add);
+        ModelUsage.endToken(folder).map(special::get).ifPresent(eosTokenIds::add);
+        return eosTokenIds;
     }
 
     @Override

@@ -38,7 +38,7 @@ public final class AnswerSampler {
     /** Called after each prompt. */
     public interface Listener {
         /** @param line the line written for the prompt */
-        void answered(long prompts, ObjectNode line);
+        void onPromptDone(long prompts, ObjectNode line);
     }
 
     /**
@@ -69,27 +69,27 @@ public final class AnswerSampler {
      */
     public void write(List<String> rows, Path out, Listener listener) throws IOException {
         TextGenerator generator = new TextGenerator(model);
-        Set<Integer> ends = generator.chatStops();
+        Set<Integer> stopTokenIds = generator.chatStopIds();
         Deque<Pending> pending = new ArrayDeque<>();
         try (JsonLinesFile file = JsonLinesFile.open(new DirectoryStore(out), "", ANSWERS);
-                AnswerJudge judge = new AnswerJudge(settings.reward(), tokenizer);
-                GenerationQueue queue = model.queue(settings.completions(), Thread.currentThread()::isInterrupted)) {
-            for (int number = Math.toIntExact(file.lines()); number < rows.size(); number++) {
-                String row = rows.get(number);
+                AnswerJudge scorer = new AnswerJudge(settings.reward(), tokenizer);
+                GenerationQueue queue = model.newQueue(settings.completions(), Thread.currentThread()::isInterrupted)) {
+            for (int rowIndex = Math.toIntExact(file.lines()); rowIndex < rows.size(); rowIndex++) {
+                String row = rows.get(rowIndex);
                 String promptText = RewardRow.of(row)
                         .prompt()
                         .orElseThrow(() -> new IllegalArgumentException("a row has no text 'prompt': " + row));
                 int[] prompt = generator.prompt(List.of(new ChatMessage("user", promptText)));
-                Pending next = new Pending(number, row, promptText, prompt, new TreeMap<>());
+                Pending next = new Pending(rowIndex, row, promptText, prompt, new TreeMap<>());
                 pending.add(next);
                 for (int i = 0; i < settings.completions(); i++) {
-                    int answer = i;
-                    queue.add(prompt, request(number, answer, ends), () -> Generator.TokenListener.ALL, completion -> {
+                    int completionIndex = i;
+                    queue.add(prompt, request(rowIndex, completionIndex, stopTokenIds), () -> Generator.TokenListener.NEVER_STOP, completion -> {
                         boolean ended = completion.finishReason() == Completion.FinishReason.STOP_TOKEN;
-                        next.answers.put(answer, new RewardFunction.Answer(completion.ids(), ended));
-                        appendFinished(pending, judge, file, listener);
+                        next.answers.put(completionIndex, new RewardFunction.Answer(completion.ids(), ended));
+                        appendFinished(pending, scorer, file, listener);
                     });
-                    queue.awaitFreeRow();
+                    queue.awaitFreeSlot();
                 }
                 queue.generateWhile(() -> pending.size() >= MAX_PENDING);
             }
@@ -98,28 +98,28 @@ public final class AnswerSampler {
         }
     }
 
-    private TextGenerator.Settings request(long number, int answer, Set<Integer> ends) {
+    private TextGenerator.Settings request(long rowIndex, int completionIndex, Set<Integer> stopTokenIds) {
         Sampling sampling = settings.sampling();
-        long seed = (sampling.seed() * 0x9e3779b97f4a7c15L + number) * 0xbf58476d1ce4e5b9L + answer;
-        return new TextGenerator.Settings(settings.newTokens(), sampling.withSeed(seed), ends);
+        long seed = (sampling.seed() * 0x9e3779b97f4a7c15L + rowIndex) * 0xbf58476d1ce4e5b9L + completionIndex;
+        return new TextGenerator.Settings(settings.newTokens(), sampling.withSeed(seed), stopTokenIds);
     }
 
-    private void appendFinished(Deque<Pending> pending, AnswerJudge judge, JsonLinesFile file, Listener listener)
+    private void appendFinished(Deque<Pending> pending, AnswerJudge scorer, JsonLinesFile file, Listener listener)
             throws IOException {
         while (!pending.isEmpty() && pending.peek().answers.size() == settings.completions()) {
             Pending first = pending.remove();
             List<RewardFunction.Answer> answers = List.copyOf(first.answers.values());
-            ObjectNode line = line(first.number, first.asked, judge.judge(first.prompt, first.row, answers, () -> {}));
+            ObjectNode line = line(first.number, first.asked, scorer.score(first.prompt, first.row, answers, () -> {}));
             file.append(line);
-            listener.answered(first.number + 1L, line);
+            listener.onPromptDone(first.number + 1L, line);
         }
     }
 
-    private static ObjectNode line(long number, String prompt, List<RewardFunction.Judged> judged) {
+    private static ObjectNode line(long rowIndex, String prompt, List<RewardFunction.Judged> scored) {
         ObjectNode line = JsonNodeFactory.instance.objectNode();
-        line.put("row", number).put("prompt", prompt);
+        line.put("row", rowIndex).put("prompt", prompt);
         ArrayNode answers = line.putArray("answers");
-        judged.forEach(result -> answers.addObject()
+        scored.forEach(result -> answers.addObject()
                 .put("completion", result.text())
                 .put("verdict", result.verdict().key())
                 .put("reward", result.reward()));

@@ -28,15 +28,15 @@ public final class EvalRewards {
 
     private record BuiltIn(String name, RewardRule rule) implements ExampleReward {
         @Override
-        public String problem(ObjectNode row) {
-            return new RewardKeys(name, rule).problem(row);
+        public String validationError(ObjectNode row) {
+            return new RewardKeys(name, rule).validationError(row);
         }
 
         @Override
-        public double of(ObjectNode row, String answer) {
-            AnswerKey key = new RewardRow(row).key().orElseThrow();
+        public double score(ObjectNode row, String answer) {
+            AnswerKey key = new RewardRow(row).referenceAnswer().orElseThrow();
             AnswerKey canonical = new AnswerKey(rule.canonical(key).orElse(key.answer()), key.options());
-            return rule.find(answer, key)
+            return rule.extract(answer, key)
                             .filter(found -> rule.isRight(found, key) || rule.isRight(found, canonical))
                             .isPresent()
                     ? 1
@@ -46,12 +46,12 @@ public final class EvalRewards {
 
     private record Program(String name, RewardProgram program) implements ExampleReward {
         @Override
-        public String problem(ObjectNode row) {
+        public String validationError(ObjectNode row) {
             return "";
         }
 
         @Override
-        public double of(ObjectNode row, String answer) {
+        public double score(ObjectNode row, String answer) {
             RewardRow fields = new RewardRow(row);
             return program.reward(fields.line(fields.prompt().orElse(""), answer), () -> {});
         }

@@ -41,9 +41,9 @@ public final class ExampleCount {
         long steps = spec.train().steps();
         ExamplesSpec examples = spec.examples();
         if (examples != null && examples.epochs() > 0) {
-            double trainShare = 1 - examples.validationShare();
+            double trainFraction = 1 - examples.validationShare();
             long rowLimit =
-                    (long) Math.ceil((double) limit * spec.train().globalBatch() / examples.epochs() / trainShare);
+                    (long) Math.ceil((double) limit * spec.train().globalBatch() / examples.epochs() / trainFraction);
             long rows = ExampleRows.count(examples, rowLimit);
             steps = rows < rowLimit ? steps(spec, rows) : limit;
         }

@@ -8,19 +8,19 @@ import org.steelworks.core.example.RowScorer;
 
 /** Scores a DPO run's preference pairs one at a time, assigning each a sequential index. */
 abstract class PairScorer implements RowScorer {
-    private long pairs;
+    private long pairCount;
 
     /** Returns the scores of the chosen and the rejected answer. */
-    abstract double[] scorePair(long number, int[] tokens) throws IOException;
+    abstract double[] scorePair(long pairIndex, int[] tokens) throws IOException;
 
     @Override
     public final double[] score(int[] rows, int count) {
-        int width = rows.length / count;
+        int rowLength = rows.length / count;
         double[] scores = new double[count];
         try {
             for (int row = 0; row < count; row += 2) {
-                int[] pair = Arrays.copyOfRange(rows, row * width, (row + 2) * width);
-                System.arraycopy(scorePair(pairs++, pair), 0, scores, row, 2);
+                int[] pair = Arrays.copyOfRange(rows, row * rowLength, (row + 2) * rowLength);
+                System.arraycopy(scorePair(pairCount++, pair), 0, scores, row, 2);
             }
         } catch (IOException e) {
             throw new UncheckedIOException(
@@ -32,8 +32,8 @@ abstract class PairScorer implements RowScorer {
     }
 
     /** How many pairs were scored. */
-    final long pairs() {
-        return pairs;
+    final long pairCount() {
+        return pairCount;
     }
 
     static ByteBuffer bytes(int[] tokens) {

@@ -66,7 +66,7 @@ public final class ReferencePass {
 
     /** Encodes the examples into a folder. */
     interface Encoding {
-        RowsReport into(Path out, RowScorer reference) throws IOException;
+        RowsReport encodeTo(Path out, RowScorer reference) throws IOException;
     }
 
     private final Path folder;
@@ -83,15 +83,15 @@ public final class ReferencePass {
             return writeScored(scored, out);
         }
         if (spec.train().device() == TrainSpec.Device.CUDA) {
-            throw new ScoresMissing(list(model));
+            throw new ScoresMissing(writePairsFile(model));
         }
         try (ReferenceScorer reference = new ReferenceScorer(ReferenceScorer.Settings.of(spec), model);
                 SavedScores scores = new SavedScores(folder.resolve(SCORES), reference, reference.identity())) {
-            return encoding.into(out, scores);
+            return encoding.encodeTo(out, scores);
         }
     }
 
-    private Pairs list(Path model) throws IOException {
+    private Pairs writePairsFile(Path model) throws IOException {
         // standby nodes do not copy .tmp files
         Path file = folder.resolve("pairs.tmp");
         Path unscored = folder.resolve("rows.tmp");
@@ -99,17 +99,17 @@ public final class ReferencePass {
         Disk.delete(unscored);
         DigestStream digest = new DigestStream();
         try (FileChannel out = FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-            PairScorer listing = new PairScorer() {
+            PairScorer pairWriter = new PairScorer() {
                 @Override
-                double[] scorePair(long number, int[] tokens) throws IOException {
+                double[] scorePair(long pairIndex, int[] tokens) throws IOException {
                     digest.put(bytes(tokens));
                     Disk.write(out, bytes(tokens));
                     return new double[2];
                 }
             };
-            encoding.into(Files.createDirectory(unscored), listing);
+            encoding.encodeTo(Files.createDirectory(unscored), pairWriter);
             Disk.delete(unscored);
-            return new Pairs(portable(model), file, listing.pairs(), digest.digest());
+            return new Pairs(selfContainedModel(model), file, pairWriter.pairCount(), digest.digest());
         }
     }
 
@@ -117,7 +117,7 @@ public final class ReferencePass {
      * Returns the model as a self-contained folder for other nodes. A checkpoint or adapter is exported in fp32,
      * without rounding.
      */
-    private Path portable(Path model) throws IOException {
+    private Path selfContainedModel(Path model) throws IOException {
         if (TuningStart.isWholeModel(model)) {
             return model;
         }
@@ -125,7 +125,7 @@ public final class ReferencePass {
         Disk.delete(exports);
         Path copy = Files.createDirectory(exports).resolve("model");
         try (ModelFolder opened = ModelFolder.open(model)) {
-            ModelCard card = new ModelCard("reference", List.of(opened.origin()), List.of(), ModelLicence.NONE);
+            ModelCard card = new ModelCard("reference", List.of(opened.provenance()), List.of(), ModelLicence.NONE);
             new ModelExport(
                             new ModelExport.Settings(DType.F32, ModelExport.DEFAULT_SHARD_BYTES, null, card),
                             ModelUsage.PRETRAINED)
@@ -137,13 +137,13 @@ public final class ReferencePass {
     private RowsReport writeScored(Scored scored, Path out) throws IOException {
         DigestStream digest = new DigestStream();
         try (ScoreFile file = new ScoreFile(scored.pairs().scores())) {
-            RowsReport rows = encoding.into(out, new PairScorer() {
+            RowsReport rows = encoding.encodeTo(out, new PairScorer() {
                 @Override
-                double[] scorePair(long number, int[] tokens) throws IOException {
+                double[] scorePair(long pairIndex, int[] tokens) throws IOException {
                     digest.put(bytes(tokens));
-                    return number >= scored.pairs().count()
+                    return pairIndex >= scored.pairs().count()
                             ? new double[2]
-                            : file.get(number, scored.key())
+                            : file.get(pairIndex, scored.key())
                                     .orElseThrow(
                                             () -> new IOException(scored.pairs().scores() + " is damaged"));
                 }

@@ -74,15 +74,15 @@ public final class ReferenceScorer implements RowScorer, AutoCloseable {
     @Override
     public double[] score(int[] rows, int count) {
         return device.call("score rows", () -> {
-            int width = rows.length / count;
-            double[] sums = new double[count];
+            int rowLength = rows.length / count;
+            double[] sequenceLogProbs = new double[count];
             for (int row = 0; row < count; row += 2) {
-                MicroBatch pair = MicroBatch.ofRows(Arrays.copyOfRange(rows, row * width, (row + 2) * width), 2);
-                TokenObjective.TokenScores logProbs = decoder.tokenScores(pair.inGroups(2), weights, () -> false);
-                sums[row] = logProbs.sum(0);
-                sums[row + 1] = logProbs.sum(1);
+                MicroBatch pair = MicroBatch.ofRows(Arrays.copyOfRange(rows, row * rowLength, (row + 2) * rowLength), 2);
+                TokenObjective.TokenScores logProbs = decoder.tokenScores(pair.withGroupSize(2), weights, () -> false);
+                sequenceLogProbs[row] = logProbs.sum(0);
+                sequenceLogProbs[row + 1] = logProbs.sum(1);
             }
-            return sums;
+            return sequenceLogProbs;
         });
     }
 

@@ -26,27 +26,27 @@ record RewardKeys(String name, RewardRule rule) implements AnswerKeyRule {
     }
 
     @Override
-    public String problem(JsonNode row) {
-        Optional<String> fault = row.path("answer").isContainerNode()
+    public String validationError(JsonNode row) {
+        Optional<String> error = row.path("answer").isContainerNode()
                 ? Optional.of("it is a list or an object, and not one value")
                 : new RewardRow((ObjectNode) row)
-                        .key()
+                        .referenceAnswer()
                         .map(rule::validate)
                         .orElseGet(() -> Optional.of("it has no field 'answer', which answers are compared with"));
-        return fault.map(why -> "the reward " + name + " cannot read the answer of this prompt: " + why
+        return error.map(reason -> "the reward " + name + " cannot read the answer of this prompt: " + reason
                         + ". Fix the row, or choose another reward")
                 .orElse("");
     }
 
     @Override
-    public List<String> inputs(JsonNode row) {
+    public List<String> inputFields(JsonNode row) {
         return name.startsWith("choice") ? new RewardRow((ObjectNode) row).optionFields() : List.of();
     }
 
     @Override
-    public ObjectNode stored(ObjectNode row) {
+    public ObjectNode toStoredForm(ObjectNode row) {
         return new RewardRow(row)
-                .key()
+                .referenceAnswer()
                 .flatMap(rule::canonical)
                 .map(answer -> row.deepCopy().put(RewardRow.CANONICAL, answer))
                 .orElse(row);

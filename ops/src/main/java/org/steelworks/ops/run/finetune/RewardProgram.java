@@ -37,12 +37,12 @@ final class RewardProgram implements AutoCloseable {
     private final Duration timeout;
     private final boolean confined;
     private final ExecutorService executor = Executors.newCachedThreadPool(task -> {
-        Thread started = new Thread(task, "steel-reward");
-        started.setDaemon(true);
-        return started;
+        Thread thread = new Thread(task, "steel-reward");
+        thread.setDaemon(true);
+        return thread;
     });
     private ChildProcess process;
-    private BufferedReader answers;
+    private BufferedReader stdout;
     /** Whether the current process has replied at least once. */
     private boolean hasReplied;
     /** Whether to close standard input after each line, for programs that read to EOF before they reply. */
@@ -76,7 +76,7 @@ final class RewardProgram implements AutoCloseable {
         throw new RewardFailed(
                 "the reward program " + command + " failed " + MAX_ATTEMPTS + " times on one answer: " + failure
                         + ". It gets one line of JSON on standard input and has to print one number for it; this was the line: "
-                        + ChildProcess.shortened(line));
+                        + ChildProcess.truncate(line));
     }
 
     private static double number(String answer) throws IOException {
@@ -86,18 +86,18 @@ final class RewardProgram implements AutoCloseable {
                 return number;
             }
         } catch (NumberFormatException e) {
-            throw new IOException("it printed '" + ChildProcess.shortened(answer) + "', which is not a number", e);
+            throw new IOException("it printed '" + ChildProcess.truncate(answer) + "', which is not a number", e);
         }
         throw new IOException("it printed " + answer.strip() + ", which is not a finite number");
     }
 
     private String answer(String line, Runnable heartbeat) throws IOException {
         boolean hadReplied = hasReplied;
-        String answer = ask(line, heartbeat);
+        String answer = sendAndAwaitReply(line, heartbeat);
         if (answer == null && hadReplied) {
             // the program exited after earlier replies, so send this line to a new process
             kill();
-            answer = ask(line, heartbeat);
+            answer = sendAndAwaitReply(line, heartbeat);
         }
         if (answer == null) {
             throw new IOException("it ended without a number" + exitCode());
@@ -107,19 +107,19 @@ final class RewardProgram implements AutoCloseable {
     }
 
     /** @return the reply, or null if the program exited without one */
-    private String ask(String line, Runnable heartbeat) throws IOException {
+    private String sendAndAwaitReply(String line, Runnable heartbeat) throws IOException {
         if (process == null) {
             start();
         }
         OutputStream input = process.stdin();
-        BufferedReader output = answers;
+        BufferedReader output = stdout;
         boolean closeInput = readsUntilEof;
         CompletableFuture<String> reply =
                 CompletableFuture.supplyAsync(() -> exchange(input, output, line, closeInput), executor);
-        long allowedNs = Math.max(timeout.toNanos(), SLOWEST_FACTOR * slowestNs);
+        long timeoutNs = Math.max(timeout.toNanos(), SLOWEST_FACTOR * slowestNs);
         long sentNs = System.nanoTime();
         long lastOutputNs = sentNs;
-        long lines = process.errorLines();
+        long stderrLines = process.stderrLineCount();
         while (true) {
             try {
                 String answer = reply.get(HEARTBEAT_MS, TimeUnit.MILLISECONDS);
@@ -127,13 +127,13 @@ final class RewardProgram implements AutoCloseable {
                 return answer;
             } catch (TimeoutException e) {
                 runHeartbeat(heartbeat);
-                if (process.errorLines() != lines) {
-                    lines = process.errorLines();
+                if (process.stderrLineCount() != stderrLines) {
+                    stderrLines = process.stderrLineCount();
                     lastOutputNs = System.nanoTime();
-                } else if (System.nanoTime() - lastOutputNs > allowedNs) {
+                } else if (System.nanoTime() - lastOutputNs > timeoutNs) {
                     readsUntilEof = !readsUntilEof;
                     throw new IOException(
-                            "it printed nothing within " + TimeUnit.NANOSECONDS.toSeconds(allowedNs)
+                            "it printed nothing within " + TimeUnit.NANOSECONDS.toSeconds(timeoutNs)
                                     + " s (a program that needs longer must write progress lines to standard error)",
                             e);
                 }
@@ -196,7 +196,7 @@ final class RewardProgram implements AutoCloseable {
             throw new IOException("it cannot be started: " + e.getMessage(), e);
         }
         hasReplied = false;
-        answers = new BufferedReader(new InputStreamReader(process.stdout(), StandardCharsets.UTF_8));
+        stdout = new BufferedReader(new InputStreamReader(process.stdout(), StandardCharsets.UTF_8));
     }
 
     private String exitCode() throws InterruptedIOException {
@@ -204,7 +204,7 @@ final class RewardProgram implements AutoCloseable {
     }
 
     private String stderrSuffix() {
-        String tail = process == null ? "" : process.tail();
+        String tail = process == null ? "" : process.stderrTail();
         return tail.isEmpty() ? "" : "; its last output: " + tail;
     }
 

@@ -51,13 +51,13 @@ record RewardRow(ObjectNode fields) {
     }
 
     /** The reference answer and its options, or empty if the row has no answer. */
-    Optional<AnswerKey> key() {
+    Optional<AnswerKey> referenceAnswer() {
         JsonNode answer = answer();
         return answer.isNull() ? Optional.empty() : Optional.of(new AnswerKey(answer.asText(), options()));
     }
 
     /** Returns the canonical form of the reference answer, or empty if the row stores none. */
-    Optional<AnswerKey> canonicalKey() {
+    Optional<AnswerKey> canonicalReferenceAnswer() {
         return Optional.ofNullable(fields.path(CANONICAL).textValue()).map(answer -> new AnswerKey(answer, options()));
     }
 

@@ -50,14 +50,14 @@ public final class SamplePrompts {
     private static String row(String line, AnswerKeyRule keyRule) {
         ObjectNode fields = RewardRow.of(line).fields();
         Example.Prompt prompt = (Example.Prompt) READER.read(RowValue.of(fields));
-        if (prompt.talk().messages().size() > 1) {
+        if (prompt.conversation().messages().size() > 1) {
             throw new IllegalArgumentException(
                     "the prompt has several messages, and sample sends only one; write it as one text");
         }
-        String problem = keyRule.problem(prompt.fields());
+        String problem = keyRule.validationError(prompt.fields());
         if (!problem.isEmpty()) {
             throw new IllegalArgumentException(problem);
         }
-        return keyRule.stored(prompt.fields()).toString();
+        return keyRule.toStoredForm(prompt.fields()).toString();
     }
 }

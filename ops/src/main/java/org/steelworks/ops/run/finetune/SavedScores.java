@@ -24,14 +24,14 @@ final class SavedScores extends PairScorer implements Closeable {
     }
 
     @Override
-    double[] scorePair(long number, int[] tokens) throws IOException {
+    double[] scorePair(long pairIndex, int[] tokens) throws IOException {
         Digest128 key = Digest128.combine(List.of(identity, Digest128.of(bytes(tokens))));
-        Optional<double[]> saved = file.get(number, key);
+        Optional<double[]> saved = file.get(pairIndex, key);
         if (saved.isPresent()) {
             return saved.get();
         }
         double[] scores = scorer.score(tokens, 2);
-        file.put(number, key, scores);
+        file.put(pairIndex, key, scores);
         return scores;
     }
 

@@ -30,21 +30,21 @@ public final class ScoreFile implements Closeable {
                 LinkOption.NOFOLLOW_LINKS);
     }
 
-    public Optional<double[]> get(long pair, Digest128 key) throws IOException {
+    public Optional<double[]> get(long pairIndex, Digest128 key) throws IOException {
         ByteBuffer saved = ByteBuffer.allocate(ENTRY_BYTES);
-        boolean whole = Disk.read(file, saved, pair * ENTRY_BYTES);
+        boolean fullyRead = Disk.read(file, saved, pairIndex * ENTRY_BYTES);
         double[] scores = {saved.getDouble(0), saved.getDouble(Double.BYTES)};
-        return whole && saved.clear().equals(entry(pair, key, scores)) ? Optional.of(scores) : Optional.empty();
+        return fullyRead && saved.clear().equals(entry(pairIndex, key, scores)) ? Optional.of(scores) : Optional.empty();
     }
 
-    public void put(long pair, Digest128 key, double[] scores) throws IOException {
-        Disk.write(file.position(pair * ENTRY_BYTES), entry(pair, key, scores));
+    public void put(long pairIndex, Digest128 key, double[] scores) throws IOException {
+        Disk.write(file.position(pairIndex * ENTRY_BYTES), entry(pairIndex, key, scores));
     }
 
-    private static ByteBuffer entry(long pair, Digest128 key, double[] scores) {
+    private static ByteBuffer entry(long pairIndex, Digest128 key, double[] scores) {
         ByteBuffer entry = ByteBuffer.allocate(ENTRY_BYTES).putDouble(scores[0]).putDouble(scores[1]);
         Digest128 digest = Digest128.combine(List.of(
-                key, new Digest128(0, pair), Digest128.of(entry.duplicate().flip())));
+                key, new Digest128(0, pairIndex), Digest128.of(entry.duplicate().flip())));
         return entry.putLong(digest.high()).putLong(digest.low()).flip();
     }
 

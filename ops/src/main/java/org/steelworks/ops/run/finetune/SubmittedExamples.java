@@ -75,7 +75,7 @@ public record SubmittedExamples(Recipe recipe) implements ChildTask<List<JsonNod
             String count = survey.invalid() == 0
                     ? ""
                     : String.format(Locale.ROOT, "invalid rows: %,d, such as ", survey.invalid());
-            lines.add("warning: " + count + InputReport.visible(survey.problem()));
+            lines.add("warning: " + count + InputReport.escapeControlCharacters(survey.problem()));
         }
         if (!survey.complete()) {
             lines.add(String.format(

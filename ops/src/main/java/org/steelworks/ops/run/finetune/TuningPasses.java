@@ -13,7 +13,7 @@ import org.steelworks.ops.run.data.SourcePasses;
 /** Computes the number of epochs that a fine-tuning run makes over each of its data files. */
 public final class TuningPasses {
     /** Above this number of rows, counting them would delay a command. */
-    private static final long MANY_ROWS = 100_000;
+    private static final long MAX_COUNTED_ROWS = 100_000;
 
     private TuningPasses() {}
 
@@ -26,16 +26,16 @@ public final class TuningPasses {
             return of(run, workload.samples());
         }
         ExamplesSpec examples = run.examples();
-        boolean even = examples.train().size() == 1 || Source.concatenated(examples.train());
+        boolean sameEpochsForAll = examples.train().size() == 1 || Source.isConcatenated(examples.train());
         try {
-            if (even && examples.epochs() > 0 && ExampleRows.count(examples, MANY_ROWS) == MANY_ROWS) {
+            if (sameEpochsForAll && examples.epochs() > 0 && ExampleRows.count(examples, MAX_COUNTED_ROWS) == MAX_COUNTED_ROWS) {
                 return new SourcePasses(examples.train().stream()
                         .map(source -> new SourcePasses.Passes(source.path(), 0, examples.epochs()))
                         .toList());
             }
             return of(
                     run,
-                    ExampleRows.countEach(examples).stream()
+                    ExampleRows.countPerSource(examples).stream()
                             .map(rows -> Math.round(rows * (1 - examples.validationShare())))
                             .toList());
         } catch (IOException e) {

@@ -74,22 +74,22 @@ public final class TuningRun {
      * @param dir the run folder
      * @throws IOException if an example, file or model is unusable; the message names it and a remedy
      */
-    public static RunSpec.Training prepared(RunSpec.Training spec, Path dir) throws IOException {
-        return prepared(spec, dir, RowsProgress.NONE, null);
+    public static RunSpec.Training prepare(RunSpec.Training spec, Path dir) throws IOException {
+        return prepare(spec, dir, RowsProgress.NONE, null);
     }
 
     /**
      * Prepares the run and reports the encoding progress.
      *
-     * @param scored the scores requested by an earlier {@link ReferencePass.ScoresMissing}, or null
+     * @param referenceScores the scores requested by an earlier {@link ReferencePass.ScoresMissing}, or null
      */
-    public static RunSpec.Training prepared(
-            RunSpec.Training spec, Path dir, RowsProgress progress, ReferencePass.Scored scored) throws IOException {
+    public static RunSpec.Training prepare(
+            RunSpec.Training spec, Path dir, RowsProgress progress, ReferencePass.Scored referenceScores) throws IOException {
 
         if (!spec.kind().isFineTuning()) {
             TuningStart.copyForPretraining(spec.model(), dir);
         } else if (!isPrepared(dir)) {
-            LostRows.guard(spec, dir, () -> encodeRows(spec, dir, dir.resolve(FOLDER), progress, scored));
+            LostRows.guard(spec, dir, () -> encodeRows(spec, dir, dir.resolve(FOLDER), progress, referenceScores));
         }
         TuningStart.addMissingCopy(read(spec, dir), dir);
         return read(spec, dir);
@@ -126,12 +126,12 @@ public final class TuningRun {
     }
 
     /** Updates rows copied from another run to refer to this run's initial weights and tokenizer. */
-    public static void adopt(Path dir) throws IOException {
+    public static void rebindCopiedRows(Path dir) throws IOException {
         Preparation preparation = preparation(dir);
         write(
                 dir,
                 new Preparation(
-                        KeptInputs.start(dir).map(Path::toString).orElse(preparation.start()),
+                        KeptInputs.initialWeights(dir).map(Path::toString).orElse(preparation.start()),
                         dir.resolve(RunTokenizer.FOLDER).toString(),
                         preparation.rows(),
                         preparation.arithmetic(),
@@ -149,7 +149,7 @@ public final class TuningRun {
     }
 
     /** Returns the sample count of each training set of a prepared run. */
-    public static List<Long> samples(Path dir) throws IOException {
+    public static List<Long> sampleCounts(Path dir) throws IOException {
         return preparation(dir).rows().train().stream()
                 .map(RowsReport.RowSet::samples)
                 .toList();
@@ -157,7 +157,7 @@ public final class TuningRun {
 
     /** Returns the number of epochs that a prepared run trains on each source file. */
     public static SourcePasses passes(RunSpec.Training spec, Path dir) throws IOException {
-        return TuningPasses.of(spec, samples(dir));
+        return TuningPasses.of(spec, sampleCounts(dir));
     }
 
     /**
@@ -173,32 +173,32 @@ public final class TuningRun {
         List<String> details = Stream.of(counts.input().lines(), passes.lines(), passes.warnings())
                 .flatMap(List::stream)
                 .toList();
-        return String.join("; ", counts.lines()) + lateWarning(spec) + "\n"
+        return String.join("; ", counts.lines()) + warmupWarning(spec) + "\n"
                 + UntrainedEnd.warning(spec, dir)
-                        .map(found -> line(found) + "\n")
+                        .map(warning -> formatWarning(warning) + "\n")
                         .orElse("") + String.join("\n", details);
     }
 
     /**
      * Warns if packing or dropped examples made the run shorter than its warm-up, which the raw row count did not show.
      */
-    private static String lateWarning(RunSpec.Training spec) throws IOException {
-        Optional<SettingsRule.Warning> found =
+    private static String warmupWarning(RunSpec.Training spec) throws IOException {
+        Optional<SettingsRule.Warning> warning =
                 SettingsRule.warmup(spec.train(), spec.train().steps());
-        if (found.isEmpty()
+        if (warning.isEmpty()
                 || ExampleCount.stepsBelow(spec, spec.train().schedule().warmupSteps())
                         .isPresent()) {
             return "";
         }
-        return "; " + line(found.get());
+        return "; " + formatWarning(warning.get());
     }
 
-    private static String line(SettingsRule.Warning warning) {
-        return "warning: " + warning.key() + ": " + warning.what() + ". " + warning.hint();
+    private static String formatWarning(SettingsRule.Warning warning) {
+        return "warning: " + warning.key() + ": " + warning.problem() + ". " + warning.hint();
     }
 
     private static void encodeRows(
-            RunSpec.Training spec, Path dir, Path folder, RowsProgress progress, ReferencePass.Scored scored)
+            RunSpec.Training spec, Path dir, Path folder, RowsProgress progress, ReferencePass.Scored referenceScores)
             throws IOException {
         DirectoryStore store = new DirectoryStore(dir);
         store.delete(FOLDER);
@@ -208,9 +208,9 @@ public final class TuningRun {
         RunTokenizer.ensureCopied(tokenizer, dir);
         RowsRequest request = TuningExamples.request(spec, model);
         ExampleRows.checkTemplate(request);
-        TrainedPrompt prompt = new TrainedPrompt(request.template(), model.generation());
+        TrainedPrompt prompt = new TrainedPrompt(request.template(), model.generationConfig());
         prompt.write(dir);
-        Path start = TuningStart.weights(model, dir, spec.objective().kind() != RunKind.GRPO ? null : prompt);
+        Path initialWeights = TuningStart.weights(model, dir, spec.objective().kind() != RunKind.GRPO ? null : prompt);
         RowsReport rows;
         if (precomputesReference(spec)) {
             String reference = spec.objective().dpo().reference();
@@ -220,15 +220,15 @@ public final class TuningRun {
                             dir,
                             (out, scorer) ->
                                     ExampleRows.write(request, spec.data().order(), out, scorer, progress))
-                    .write(spec, reference.isEmpty() ? start : referencePath, scored, folder);
+                    .write(spec, reference.isEmpty() ? initialWeights : referencePath, referenceScores, folder);
         } else {
             // Store zeros as reference scores. A run that needs a reference model evaluates it in each step.
             rows = ExampleRows.write(
                     request, spec.data().order(), folder, (tokens, count) -> new double[count], progress);
         }
-        List<Integer> ends =
-                spec.objective().kind() != RunKind.GRPO ? List.of() : AnswerJudge.listedEnds(prompt, start);
-        write(dir, new Preparation(start.toString(), tokenizer.toString(), rows, Arithmetic.NEWEST, ends));
+        List<Integer> extraEosIds =
+                spec.objective().kind() != RunKind.GRPO ? List.of() : AnswerJudge.listedEnds(prompt, initialWeights);
+        write(dir, new Preparation(initialWeights.toString(), tokenizer.toString(), rows, Arithmetic.NEWEST, extraEosIds));
         Disk.delete(dir.resolve(REFERENCE_STEP));
         Disk.delete(dir.resolve(ReferencePass.FOLDER));
     }
@@ -245,9 +245,9 @@ public final class TuningRun {
                 spec.data().sequenceLength(),
                 spec.data().order());
         long steps = steps(spec.train(), spec.examples(), preparation.rows().samples());
-        return spec.withListedEnds(preparation.listedEnds())
-                .withRows(
-                        KeptInputs.start(folder.getParent())
+        return spec.withExtraEosTokenIds(preparation.listedEnds())
+                .withEncodedData(
+                        KeptInputs.initialWeights(folder.getParent())
                                 .map(Path::toString)
                                 .orElseGet(() -> relocate(preparation.start(), spec)),
                         KeptInputs.tokenizer(folder.getParent())
@@ -278,9 +278,9 @@ public final class TuningRun {
     }
 
     /** The recipe's step count, or the count for its epochs, rounded up. */
-    static long steps(TrainSpec train, ExamplesSpec examples, long samples) {
+    static long steps(TrainSpec train, ExamplesSpec examples, long sampleCount) {
         return examples.epochs() == 0
                 ? train.steps()
-                : Math.max(1, (long) Math.ceil(examples.epochs() * samples / train.globalBatch()));
+                : Math.max(1, (long) Math.ceil(examples.epochs() * sampleCount / train.globalBatch()));
     }
 }

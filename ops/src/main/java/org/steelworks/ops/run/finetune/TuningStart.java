@@ -38,9 +38,9 @@ public final class TuningStart {
      * The run's subfolder that holds the state of {@code model.init: RUN@STEP} until the initial weights are copied
      * from it.
      */
-    public static final String STEP = "start.step";
+    public static final String STEP_FOLDER = "start.step";
 
-    private static final String FOLDER = AdaptedModel.START;
+    private static final String FOLDER = AdaptedModel.INITIAL_MODEL_FOLDER;
     private static final String CONFIG = "config.json";
 
     private TuningStart() {}
@@ -49,44 +49,44 @@ public final class TuningStart {
      * Returns a Hugging Face folder with the initial weights. It is the run's own copy, except for a hub model, which
      * can be fetched again.
      *
-     * @param rollouts the run's prompt format if workers generate completions, otherwise null; such workers read the
+     * @param rolloutPrompt the run's prompt format if workers generate completions, otherwise null; such workers read the
      *     tokenizer and the end token from the folder
      */
-    static Path weights(StartingModel start, Path run, TrainedPrompt rollouts) throws IOException {
+    static Path weights(StartingModel start, Path runDir, TrainedPrompt rolloutPrompt) throws IOException {
         Path init = Path.of(start.model().init());
         Path tokenizer = start.tokenizer();
-        ModelUsage usage = rollouts == null ? ModelUsage.PRETRAINED : rollouts.usage(tokenizer);
-        if (isWholeModel(init) && (rollouts == null || servesRollouts(init, tokenizer, usage.chat()))) {
-            return copyIfNeeded(start.model(), run);
+        ModelUsage usage = rolloutPrompt == null ? ModelUsage.PRETRAINED : rolloutPrompt.usage(tokenizer);
+        if (isWholeModel(init) && (rolloutPrompt == null || supportsRollouts(init, tokenizer, usage.chat()))) {
+            return copyIfNeeded(start.model(), runDir);
         }
-        return copy(init, tokenizer, usage, run);
+        return copy(init, tokenizer, usage, runDir);
     }
 
     /** Copies a pretraining run's initial weights, if it has any. */
-    static void copyForPretraining(ModelSource model, Path run) throws IOException {
+    static void copyForPretraining(ModelSource model, Path runDir) throws IOException {
         if (model.init() == null) {
             return;
         }
         Path init = Path.of(model.init());
-        boolean converts = PeftConfig.isIn(init)
+        boolean needsConversion = PeftConfig.isIn(init)
                 || StepName.of(init).isPresent()
                 || Files.exists(init.resolve(Manifest.FILE))
                 || Files.isDirectory(init.resolve(CheckpointLocation.FOLDER));
-        if (converts && !isWholeModel(init)) {
-            copy(init, null, ModelUsage.PRETRAINED, run);
+        if (needsConversion && !isWholeModel(init)) {
+            copy(init, null, ModelUsage.PRETRAINED, runDir);
         } else if (KeptInputs.hasWeights(init)) {
-            copyIfNeeded(model, run);
+            copyIfNeeded(model, runDir);
         }
     }
 
     /** Points a pretraining spec to the run's copy of the initial weights, if there is one. */
-    static RunSpec.Training asPrepared(RunSpec.Training spec, Path run) {
+    static RunSpec.Training asPrepared(RunSpec.Training spec, Path runDir) {
         String init = spec.model().init();
         // On resume, use the model folder in the recipe, so that the recipe digest check detects a different model.
         boolean useRecipeInit =
-                init == null || (spec.fork() == null && KeptInputs.hasBegun(run) && isWholeModel(Path.of(init)));
-        return !useRecipeInit && isCopied(init, run)
-                ? spec.withInit(run.resolve(FOLDER).toString())
+                init == null || (spec.fork() == null && KeptInputs.hasStarted(runDir) && isWholeModel(Path.of(init)));
+        return !useRecipeInit && isCopied(init, runDir)
+                ? spec.withInit(runDir.resolve(FOLDER).toString())
                 : spec;
     }
 
@@ -94,9 +94,9 @@ public final class TuningStart {
      * Whether the run already has a copy of the initial weights {@code init}. A copy of other weights, left by an
      * attempt that trained no step, does not count.
      */
-    public static boolean isCopied(String init, Path run) {
-        return KeptInputs.start(run)
-                .filter(copy -> KeptInputs.hasBegun(run)
+    public static boolean isCopied(String init, Path runDir) {
+        return KeptInputs.initialWeights(runDir)
+                .filter(copy -> KeptInputs.hasStarted(runDir)
                         || StartOrigin.of(copy)
                                 .map(origin -> origin.source().equals(init))
                                 .orElse(true))
@@ -104,48 +104,48 @@ public final class TuningStart {
     }
 
     /** Adds the missing copy to a run of an earlier release, if the source model is unchanged. */
-    static void addMissingCopy(RunSpec.Training prepared, Path run) throws IOException {
+    static void addMissingCopy(RunSpec.Training prepared, Path runDir) throws IOException {
         Path init = prepared.model().init() == null
                 ? null
                 : Path.of(prepared.model().init());
         if (init == null
                 || HubName.ofSnapshot(init).isPresent()
-                || Files.exists(run.resolve(FOLDER), LinkOption.NOFOLLOW_LINKS)
-                || !KeptInputs.hasBegun(run)) {
+                || Files.exists(runDir.resolve(FOLDER), LinkOption.NOFOLLOW_LINKS)
+                || !KeptInputs.hasStarted(runDir)) {
             return;
         }
         try {
-            if (RunData.recipeDigestOf(prepared, run).equals(FolderRecipe.digest(run))) {
-                copyModel(prepared.model(), run);
+            if (RunData.recipeDigestOf(prepared, runDir).equals(FolderRecipe.digest(runDir))) {
+                copyModel(prepared.model(), runDir);
             }
         } catch (IOException e) {
             // the disk may be full, or only data nodes may have the shards
             LoggerFactory.getLogger(TuningStart.class)
-                    .warn("{} still needs {}, which was not copied: {}", run, init, e.getMessage());
+                    .warn("{} still needs {}, which was not copied: {}", runDir, init, e.getMessage());
         }
     }
 
     /** Copies a Hugging Face folder into a run that has no {@code start}. The files of an upload or the S3 cache never change, so they are linked. */
-    public static void copyModel(ModelSource model, Path run) throws IOException {
+    public static void copyModel(ModelSource model, Path runDir) throws IOException {
         Path init = Path.of(model.init());
-        StartCopy.make(
+        StartCopy.create(
                 init,
                 model.spec(),
-                !UploadId.in(model.init()).isEmpty() || S3Cache.ofProcess().holds(init),
-                run);
+                !UploadId.findAll(model.init()).isEmpty() || S3Cache.fromEnvironment().contains(init),
+                runDir);
     }
 
-    private static Path copyIfNeeded(ModelSource model, Path run) throws IOException {
+    private static Path copyIfNeeded(ModelSource model, Path runDir) throws IOException {
         Path init = Path.of(model.init());
-        Path copy = run.resolve(FOLDER);
-        if (KeptInputs.hasBegun(run) || (Files.exists(copy) && Files.isSameFile(init, copy))) {
+        Path copy = runDir.resolve(FOLDER);
+        if (KeptInputs.hasStarted(runDir) || (Files.exists(copy) && Files.isSameFile(init, copy))) {
             return init;
         }
         discard(init, copy);
         if (HubName.ofSnapshot(init).isPresent()) {
             return init;
         }
-        copyModel(model, run);
+        copyModel(model, runDir);
         return copy;
     }
 
@@ -159,7 +159,7 @@ public final class TuningStart {
             Disk.delete(copy);
             Files.delete(copy.resolveSibling(StartOrigin.FILE));
         } else if (Files.exists(copy, LinkOption.NOFOLLOW_LINKS)) {
-            StartCopy.setAside(copy);
+            StartCopy.moveToBackup(copy);
         }
     }
 
@@ -167,37 +167,37 @@ public final class TuningStart {
         return Files.isRegularFile(folder.resolve(CONFIG)) && !PeftConfig.isIn(folder);
     }
 
-    private static Path copy(Path init, Path tokenizer, ModelUsage usage, Path run) throws IOException {
-        Path copy = run.resolve(FOLDER);
-        boolean unconverted = !KeptInputs.hasBegun(run)
+    private static Path copy(Path init, Path tokenizer, ModelUsage usage, Path runDir) throws IOException {
+        Path copy = runDir.resolve(FOLDER);
+        boolean unconverted = !KeptInputs.hasStarted(runDir)
                 && StartOrigin.of(copy)
                         .filter(origin -> !origin.copyStamp().isEmpty())
                         .isPresent();
-        if (unconverted || !isCopied(init.toString(), run)) {
+        if (unconverted || !isCopied(init.toString(), runDir)) {
             discard(init, copy);
-            new StartOrigin(init.toString(), "", "").write(Files.createDirectories(run));
-            try (ModelFolder folder = ModelFolder.open(StepName.of(init).isPresent() ? run.resolve(STEP) : init)) {
+            new StartOrigin(init.toString(), "", "").write(Files.createDirectories(runDir));
+            try (ModelFolder folder = ModelFolder.open(StepName.of(init).isPresent() ? runDir.resolve(STEP_FOLDER) : init)) {
                 ModelCard card = new ModelCard(
                         FOLDER,
-                        List.of(folder.origin()),
+                        List.of(folder.provenance()),
                         List.of(),
-                        RunLicence.kept(run).orElse(ModelLicence.NONE));
+                        RunLicence.savedCopy(runDir).orElse(ModelLicence.NONE));
                 new ModelExport(
                                 new ModelExport.Settings(DType.F32, ModelExport.DEFAULT_SHARD_BYTES, tokenizer, card),
                                 usage)
                         .export(folder.spec(), folder.source(), copy);
             }
-            StartCopy.share(run);
+            StartCopy.deduplicateWithHardLinks(runDir);
         }
-        Disk.delete(run.resolve(STEP));
+        Disk.delete(runDir.resolve(STEP_FOLDER));
         return copy;
     }
 
-    private static boolean servesRollouts(Path init, Path tokenizer, ModelUsage.Chat chat) throws IOException {
+    private static boolean supportsRollouts(Path init, Path tokenizer, ModelUsage.Chat chat) throws IOException {
         return tokenizer
                         .toAbsolutePath()
                         .normalize()
                         .equals(init.toAbsolutePath().normalize())
-                && AnswerJudge.ends(init).contains(chat.endId());
+                && AnswerJudge.eosTokenIds(init).contains(chat.endTokenId());
     }
 }

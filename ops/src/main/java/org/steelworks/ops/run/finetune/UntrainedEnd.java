@@ -21,9 +21,9 @@ import org.steelworks.text.tokens.Tokenizer;
  *
  * @param token the token's text, safe to print
  * @param evidence why its LM head row appears untrained
- * @param plainWorks whether the plain prompt format's EOS token was trained
+ * @param plainEosTrained whether the plain prompt format's EOS token was trained
  */
-public record UntrainedEnd(String token, String evidence, boolean plainWorks) {
+public record UntrainedEnd(String token, String evidence, boolean plainEosTrained) {
     /** Checks the starting model of a fine-tuning recipe, with or without LoRA. */
     public static Optional<UntrainedEnd> of(RunSpec.Training run) throws IOException {
         RowsRequest request = TuningExamples.request(run);
@@ -59,7 +59,7 @@ public record UntrainedEnd(String token, String evidence, boolean plainWorks) {
                         + ", so answers may not stop. The starting model was not trained"
                         + " on this token: its row of the output layer " + evidence
                         + ", and LoRA does not change that layer",
-                (plainWorks
+                (plainEosTrained
                                 ? "Set data.template to plain, which uses the model's own end token"
                                 : "Start from an instruction-tuned model")
                         + ", or set lora.rank to 0 to train all weights.");
@@ -74,17 +74,17 @@ public record UntrainedEnd(String token, String evidence, boolean plainWorks) {
         try (ModelFolder model =
                         ModelFolder.open(StepName.folderOf(Path.of(run.model().init())));
                 Tokenizer openTokenizer = Tokenizer.open(tokenizer)) {
-            OptionalInt end = prompt.endToken(openTokenizer);
-            Optional<String> evidence = end.isEmpty() ? Optional.empty() : evidence(model, end.getAsInt());
+            OptionalInt eosId = prompt.endToken(openTokenizer);
+            Optional<String> evidence = eosId.isEmpty() ? Optional.empty() : evidence(model, eosId.getAsInt());
             if (evidence.isEmpty()) {
                 return Optional.empty();
             }
             OptionalInt endOfText = openTokenizer.endOfText();
             return Optional.of(new UntrainedEnd(
-                    InputReport.visible(openTokenizer.decode(new int[] {end.getAsInt()}, false)),
+                    InputReport.escapeControlCharacters(openTokenizer.decode(new int[] {eosId.getAsInt()}, false)),
                     evidence.get(),
                     endOfText.isPresent()
-                            && !endOfText.equals(end)
+                            && !endOfText.equals(eosId)
                             && evidence(model, endOfText.getAsInt()).isEmpty()));
         }
     }

@@ -21,7 +21,7 @@ final class UntrainedRow {
      * nearest other row is at 0.02 and 0.07 in the base models SmolLM2-135M and 360M, and at 0.15 to 0.19 in the three
      * SmolLM2 Instruct models. Rounding to bf16 moves a row by less than 0.004 of its norm.
      */
-    private static final double NEAR = 0.1;
+    private static final double RELATIVE_DISTANCE_THRESHOLD = 0.1;
 
     private static final int BUFFER_FLOATS = 1 << 18;
 
@@ -43,8 +43,8 @@ final class UntrainedRow {
         buffer.rewind().asFloatBuffer().get(tokenRow);
 
         // All distances are squared, and measured from the token's row.
-        double nearest = Double.POSITIVE_INFINITY;
-        double total = 0;
+        double minSquaredDistance = Double.POSITIVE_INFINITY;
+        double totalSquaredDistance = 0;
         double[] sums = new double[width];
         float[] row = new float[width];
         for (int first = 0; first < rows; first += rowsPerRead) {
@@ -54,31 +54,31 @@ final class UntrainedRow {
             for (int id = first; id < first + count; id++) {
                 values.get(row);
                 double distance = addDifference(row, tokenRow, sums);
-                total += distance;
-                nearest = id == token ? nearest : Math.min(nearest, distance);
+                totalSquaredDistance += distance;
+                minSquaredDistance = id == token ? minSquaredDistance : Math.min(minSquaredDistance, distance);
             }
         }
-        double variance = total / rows;
-        double length = 0;
+        double variance = totalSquaredDistance / rows;
+        double squaredNorm = 0;
         for (int i = 0; i < width; i++) {
             variance -= Math.pow(sums[i] / rows, 2);
-            length += Math.pow(tokenRow[i], 2);
+            squaredNorm += Math.pow(tokenRow[i], 2);
         }
-        double limit = NEAR * NEAR * variance;
-        if (length <= limit) {
+        double squaredThreshold = RELATIVE_DISTANCE_THRESHOLD * RELATIVE_DISTANCE_THRESHOLD * variance;
+        if (squaredNorm <= squaredThreshold) {
             return Optional.of("is near zero");
         }
-        return nearest <= limit ? Optional.of("is almost the same as that of another token") : Optional.empty();
+        return minSquaredDistance <= squaredThreshold ? Optional.of("is almost the same as that of another token") : Optional.empty();
     }
 
     /** Adds the difference of two rows to {@code sums}, and returns its squared norm. */
     private static double addDifference(float[] row, float[] tokenRow, double[] sums) {
-        double squares = 0;
+        double squaredDistance = 0;
         for (int i = 0; i < row.length; i++) {
             double difference = row[i] - tokenRow[i];
             sums[i] += difference;
-            squares += difference * difference;
+            squaredDistance += difference * difference;
         }
-        return squares;
+        return squaredDistance;
     }
 }

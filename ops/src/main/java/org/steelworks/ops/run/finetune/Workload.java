@@ -14,7 +14,7 @@ import org.steelworks.gpu.plan.PacePlan;
  *
  * @param steps the number of steps, or 0 if unknown
  * @param length the mean sequence length after padding to the longest in each micro-batch
- * @param longest the longest sequence length expected during the run
+ * @param maxLength the longest sequence length expected during the run
  * @param validationLength like {@code length}, for validation
  * @param validationBatches the micro-batches per validation; 0 without validation data
  * @param computed the fraction of the padded positions that is computed
@@ -23,13 +23,13 @@ import org.steelworks.gpu.plan.PacePlan;
 public record Workload(
         long steps,
         int length,
-        int longest,
+        int maxLength,
         int validationLength,
         int validationBatches,
         PacePlan.Computed computed,
         List<Long> samples) {
     /** A micro-batch is padded to a multiple of 8 positions, which adds 3.5 on average. */
-    private static final double PADDING = 3.5;
+    private static final double MEAN_PADDING = 3.5;
 
     /** Every row has {@code data.sequence_length} positions, as in pretraining. */
     public static Workload full(RunSpec.Training run) {
@@ -39,14 +39,14 @@ public record Workload(
                         && (run.examples().validationShare() > 0
                                 || !run.examples().validation().isEmpty()));
         ObjectiveSpec.Grpo grpo = run.kind() == RunKind.GRPO ? run.objective().grpo() : null;
-        double answers = grpo == null ? 0 : (double) grpo.completions() * grpo.newTokens();
+        double completionTokens = grpo == null ? 0 : (double) grpo.completions() * grpo.newTokens();
         return new Workload(
                 run.train().steps(),
                 length,
                 length,
                 length,
                 validates ? run.train().validateBatches() : 0,
-                grpo == null ? PacePlan.Computed.ALL : shared(run, length, grpo.promptTokens(), answers),
+                grpo == null ? PacePlan.Computed.ALL : sharedPromptFractions(run, length, grpo.promptTokens(), completionTokens),
                 List.of());
     }
 
@@ -75,30 +75,30 @@ public record Workload(
                         run.examples(),
                         rows.sourceRows().stream().mapToLong(Long::longValue).sum())
                 : train.steps();
-        double draws = (double) steps * train.globalBatch();
-        boolean seesAllRows = steps == 0 || draws >= rows.count().orElse(Long.MAX_VALUE);
+        double samplesSeen = (double) steps * train.globalBatch();
+        boolean seesAllRows = steps == 0 || samplesSeen >= rows.count().orElse(Long.MAX_VALUE);
         long validationRows = validation.count().orElse(Integer.MAX_VALUE);
         int length = padded(run, rows.expectedMaxLength(train.microBatch()));
         return new Workload(
                 steps,
                 length,
-                padded(run, rows.expectedMaxLength(seesAllRows ? Double.POSITIVE_INFINITY : draws)),
+                padded(run, rows.expectedMaxLength(seesAllRows ? Double.POSITIVE_INFINITY : samplesSeen)),
                 padded(run, validation.expectedMaxLength(train.microBatch())),
                 (int) Math.min(train.validateBatches(), (validationRows + train.microBatch() - 1) / train.microBatch()),
                 run.objective().kind() != RunKind.DPO
                         ? PacePlan.Computed.ALL
-                        : shared(run, length, rows.meanPrompt(), rows.meanAnswers()),
+                        : sharedPromptFractions(run, length, rows.meanPromptTokens(), rows.meanAnswerTokens()),
                 rows.sourceRows());
     }
 
     /** The computed fractions of a group or pair, given its prompt length and the total length of its completions. */
-    private static PacePlan.Computed shared(RunSpec.Training run, int length, double prompt, double answers) {
-        double padded = (double) run.objective().rows() * length;
+    private static PacePlan.Computed sharedPromptFractions(RunSpec.Training run, int length, double promptTokens, double completionTokens) {
+        double padded = (double) run.objective().sequencesPerSample() * length;
         boolean sharesPrompt = !run.model().spec().feedForward().mixesPositions();
-        return new PacePlan.Computed(sharesPrompt ? (prompt + answers) / padded : 1, answers / padded);
+        return new PacePlan.Computed(sharesPrompt ? (promptTokens + completionTokens) / padded : 1, completionTokens / padded);
     }
 
     private static int padded(RunSpec.Training run, double length) {
-        return (int) Math.min(run.data().sequenceLength(), Math.round(length + PADDING));
+        return (int) Math.min(run.data().sequenceLength(), Math.round(length + MEAN_PADDING));
     }
 }

@@ -28,14 +28,14 @@ import org.steelworks.ops.run.replay.StepReplay;
 public record Blame(long step, List<Blamed> samples, List<Long> skip) {
 
     /** The fraction of a sample's tokens, those with the highest loss, that is highlighted. */
-    private static final double WORST_TOKENS = 0.1;
+    private static final double HIGHLIGHT_FRACTION = 0.1;
 
     /**
      * A sample with its loss and gradient norm.
      *
-     * @param marked its text, with the highest-loss tokens between ⟦ and ⟧
+     * @param highlightedText its text, with the highest-loss tokens between ⟦ and ⟧
      */
-    public record Blamed(Sample sample, double loss, double gradientNorm, String marked) {}
+    public record Blamed(Sample sample, double loss, double gradientNorm, String highlightedText) {}
 
     /** Replays up to the step, scores each sample, and checks the step itself against the ledger. */
     public static Blame of(RecordedRun run, long step, Replay.Listener listener) throws IOException {
@@ -48,7 +48,7 @@ public record Blame(long step, List<Blamed> samples, List<Long> skip) {
                 List<Blamed> samples = score(state, stepSamples);
                 // NaN is the largest value in this order
                 samples.sort(Comparator.comparingDouble(Blamed::loss).reversed());
-                Set<Long> blocks = suspects(
+                Set<Long> blocks = outlierBlocks(
                         state, stepSamples.finder(), samples, run.spec().objective() == null);
                 if (recorded) {
                     replay.requireMatch(state.next());
@@ -63,30 +63,30 @@ public record Blame(long step, List<Blamed> samples, List<Long> skip) {
      *
      * @param continuous whether a block's text continues in its neighbours
      */
-    private static Set<Long> suspects(Replay state, SampleFinder finder, List<Blamed> samples, boolean continuous)
+    private static Set<Long> outlierBlocks(Replay state, SampleFinder finder, List<Blamed> samples, boolean continuous)
             throws IOException {
-        double limit =
+        double outlierThreshold =
                 SpikeRule.outlierLoss(samples.stream().mapToDouble(Blamed::loss).toArray());
-        Set<Long> suspects = new HashSet<>();
+        Set<Long> outlierBlocks = new HashSet<>();
         Set<Long> seen = new HashSet<>();
         Deque<Long> neighbours = new ArrayDeque<>();
         for (Blamed blamed : samples) {
             long block = finder.blockOf(blamed.sample().number());
             seen.add(block);
-            if (suspects.isEmpty() || !(blamed.loss() <= limit)) {
-                suspects.add(block);
+            if (outlierBlocks.isEmpty() || !(blamed.loss() <= outlierThreshold)) {
+                outlierBlocks.add(block);
                 neighbours.addAll(continuous ? List.of(block - 1, block + 1) : List.of());
             }
         }
         while (!neighbours.isEmpty() && seen.size() < 2 * samples.size()) {
             long block = neighbours.remove();
             Optional<int[]> tokens = seen.add(block) ? finder.read(block) : Optional.empty();
-            if (tokens.isPresent() && !(state.device().score(0, tokens.get()).loss() <= limit)) {
-                suspects.add(block);
+            if (tokens.isPresent() && !(state.device().score(0, tokens.get()).loss() <= outlierThreshold)) {
+                outlierBlocks.add(block);
                 neighbours.addAll(List.of(block - 1, block + 1));
             }
         }
-        return suspects;
+        return outlierBlocks;
     }
 
     private static List<Blamed> score(Replay state, StepSamples stepSamples) throws IOException {
@@ -102,20 +102,20 @@ public record Blame(long step, List<Blamed> samples, List<Long> skip) {
                         sample,
                         score.loss(),
                         score.gradientNorm(),
-                        stepSamples.marked(tokens, worst(score.tokenLosses()))));
+                        stepSamples.highlighted(tokens, highestLossPositions(score.tokenLosses()))));
             }
         }
         return scored;
     }
 
-    private static IntPredicate worst(float[] losses) {
+    private static IntPredicate highestLossPositions(float[] losses) {
         double[] sorted = IntStream.range(0, losses.length)
                 .mapToDouble(i -> losses[i])
                 .filter(loss -> loss > 0)
                 .sorted()
                 .toArray();
         double threshold =
-                sorted.length == 0 ? Double.POSITIVE_INFINITY : sorted[(int) (sorted.length * (1 - WORST_TOKENS))];
+                sorted.length == 0 ? Double.POSITIVE_INFINITY : sorted[(int) (sorted.length * (1 - HIGHLIGHT_FRACTION))];
         return i -> losses[i] >= threshold;
     }
 }

@@ -37,19 +37,19 @@ final class ForkChanges {
     static Fork of(RecordedRun parent, Recipe recipe) throws IOException {
         ForkSpec fork = recipe.training().fork();
         parent.requireStep(fork.step(), 0);
-        requireOwnMirror(
+        requireSeparateMirror(
                 parent.spec().checkpoint().mirror(),
                 recipe.training().checkpoint().mirror());
-        Recipe before = parent.recipeOf(fork.step());
-        Map<String, String> old = Setting.texts(before.settings());
+        Recipe parentSettings = parent.recipeOf(fork.step());
+        Map<String, String> parentValues = Setting.yamlValuesByKey(parentSettings.settings());
         List<Fork.Change> changes = new ArrayList<>();
-        Setting.texts(recipe.settings()).forEach((key, text) -> {
-            if (!text.equals(old.get(key)) && !key.startsWith("fork.")) {
+        Setting.yamlValuesByKey(recipe.settings()).forEach((key, text) -> {
+            if (!text.equals(parentValues.get(key)) && !key.startsWith("fork.")) {
                 if (!ForkKeyRule.mayChange(key)) {
                     throw new IllegalArgumentException(ForkKeyRule.refusal(key));
                 }
                 if (ForkKeyRule.isRecorded(key)) {
-                    changes.add(new Fork.Change(key, old.get(key), text));
+                    changes.add(new Fork.Change(key, parentValues.get(key), text));
                 }
             }
         });
@@ -59,7 +59,7 @@ final class ForkChanges {
             LENGTH_KEYS.stream()
                     .filter(key ->
                             changes.stream().noneMatch(change -> change.key().equals(key)))
-                    .map(key -> new Fork.Change(key, old.get(key), old.get(key)))
+                    .map(key -> new Fork.Change(key, parentValues.get(key), parentValues.get(key)))
                     .toList()
                     .forEach(changes::add);
         }
@@ -69,7 +69,7 @@ final class ForkChanges {
                     + " and has nothing to train after step " + fork.step() + ": set train.steps above " + fork.step()
                     + ", give a cooldown, or fork at an earlier step");
         }
-        requireSkippable(train, before.training().train(), fork.step());
+        requireSkippable(train, parentSettings.training().train(), fork.step());
         if (!fork.weights().isEmpty()) {
             data(parent, fork);
             changes.add(new Fork.Change(
@@ -83,10 +83,10 @@ final class ForkChanges {
     /** Warns of unrequested differences between a fork and its parent, one sentence each. */
     static List<String> warnings(RecordedRun parent, Recipe recipe) throws IOException {
         long step = recipe.training().fork().step();
-        Map<String, String> atForkStep = Setting.texts(parent.recipeOf(step + 1).settings());
-        Map<String, String> newest = Setting.texts(parent.recipe().settings());
+        Map<String, String> atForkStep = Setting.yamlValuesByKey(parent.recipeOf(step + 1).settings());
+        Map<String, String> newest = Setting.yamlValuesByKey(parent.recipe().settings());
         List<String> warnings = new ArrayList<>();
-        Setting.texts(recipe.settings()).forEach((key, text) -> {
+        Setting.yamlValuesByKey(recipe.settings()).forEach((key, text) -> {
             // train.skip_samples needs no warning, because each entry affects one fixed step regardless of the fork
             // step.
             if (text.equals(newest.get(key))
@@ -106,22 +106,22 @@ final class ForkChanges {
         return warnings;
     }
 
-    private static void requireOwnMirror(String parent, String fork) {
+    private static void requireSeparateMirror(String parent, String fork) {
         if (parent != null && fork != null && S3Url.parse(parent).contains(S3Url.parse(fork))) {
             throw new IllegalArgumentException("checkpoint.mirror " + fork
                     + " is in the parent's mirror, which a fork never changes: choose another one");
         }
     }
 
-    private static void requireSkippable(TrainSpec train, TrainSpec before, long step) {
+    private static void requireSkippable(TrainSpec train, TrainSpec parentSettings, long step) {
         for (long sample : train.skipSamples()) {
-            long trainedIn = sample / train.globalBatch() + 1;
-            if (!before.skips(sample) && trainedIn <= step) {
-                throw new IllegalArgumentException("sample " + sample + " was trained in step " + trainedIn
-                        + ", which a fork at step " + step + " keeps: fork at step " + (trainedIn - 1) + " or earlier");
+            long sampleStep = sample / train.globalBatch() + 1;
+            if (!parentSettings.skips(sample) && sampleStep <= step) {
+                throw new IllegalArgumentException("sample " + sample + " was trained in step " + sampleStep
+                        + ", which a fork at step " + step + " keeps: fork at step " + (sampleStep - 1) + " or earlier");
             }
-            if (!before.skips(sample) && trainedIn > train.steps()) {
-                throw new IllegalArgumentException("sample " + sample + " belongs to step " + trainedIn
+            if (!parentSettings.skips(sample) && sampleStep > train.steps()) {
+                throw new IllegalArgumentException("sample " + sample + " belongs to step " + sampleStep
                         + ", but the fork ends at step " + train.steps() + ": leave it out");
             }
         }
@@ -129,7 +129,7 @@ final class ForkChanges {
 
     /** The mixture weights of a step. */
     static List<Double> weights(RecordedRun parent, long step) throws IOException {
-        return record(parent).weightsOf(step, RunDataState.weights(parent.spec()));
+        return record(parent).weightsAt(step, RunDataState.weights(parent.spec()));
     }
 
     /** The fork's {@code data.json}. */

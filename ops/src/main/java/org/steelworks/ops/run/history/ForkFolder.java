@@ -69,23 +69,23 @@ final class ForkFolder {
 
     /** @param local whether the workers will be on this machine */
     void create(boolean local, Replay.Listener listener) throws IOException {
-        Fork recorded = ForkChanges.of(parent, recipe);
+        Fork ledgerEntry = ForkChanges.of(parent, recipe);
         StepReplay replay = StepReplay.after(parent, fork.step());
         // null before the parent's first checkpoint; the replay then shows whether the workers reproduce the parent bit
         // for bit
         Fingerprint workerFingerprint = local && needsWorkerReplay(replay)
-                ? replay.requireThisMachine()
+                ? replay.requireMatchingLocalFingerprint()
                 : replay.fingerprint().orElse(null);
         Path unfinished = dir.resolve(UNFINISHED);
         boolean isNew = !Files.exists(dir);
         if (Files.exists(unfinished)) {
             clear();
         } else {
-            requireFree();
+            requireNoConflicts();
         }
         Files.createDirectories(unfinished);
         try {
-            write(recorded, replay, workerFingerprint, unfinished, listener);
+            write(ledgerEntry, replay, workerFingerprint, unfinished, listener);
         } catch (IOException | RuntimeException e) {
             clear();
             if (isNew) {
@@ -99,7 +99,7 @@ final class ForkFolder {
     }
 
     private boolean needsWorkerReplay(StepReplay replay) {
-        return fork.step() > 0 && replay.kept().isEmpty();
+        return fork.step() > 0 && replay.retainedCheckpoint().isEmpty();
     }
 
     /** Returns the fingerprint of the fork's step, or null if it is not known. */
@@ -130,18 +130,18 @@ final class ForkFolder {
                         RunTokenizer.FOLDER,
                         RunLicence.FOLDER,
                         TuningRun.FOLDER,
-                        AdaptedModel.START)
+                        AdaptedModel.INITIAL_MODEL_FOLDER)
                 .map(dir::resolve);
         Stream<Path> state = Stream.of(
                         CheckpointFacts.folder(fork.step()), CheckpointFacts.temporaryFolder(fork.step()))
                 .map(checkpoints::resolve);
         return Stream.concat(
-                        Stream.concat(runFiles, state), chapterStarts().stream().map(checkpoints::resolve))
+                        Stream.concat(runFiles, state), chapterStartCheckpoints().stream().map(checkpoints::resolve))
                 .toList();
     }
 
     /** The names of the checkpoints that the inherited chapters began with. */
-    private List<String> chapterStarts() {
+    private List<String> chapterStartCheckpoints() {
         return parent.ledger().replayChapters().stream()
                 .map(Chapter::step)
                 .filter(step -> step > 0 && step < fork.step())
@@ -150,10 +150,10 @@ final class ForkFolder {
                 .toList();
     }
 
-    private void requireFree() throws IOException {
+    private void requireNoConflicts() throws IOException {
         for (Path path : List.of(dir, checkpoints)) {
-            Path real = real(path);
-            if (real.startsWith(real(parent.dir())) || real.startsWith(real(parent.checkpoints()))) {
+            Path realPath = realPath(path);
+            if (realPath.startsWith(realPath(parent.dir())) || realPath.startsWith(realPath(parent.checkpoints()))) {
                 throw new IllegalArgumentException(
                         path + " is inside the parent's files, which a fork never changes: choose another folder");
             }
@@ -169,8 +169,8 @@ final class ForkFolder {
     }
 
     /** Resolves symbolic links in the part of the path that exists. */
-    private static Path real(Path path) throws IOException {
-        return Files.exists(path) ? path.toRealPath() : real(path.getParent()).resolve(path.getFileName());
+    private static Path realPath(Path path) throws IOException {
+        return Files.exists(path) ? path.toRealPath() : realPath(path.getParent()).resolve(path.getFileName());
     }
 
     private void clear() throws IOException {
@@ -185,21 +185,21 @@ final class ForkFolder {
     }
 
     private void write(
-            Fork recorded, StepReplay replay, Fingerprint workerFingerprint, Path unfinished, Replay.Listener listener)
+            Fork ledgerEntry, StepReplay replay, Fingerprint workerFingerprint, Path unfinished, Replay.Listener listener)
             throws IOException {
         StepPrefix ledger = StepFiles.prefix(parent, StepLedgerFile.FILE, fork.step());
         StepPrefix metrics = StepFiles.prefix(parent, METRICS, fork.step());
         if (metrics.chapter() != ledger.chapter()) {
             throw StepFiles.notWritten(parent, METRICS, fork.step());
         }
-        parent.fetchStart(listener::note);
+        parent.fetchInitialWeights(listener::note);
         if (parent.spec().kind().isFineTuning()) {
             // in pretraining, the adapter check or the replay detects changed initial weights
-            replay.requireSameStart(RunData.recipeDigestOf(parent.spec(), parent.dir()));
+            replay.requireSameRecipeDigest(RunData.recipeDigestOf(parent.spec(), parent.dir()));
         }
         Fingerprint fingerprint = writeState(replay, workerFingerprint, unfinished, listener);
         RunDataFile.write(dir, ForkChanges.data(parent, fork));
-        for (String checkpoint : chapterStarts()) {
+        for (String checkpoint : chapterStartCheckpoints()) {
             // retention of earlier releases may have deleted it
             if (Files.isDirectory(parent.checkpoints().resolve(checkpoint))
                     && !Files.exists(checkpoints.resolve(checkpoint))) {
@@ -213,9 +213,9 @@ final class ForkFolder {
         metrics.copyTo(dir);
         ledger.copyTo(unfinished);
         try (StepLedgerFile file = StepLedgerFile.open(new DirectoryStore(unfinished), "")) {
-            file.fork(recorded, fingerprint);
+            file.fork(ledgerEntry, fingerprint);
         }
-        listener.note(recorded.describe());
+        listener.note(ledgerEntry.describe());
         ForkChanges.warnings(parent, recipe).forEach(warning -> listener.note("warning: " + warning));
     }
 
@@ -223,11 +223,11 @@ final class ForkFolder {
     private void copyInputs() throws IOException {
         ModelSource model = parent.spec().model();
         StepFiles.copyTokenizer(parent, dir);
-        RunLicence.save(RunLicence.kept(parent.dir()), dir);
+        RunLicence.save(RunLicence.savedCopy(parent.dir()), dir);
         StartCopy.saveConfig(model.spec(), dir);
         Path start = model.init() == null ? null : Path.of(model.init());
-        if (parent.dir().resolve(AdaptedModel.START).equals(start)) {
-            FileCopies.linkModel(start, dir.resolve(AdaptedModel.START));
+        if (parent.dir().resolve(AdaptedModel.INITIAL_MODEL_FOLDER).equals(start)) {
+            FileCopies.linkModel(start, dir.resolve(AdaptedModel.INITIAL_MODEL_FOLDER));
             Optional<StartOrigin> origin = StartOrigin.of(start);
             if (origin.isPresent()) {
                 origin.get().write(dir);
@@ -237,7 +237,7 @@ final class ForkFolder {
         }
         if (parent.spec().kind().isFineTuning()) {
             FileCopies.link(parent.dir().resolve(TuningRun.FOLDER), dir.resolve(TuningRun.FOLDER));
-            TuningRun.adopt(dir);
+            TuningRun.rebindCopiedRows(dir);
         }
     }
 }

@@ -32,7 +32,7 @@ import org.steelworks.ops.run.replay.RecordedRun;
  */
 public record ForkRequest(long step, List<String> sets, List<Long> skip, long cooldown) {
 
-    private static final String SETS = "data.train";
+    private static final String DATA_KEY = "data.train";
     private static final Pattern WEIGHT = Pattern.compile("data\\.train(?:\\.([0-9]{1,9})|\\[([0-9]{1,9})])\\.weight");
     private static final String STEPS = "train.steps";
     private static final String EPOCHS = "train.epochs";
@@ -65,10 +65,10 @@ public record ForkRequest(long step, List<String> sets, List<Long> skip, long co
     }
 
     private static boolean isMixture(String override) {
-        return key(override).equals(SETS) || WEIGHT.matcher(key(override)).matches();
+        return key(override).equals(DATA_KEY) || WEIGHT.matcher(key(override)).matches();
     }
 
-    private boolean sets(String key) {
+    private boolean overrides(String key) {
         return sets.stream().anyMatch(override -> key(override).equals(key));
     }
 
@@ -87,7 +87,7 @@ public record ForkRequest(long step, List<String> sets, List<Long> skip, long co
         if (parent.spec().checkpoint().mirror() != null) {
             options.add("checkpoint.mirror=null");
         }
-        options.addAll(cooldown > 0 ? cooldown(parent) : length(parent));
+        options.addAll(cooldown > 0 ? cooldown(parent) : lengthOverrides(parent));
         sets.stream().filter(override -> !isMixture(override)).forEach(options::add);
         if (!skip.isEmpty()) {
             SortedSet<Long> all =
@@ -104,16 +104,16 @@ public record ForkRequest(long step, List<String> sets, List<Long> skip, long co
      * Returns the overrides implied by a new run length. In fine-tuning, setting steps or epochs clears the other. In
      * pretraining, an LR decay that ended at the parent's last step is moved to end at the fork's last step.
      */
-    private List<String> length(RecordedRun parent) {
+    private List<String> lengthOverrides(RecordedRun parent) {
         List<String> options = new ArrayList<>();
         TrainSpec train = parent.spec().train();
-        boolean tunes = parent.spec().kind().isFineTuning();
-        if (tunes && (sets(STEPS) || sets(EPOCHS))) {
+        boolean isFineTuning = parent.spec().kind().isFineTuning();
+        if (isFineTuning && (overrides(STEPS) || overrides(EPOCHS))) {
             options.addAll(List.of(STEPS + "=0", EPOCHS + "=0"));
         }
         if (train.schedule().decaySteps() == train.steps()) {
             sets.stream()
-                    .filter(override -> !tunes && key(override).equals(STEPS) && override.contains("="))
+                    .filter(override -> !isFineTuning && key(override).equals(STEPS) && override.contains("="))
                     .forEach(override -> options.add(DECAY + override.substring(override.indexOf('='))));
         }
         return options;
@@ -151,7 +151,7 @@ public record ForkRequest(long step, List<String> sets, List<Long> skip, long co
         }
         List<Double> weights = new ArrayList<>(ForkChanges.weights(parent, step));
         ExamplesSpec examples = parent.spec().examples();
-        if (examples != null && ExamplesSpec.Source.concatenated(examples.train())) {
+        if (examples != null && ExamplesSpec.Source.isConcatenated(examples.train())) {
             if (weights.size() == 1) {
                 throw new IllegalArgumentException(
                         "the run's files were joined into one data set, because they have no weights and data.order is not permuted: start a new run with weights");
@@ -164,20 +164,20 @@ public record ForkRequest(long step, List<String> sets, List<Long> skip, long co
         for (String override : sets) {
             Matcher matcher = WEIGHT.matcher(key(override));
             if (matcher.matches()) {
-                int number = Integer.parseInt(matcher.group(1) == null ? matcher.group(2) : matcher.group(1));
-                if (number >= weights.size()) {
+                int setIndex = Integer.parseInt(matcher.group(1) == null ? matcher.group(2) : matcher.group(1));
+                if (setIndex >= weights.size()) {
                     throw new IllegalArgumentException(
                             override + ": the run has " + weights.size() + " data sets; count them from 0");
                 }
-                weights.set(number, number(override));
-            } else if (key(override).equals(SETS)) {
-                weights = new ArrayList<>(listed(parent, override));
+                weights.set(setIndex, parseWeight(override));
+            } else if (key(override).equals(DATA_KEY)) {
+                weights = new ArrayList<>(weightsFromList(parent, override));
             }
         }
         return weights;
     }
 
-    private static double number(String override) {
+    private static double parseWeight(String override) {
         try {
             return Double.parseDouble(override.substring(override.indexOf('=') + 1));
         } catch (NumberFormatException e) {
@@ -190,7 +190,7 @@ public record ForkRequest(long step, List<String> sets, List<Long> skip, long co
      * Returns the weights of a complete {@code data.train} override, which may differ from the parent's only in its
      * weights.
      */
-    private static List<Double> listed(RecordedRun parent, String override) throws IOException {
+    private static List<Double> weightsFromList(RecordedRun parent, String override) throws IOException {
         List<DataSpec.ShardSource> parentSources = sources(parent.recipe().training());
         RunSpec.Training changed = parent.read(List.of(override)).training();
         List<DataSpec.ShardSource> requested = sources(changed);
@@ -198,12 +198,12 @@ public record ForkRequest(long step, List<String> sets, List<Long> skip, long co
                 .map(DataSpec.ShardSource::path)
                 .toList()
                 .equals(parentSources.stream().map(DataSpec.ShardSource::path).toList())) {
-            throw new IllegalArgumentException(SETS + " cannot name other data in a fork, only other weights: write for"
+            throw new IllegalArgumentException(DATA_KEY + " cannot name other data in a fork, only other weights: write for"
                     + " example data.train.0.weight=2. steel data add gives a pretraining run more shards");
         }
         if (changed.examples() != null
-                && ExamplesSpec.Source.concatenated(changed.examples().train())) {
-            return TuningRun.samples(parent.dir()).stream()
+                && ExamplesSpec.Source.isConcatenated(changed.examples().train())) {
+            return TuningRun.sampleCounts(parent.dir()).stream()
                     .map(Long::doubleValue)
                     .toList();
         }

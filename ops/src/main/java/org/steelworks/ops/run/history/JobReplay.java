@@ -24,7 +24,7 @@ public final class JobReplay implements Replay.Listener {
     }
 
     @Override
-    public synchronized void computed(long done, long total) {
+    public synchronized void onProgress(long done, long total) {
         if (done * 100 / total != percent) {
             percent = done * 100 / total;
             reason = done == total ? Reason.NONE : ReasonCode.REPLAYING_PARENT.of(done, total);

@@ -26,10 +26,10 @@ public record RunComparison(Map<String, List<String>> keys, List<Ledgers> ledger
     /**
      * The result of comparing two ledgers.
      *
-     * @param shared the last step through which they are identical
-     * @param parted whether they diverge at the next step, rather than one of them ending
+     * @param lastCommonStep the last step through which they are identical
+     * @param diverged whether they diverge at the next step, rather than one of them ending
      */
-    public record Ledgers(long shared, boolean parted) {}
+    public record Ledgers(long lastCommonStep, boolean diverged) {}
 
     /** @param runs the absolute paths of the run folders */
     public static RunComparison of(List<Path> runs) throws IOException {
@@ -40,7 +40,7 @@ public record RunComparison(Map<String, List<String>> keys, List<Ledgers> ledger
                 throw new NoSuchFileException(
                         run + ": has no " + RunFolder.RECIPE + "; name the folder of a training run that has started");
             }
-            recipes.add(RecipeReader.texts(text, run.resolve(RunFolder.RECIPE).toString(), run));
+            recipes.add(RecipeReader.yamlValuesByKey(text, run.resolve(RunFolder.RECIPE).toString(), run));
         }
         List<Ledgers> ledgers = new ArrayList<>();
         try (StepLedgerReader first = ledger(runs.get(0))) {

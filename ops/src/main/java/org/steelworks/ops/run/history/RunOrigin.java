@@ -53,7 +53,7 @@ public final class RunOrigin {
 
     private static void prepare(Recipe recipe, Path dir, boolean confined, boolean local, Replay.Listener listener)
             throws IOException {
-        if (KeptInputs.hasBegun(dir)) {
+        if (KeptInputs.hasStarted(dir)) {
             return;
         }
         RunSpec.Training spec = recipe.training();
@@ -64,7 +64,7 @@ public final class RunOrigin {
             return;
         }
         if (!TuningRun.isPrepared(dir) && !TuningStart.isCopied(spec.model().init(), dir)) {
-            writeStep(spec.model().init(), dir.resolve(TuningStart.STEP), confined, listener);
+            writeStep(spec.model().init(), dir.resolve(TuningStart.STEP_FOLDER), confined, listener);
             ModelSource model = spec.model();
             RunLicence.save(
                     model.init() == null
@@ -91,20 +91,20 @@ public final class RunOrigin {
         if (name.isEmpty() || Files.exists(state)) {
             return;
         }
-        Path unfinished = Path.of(state + ".tmp");
-        Disk.delete(unfinished);
+        Path temporaryDir = Path.of(state + ".tmp");
+        Disk.delete(temporaryDir);
         try (RecordedRun run = RecordedRun.open(name.get().run(), null, confined)) {
             long step = name.get().step();
-            StepFiles.writeModel(run, step, StepReplay.after(run, step), unfinished, listener);
+            StepFiles.writeModel(run, step, StepReplay.after(run, step), temporaryDir, listener);
         }
-        Disk.rename(unfinished, state);
+        Disk.rename(temporaryDir, state);
     }
 
     /**
      * Rewrites the manifests of a fork's inherited checkpoints with the fork's recipe digest. That digest covers the
      * data, so it is known only after a node has opened the shards.
      */
-    public static void adopt(RunFolder folder) throws IOException {
+    public static void rewriteInheritedManifests(RunFolder folder) throws IOException {
         long step = folder.retention().forkStep();
         if (step == 0 || FolderRecipe.digest(folder.dir()) != null) {
             return;
@@ -113,12 +113,12 @@ public final class RunOrigin {
         CheckpointCatalog catalog = new CheckpointCatalog(store);
         for (CheckpointCatalog.Listing earlier : catalog.list()) {
             if (earlier.complete() && earlier.step() <= step) {
-                adopt(folder, store, earlier.checkpoint().manifest());
+                rewriteInheritedManifests(folder, store, earlier.checkpoint().manifest());
             }
         }
     }
 
-    private static void adopt(RunFolder folder, DirectoryStore store, Manifest manifest) throws IOException {
+    private static void rewriteInheritedManifests(RunFolder folder, DirectoryStore store, Manifest manifest) throws IOException {
         CheckpointFacts old = manifest.facts();
         if (old.base() != null && !old.base().digest().equals(folder.base().digest())) {
             throw new IOException("the adapter in " + folder.checkpoints() + " was trained on other weights than "

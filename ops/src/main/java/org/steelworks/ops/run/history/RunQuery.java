@@ -61,7 +61,7 @@ public interface RunQuery<R> extends ChildTask<R> {
         @Override
         public Page answer(RecordedRun run) throws IOException {
             try (StepSamples stepSamples = new StepSamples(run)) {
-                List<Long> numbers = stepSamples.numbers(step);
+                List<Long> numbers = stepSamples.sampleIndices(step);
                 List<Sample> samples = new ArrayList<>();
                 for (long number : numbers.stream().skip(offset).limit(limit).toList()) {
                     samples.add(stepSamples.sample(number));

@@ -13,7 +13,7 @@ public final class SpikeRule {
      * The baseline is the median of this many preceding steps. The window is short, so that a falling curve hides no
      * spike.
      */
-    private static final int LEVEL_STEPS = 5;
+    private static final int BASELINE_STEPS = 5;
 
     /** Steps on each side of a value from which the noise is estimated. */
     private static final int NOISE_STEPS = 20;
@@ -25,15 +25,15 @@ public final class SpikeRule {
     private static final double SAMPLE_THRESHOLD = 4;
 
     /** For normal noise, the median of the absolute values is this many standard deviations. */
-    private static final double MEDIAN_DEVIATION = 0.6745;
+    private static final double MAD_PER_SIGMA = 0.6745;
 
     /**
      * A spike, which may span consecutive steps.
      *
      * @param step its first step, 1-based
-     * @param usual the baseline before it
+     * @param baseline the baseline before it
      */
-    public record Spike(long step, double value, double usual) {}
+    public record Spike(long step, double value, double baseline) {}
 
     private SpikeRule() {}
 
@@ -47,15 +47,15 @@ public final class SpikeRule {
         List<Spike> spikes = new ArrayList<>();
         boolean inSpike = false;
         for (int i = 0; i < values.length; i++) {
-            double baseline = median(Arrays.stream(values, Math.max(0, i - LEVEL_STEPS), i));
+            double baseline = median(Arrays.stream(values, Math.max(0, i - BASELINE_STEPS), i));
             double rise = values[i] - baseline;
-            boolean high = !Double.isFinite(values[i])
+            boolean exceedsThreshold = !Double.isFinite(values[i])
                     || (rise > minRise * Math.abs(baseline) && rise > THRESHOLD * noise(values, i));
             // a further rise within a spike has its own cause, so it counts as a new spike
-            if (high && (!inSpike || values[i] > values[i - 1])) {
+            if (exceedsThreshold && (!inSpike || values[i] > values[i - 1])) {
                 spikes.add(new Spike(i + 1L, values[i], baseline));
             }
-            inSpike = high;
+            inSpike = exceedsThreshold;
         }
         return spikes;
     }
@@ -64,7 +64,7 @@ public final class SpikeRule {
     private static double noise(double[] values, int index) {
         return median(IntStream.range(Math.max(1, index - NOISE_STEPS), Math.min(values.length, index + NOISE_STEPS))
                         .mapToDouble(i -> Math.abs(values[i] - values[i - 1])))
-                / MEDIAN_DEVIATION
+                / MAD_PER_SIGMA
                 / Math.sqrt(2);
     }
 
@@ -77,10 +77,10 @@ public final class SpikeRule {
         // Estimate the noise from the lower half, which outliers do not affect.
         double noise =
                 median(Arrays.stream(losses).filter(loss -> loss <= median).map(loss -> median - loss))
-                        / MEDIAN_DEVIATION;
-        double worst = Arrays.stream(losses).filter(Double::isFinite).max().orElse(median) - median;
+                        / MAD_PER_SIGMA;
+        double maxExcess = Arrays.stream(losses).filter(Double::isFinite).max().orElse(median) - median;
         double threshold = SAMPLE_THRESHOLD * noise;
-        return median + (worst <= threshold ? threshold : Math.min(worst / 2, Math.max(threshold, worst / 4)));
+        return median + (maxExcess <= threshold ? threshold : Math.min(maxExcess / 2, Math.max(threshold, maxExcess / 4)));
     }
 
     /** The median of the finite values, or NaN if there are none. */

@@ -43,10 +43,10 @@ public final class StepFiles {
             throws IOException {
         try (RecordedRun run = RecordedRun.open(name.run(), null, confined)) {
             StepReplay replay = StepReplay.after(run, name.step());
-            Optional<Path> kept = replay.kept().map(checkpoint -> Path.of(checkpoint.name()));
+            Optional<Path> existingCheckpoint = replay.retainedCheckpoint().map(checkpoint -> Path.of(checkpoint.name()));
             // The run's tokenizer and chat template cannot be located from a checkpoint stored outside the run folder.
-            if (kept.isPresent() && RunFolder.of(kept.get()).equals(run.dir())) {
-                return kept.get();
+            if (existingCheckpoint.isPresent() && RunFolder.of(existingCheckpoint.get()).equals(run.dir())) {
+                return existingCheckpoint.get();
             }
             Path folder = scratch.folder();
             writeModel(run, name.step(), replay, folder, listener);
@@ -59,12 +59,12 @@ public final class StepFiles {
             throws IOException {
         writeCheckpoint(replay, folder.resolve(CheckpointLocation.FOLDER), listener);
         copyTokenizer(run, folder);
-        RunLicence.save(RunLicence.kept(run.dir()), folder);
+        RunLicence.save(RunLicence.savedCopy(run.dir()), folder);
         if (run.spec().kind().isFineTuning()) {
             FileCopies.linkModel(run.dir().resolve(TuningRun.FOLDER), folder.resolve(TuningRun.FOLDER));
         }
         if (run.spec().model().spec().hasLora()) {
-            run.fetchStart(listener::note);
+            run.fetchInitialWeights(listener::note);
             linkStart(run, folder);
         }
         Files.copy(run.dir().resolve(RunFolder.RECIPE), folder.resolve(RunFolder.RECIPE));
@@ -74,26 +74,26 @@ public final class StepFiles {
     /** Links the base model into the folder, because an adapter checkpoint looks in its enclosing run first. */
     private static void linkStart(RecordedRun run, Path folder) throws IOException {
         Files.createSymbolicLink(
-                folder.resolve(AdaptedModel.START), Path.of(run.spec().model().init()));
+                folder.resolve(AdaptedModel.INITIAL_MODEL_FOLDER), Path.of(run.spec().model().init()));
     }
 
     /** @return the fingerprint of the workers that computed the step */
     static Fingerprint writeCheckpoint(StepReplay replay, Path checkpoints, Replay.Listener listener)
             throws IOException {
-        if (replay.kept().isEmpty()) {
+        if (replay.retainedCheckpoint().isEmpty()) {
             return replay.replay(listener, state -> {
                 state.save(checkpoints);
                 return state.fingerprint();
             });
         }
-        linkCheckpoint(replay.kept().get(), checkpoints);
-        return replay.kept().get().manifest().facts().fingerprint();
+        linkCheckpoint(replay.retainedCheckpoint().get(), checkpoints);
+        return replay.retainedCheckpoint().get().manifest().facts().fingerprint();
     }
 
     static void linkCheckpoint(CheckpointFolder checkpoint, Path checkpoints) throws IOException {
         Path copy = checkpoints.resolve(checkpoint.manifest().facts().folder());
         FileCopies.link(Path.of(checkpoint.name()), copy);
-        Files.deleteIfExists(copy.resolve(CheckpointPublisher.TIMED));
+        Files.deleteIfExists(copy.resolve(CheckpointPublisher.TIMED_MARKER_FILE));
         Disk.sync(checkpoints);
     }
 

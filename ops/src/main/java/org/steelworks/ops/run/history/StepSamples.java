@@ -58,7 +58,7 @@ public final class StepSamples implements AutoCloseable {
                                 ? spec.data().blockLength()
                                 : spec.objective().sampleLength(),
                         roots)
-                .fetching(this::fetch);
+                .withFetcher(this::fetch);
         if (RunTokenizer.candidateFolders(run.dir()).isEmpty()
                 && !S3Copies.areComplete(S3Input.shards(spec, S3Input.Part.ALL))) {
             try {
@@ -80,7 +80,7 @@ public final class StepSamples implements AutoCloseable {
     /** A step needs few shards, so only those are downloaded. */
     private void fetch(Predicate<Path> filter) throws IOException {
         for (S3Input input :
-                S3Input.among(spec.data().train().stream().map(DataSpec.ShardSource::path), S3Input.Part.ALL)) {
+                S3Input.fromPaths(spec.data().train().stream().map(DataSpec.ShardSource::path), S3Input.Part.ALL)) {
             copies.fetch(input.url(), filter);
         }
     }
@@ -95,7 +95,7 @@ public final class StepSamples implements AutoCloseable {
     }
 
     /** Returns the indices of a step's samples. */
-    public List<Long> numbers(long step) throws IOException {
+    public List<Long> sampleIndices(long step) throws IOException {
         run.requireStep(step, 1);
         StepRecord record = run.ledger().read(step);
         return LongStream.range(record.firstSample(), record.endSample())
@@ -106,7 +106,7 @@ public final class StepSamples implements AutoCloseable {
     /** Decodes a sample. For SFT and DPO, the tokens included in the loss are enclosed in « and ». */
     public Sample sample(long number) throws IOException {
         SampleFinder.Found found = finder.find(number);
-        boolean rows = spec.objective() != null && spec.objective().kind() != RunKind.GRPO;
+        boolean hasLossMask = spec.objective() != null && spec.objective().kind() != RunKind.GRPO;
         return new Sample(
                 number,
                 found.shard(),
@@ -116,29 +116,29 @@ public final class StepSamples implements AutoCloseable {
                         .training()
                         .train()
                         .skips(number),
-                text(found.numbers(), i -> rows && MarkedToken.isTarget(found.numbers()[i]), "«", "»"));
+                text(found.numbers(), i -> hasLossMask && MarkedToken.isTarget(found.numbers()[i]), "«", "»"));
     }
 
     /** A sample's text with the tokens at some of its positions between ⟦ and ⟧. */
-    String marked(int[] sample, IntPredicate positions) {
+    String highlighted(int[] sample, IntPredicate positions) {
         return text(sample, positions, "⟦", "⟧");
     }
 
-    private String text(int[] sample, IntPredicate marked, String open, String close) {
+    private String text(int[] sample, IntPredicate highlighted, String open, String close) {
         ObjectiveSpec objective = spec.objective();
         if (objective != null && objective.kind() == RunKind.GRPO) {
             return decode(PromptSample.prompt(sample));
         }
         if (objective == null || objective.kind() != RunKind.DPO) {
-            return row(sample, 0, sample.length, marked, open, close);
+            return decodeRow(sample, 0, sample.length, highlighted, open, close);
         }
         int width = PairSample.rows(sample, 1).length / 2;
-        return "chosen: " + row(sample, 0, width, marked, open, close) + "\nrejected: "
-                + row(sample, width, 2 * width, marked, open, close);
+        return "chosen: " + decodeRow(sample, 0, width, highlighted, open, close) + "\nrejected: "
+                + decodeRow(sample, width, 2 * width, highlighted, open, close);
     }
 
     /** Decodes a row and highlights the selected tokens. A highlight never splits a multi-token character. */
-    private String row(int[] sample, int from, int limit, IntPredicate marked, String open, String close) {
+    private String decodeRow(int[] sample, int from, int limit, IntPredicate highlighted, String open, String close) {
         int end = limit;
         while (end > from && MarkedToken.isPadding(sample[end - 1])) {
             end--;
@@ -148,7 +148,7 @@ public final class StepSamples implements AutoCloseable {
         int start = from;
         boolean mark = false;
         for (int i = from; i < end; i++) {
-            mark |= marked.test(i);
+            mark |= highlighted.test(i);
             String piece = decode(
                     Arrays.stream(sample, start, i + 1).map(MarkedToken::id).toArray());
             // a character has at most four bytes

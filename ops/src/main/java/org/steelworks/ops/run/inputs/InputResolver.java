@@ -66,10 +66,10 @@ public final class InputResolver {
     private final TaskProgress progress;
     private final List<Input> inputs = new ArrayList<>();
     /** The runs already visited. This prevents a cycle if a run's initial model is one of its own steps. */
-    private final Set<Path> replayed = new HashSet<>();
+    private final Set<Path> visitedRuns = new HashSet<>();
 
     /** The model paths that visited runs refer to. These may no longer exist, because each run keeps its own copy. */
-    private final Set<Path> copied = new HashSet<>();
+    private final Set<Path> copiedModels = new HashSet<>();
 
     public InputResolver(InputCheck check, HubSettings hub, TaskProgress progress) {
         this.progress = progress;
@@ -111,20 +111,20 @@ public final class InputResolver {
                         use -> !(use instanceof RecipeUse.File file && file.purpose() == Purpose.FORKED_RUN)))
                 .forEach(this::follow);
         return new JobInputs(
-                withStored(all(Input.Read.class, read -> read.path().normalize().toString()), false),
-                withStored(all(Input.RunOutput.class, output -> output.run().toString()), true),
-                all(Input.HubModel.class, model -> model.name().repository()),
-                all(Input.Program.class, program -> program.command().resolved()));
+                withS3Urls(inputsOfType(Input.Read.class, requireReadable -> requireReadable.path().normalize().toString()), false),
+                withS3Urls(inputsOfType(Input.RunOutput.class, output -> output.run().toString()), true),
+                inputsOfType(Input.HubModel.class, model -> model.name().repository()),
+                inputsOfType(Input.Program.class, program -> program.command().resolved()));
     }
 
-    private List<String> withStored(List<String> paths, boolean writes) {
-        Stream<String> urls = all(Input.Stored.class, stored -> stored).stream()
+    private List<String> withS3Urls(List<String> paths, boolean writes) {
+        Stream<String> urls = inputsOfType(Input.Stored.class, stored -> stored).stream()
                 .filter(stored -> stored.writes() == writes)
                 .map(stored -> stored.url().toString());
         return Stream.concat(paths.stream(), urls).distinct().toList();
     }
 
-    private <I extends Input, T> List<T> all(Class<I> type, Function<I, T> value) {
+    private <I extends Input, T> List<T> inputsOfType(Class<I> type, Function<I, T> value) {
         return inputs.stream()
                 .filter(type::isInstance)
                 .map(type::cast)
@@ -138,16 +138,16 @@ public final class InputResolver {
         inputs.add(input);
     }
 
-    private void read(String key, Path path) {
+    private void requireReadable(String key, Path path) {
         progress.activity(key + ": checking " + path);
         add(new Input.Read(key, path));
     }
 
     /** Checks a model folder that a run recorded, which may be a snapshot in the hub cache. */
-    private void recordedModel(String key, Path folder) {
+    private void checkRecordedModel(String key, Path folder) {
         HubName.ofSnapshot(folder)
                 .filter(name -> Hub.cacheOnly(hub).folder(name).equals(folder))
-                .ifPresentOrElse(name -> add(new Input.HubModel(key, name)), () -> read(key, folder));
+                .ifPresentOrElse(name -> add(new Input.HubModel(key, name)), () -> requireReadable(key, folder));
     }
 
     /** Returns the direct references of the recipe and its stages. */
@@ -175,11 +175,11 @@ public final class InputResolver {
         }
         Runnable follow =
                 switch (use.purpose()) {
-                    case DATA -> () -> read(key, path);
+                    case DATA -> () -> requireReadable(key, path);
                     case MODEL -> () -> model(key, withoutStep(key, path));
                     case FORKED_RUN -> () -> recordedRun(key, path, false);
-                    case SCORED_MODEL -> () -> scoredModel(key, withoutStep(key, path));
-                    case OPERATORS -> () -> operators(key, path);
+                    case SCORED_MODEL -> () -> checkEvaluatedModel(key, withoutStep(key, path));
+                    case OPERATORS -> () -> checkOperators(key, path);
                     case VERIFIED_RUN -> () -> recordedRun(key, path, true);
                     case HELD_CHECKPOINTS -> () -> heldCheckpoints(key, path);
                     case OUTPUT -> () -> add(new Input.Output(key, path));
@@ -202,23 +202,23 @@ public final class InputResolver {
      * Checks a model's files. For a checkpoint, these include the enclosing run's tokenizer, licence and chat template.
      */
     private void model(String key, Path path) {
-        existing(key, path);
+        checkExists(key, path);
         if (PeftConfig.isIn(path)) {
-            peftBase(key, path);
+            checkPeftBase(key, path);
             return;
         }
         if (!Files.isDirectory(path) || Files.isRegularFile(path.resolve("config.json"))) {
             return;
         }
-        checkpointBases(key, path);
+        checkLoraBases(key, path);
         for (Path run : selfAndAncestors(path)) {
-            ifPresent(key, run.resolve(RunLicence.FOLDER));
+            checkIfPresent(key, run.resolve(RunLicence.FOLDER));
             // the folder that a recipe names as its tokenizer may have any name
             if (run.equals(path.getParent()) || Files.exists(run.resolve(RunTokenizer.FOLDER))) {
-                Stream.of(RunTokenizer.FOLDER, PROMPT, ROWS).forEach(name -> ifPresent(key, run.resolve(name)));
+                Stream.of(RunTokenizer.FOLDER, PROMPT, ROWS).forEach(name -> checkIfPresent(key, run.resolve(name)));
                 if (Files.exists(run.resolve(ROWS)) && !Files.exists(run.resolve(PROMPT))) {
-                    ifPresent(key, run.resolve(RunFolder.RECIPE));
-                    recordedModel(key, recorded(json(key, run.resolve(ROWS)), "start"));
+                    checkIfPresent(key, run.resolve(RunFolder.RECIPE));
+                    checkRecordedModel(key, recordedPath(json(key, run.resolve(ROWS)), "start"));
                 }
             }
             if (Files.exists(run.resolve(RunFolder.RECIPE))
@@ -230,7 +230,7 @@ public final class InputResolver {
     }
 
     /** Checks the base model that a PEFT adapter refers to. */
-    private void peftBase(String key, Path folder) {
+    private void checkPeftBase(String key, Path folder) {
         PeftConfig config;
         try {
             config = PeftConfig.read(folder);
@@ -240,12 +240,12 @@ public final class InputResolver {
                             + " is damaged, or has an option that is not supported",
                     "The cluster does not quote files. Check a copy with steel generate");
         }
-        Path basePath = config.namedBase();
+        Path basePath = config.baseRelativeToAdapter();
         Optional<HubName> onHub = config.baseAsHubName();
         if (onHub.isPresent()) {
             add(new Input.HubModel(key, onHub.get()));
         } else {
-            existing(key, basePath);
+            checkExists(key, basePath);
         }
         // one refusal covers all other cases, so that it reveals nothing about the node's working folder
         if (!config.localBase().equals(Optional.of(basePath).filter(Files::exists))) {
@@ -259,16 +259,16 @@ public final class InputResolver {
      * Checks the base model of each LoRA checkpoint. Before the first checkpoint exists, checks the hub model in the
      * run's recipe.
      */
-    private void checkpointBases(String key, Path path) {
+    private void checkLoraBases(String key, Path path) {
         Path recipe = path.resolve(RunFolder.RECIPE);
         List<CheckpointFolder> checkpoints = checkpoints(key, path);
         checkpoints.stream()
                 .filter(checkpoint -> checkpoint.manifest().facts().base() != null)
                 .map(AdaptedModel::baseFolder)
                 .distinct()
-                .forEach(base -> recordedModel(key, base));
+                .forEach(base -> checkRecordedModel(key, base));
         if (checkpoints.isEmpty() && Files.isRegularFile(recipe)) {
-            Map<String, String> values = parse(key, recipe, text -> RecipeReader.texts(text, RunFolder.RECIPE, path));
+            Map<String, String> values = parse(key, recipe, text -> RecipeReader.yamlValuesByKey(text, RunFolder.RECIPE, path));
             HubName.parse(values.getOrDefault("model.init", "").replace("\"", ""))
                     .filter(base -> !values.getOrDefault("lora.rank", "0").equals("0"))
                     .ifPresent(base -> add(new Input.HubModel(key, base)));
@@ -288,7 +288,7 @@ public final class InputResolver {
         }
     }
 
-    private void scoredModel(String key, Path path) {
+    private void checkEvaluatedModel(String key, Path path) {
         model(key, path);
         for (Path folder : selfAndAncestors(path)) {
             boolean holdsCheckpoints = folder.equals(path)
@@ -303,19 +303,19 @@ public final class InputResolver {
     }
 
     private void heldCheckpoints(String key, Path path) {
-        read(key, path);
+        requireReadable(key, path);
         if (path.endsWith(CheckpointLocation.FOLDER)) {
             add(new Input.RunOutput(key, path.getParent()));
         }
     }
 
-    private void operators(String key, Path file) {
-        if (!existing(key, file)) {
+    private void checkOperators(String key, Path file) {
+        if (!checkExists(key, file)) {
             return;
         }
         parse(key, file, text -> OperatorRecipeReader.namedModels(file.toString(), text))
-                .forEach(model -> read(key, model));
-        ifPresent(key, file.resolveSibling("models"));
+                .forEach(model -> requireReadable(key, model));
+        checkIfPresent(key, file.resolveSibling("models"));
     }
 
     /**
@@ -324,33 +324,33 @@ public final class InputResolver {
      * @param writes whether the job adds files to the run folder
      */
     public void recordedRun(String key, Path run, boolean writes) {
-        if (!existing(key, run)) {
+        if (!checkExists(key, run)) {
             return;
         }
         if (writes) {
             add(new Input.RunOutput(key, run));
         }
-        if (!replayed.add(run)) {
+        if (!visitedRuns.add(run)) {
             return;
         }
         for (RecipeUse use : parse(key, run.resolve(RunFolder.RECIPE), text -> uses(text, RunFolder.RECIPE, run))) {
-            String inner = key + ": " + use.key();
+            String nestedKey = key + ": " + use.key();
             if (use instanceof RecipeUse.Program program) {
-                add(new Input.Program(new RecipeUse.Program(inner, program.written(), program.resolved())));
+                add(new Input.Program(new RecipeUse.Program(nestedKey, program.written(), program.resolved())));
             } else if (use instanceof RecipeUse.Stored stored && !stored.writes()) {
-                add(new Input.Stored(inner, stored.url(), false));
+                add(new Input.Stored(nestedKey, stored.url(), false));
             } else if (use instanceof RecipeUse.File file && file.purpose() != Purpose.FORKED_RUN) {
                 if (file.purpose() == Purpose.VERIFIED_RUN) {
                     throw invalid(key, run, "is a verification, not a training run");
                 }
                 Purpose purpose = file.purpose() == Purpose.OUTPUT ? Purpose.HELD_CHECKPOINTS : file.purpose();
-                if (purpose == Purpose.MODEL && KeptInputs.hasBegun(run)) {
-                    copied.add(file.path());
+                if (purpose == Purpose.MODEL && KeptInputs.hasStarted(run)) {
+                    copiedModels.add(file.path());
                 }
-                follow(new RecipeUse.File(inner, purpose, file.path(), file.hub()));
+                follow(new RecipeUse.File(nestedKey, purpose, file.path(), file.hub()));
             }
         }
-        keptInputs(key, run);
+        checkKeptInputs(key, run);
     }
 
     /**
@@ -358,12 +358,12 @@ public final class InputResolver {
      * check, so no relative path may point outside it.
      */
     public void restoredRun(String key, Path run) {
-        for (Path copy : List.of(run.resolve(KeptInputs.START), run.resolve(KeptInputs.TOKENIZER))) {
+        for (Path copy : List.of(run.resolve(KeptInputs.INITIAL_MODEL_FOLDER), run.resolve(KeptInputs.TOKENIZER))) {
             if (PeftConfig.isIn(copy)) {
                 throw invalid(key, copy, "is an adapter, which no run keeps there");
             }
             if (Files.exists(copy)) {
-                checkpointBases(key, copy);
+                checkLoraBases(key, copy);
             }
         }
         if (Files.exists(run.resolve(ROWS))
@@ -371,23 +371,23 @@ public final class InputResolver {
                         .anyMatch(rows -> rows.contains(".."))) {
             throw invalid(key, run.resolve(ROWS), "names rows outside its folder");
         }
-        checkpointBases(key, run);
-        keptInputs(key, run);
+        checkLoraBases(key, run);
+        checkKeptInputs(key, run);
     }
 
-    private void keptInputs(String key, Path run) {
+    private void checkKeptInputs(String key, Path run) {
         if (Files.exists(run.resolve(ROWS))) {
             JsonNode preparation = json(key, run.resolve(ROWS));
-            recordedModel(key, KeptInputs.start(run).orElse(recorded(preparation, "start")));
-            recordedModel(key, KeptInputs.tokenizer(run).orElse(recorded(preparation, "tokenizer")));
+            checkRecordedModel(key, KeptInputs.initialWeights(run).orElse(recordedPath(preparation, "start")));
+            checkRecordedModel(key, KeptInputs.tokenizer(run).orElse(recordedPath(preparation, "tokenizer")));
             preparation
                     .findValuesAsText("folder")
-                    .forEach(rows -> read(key, run.resolve(ROWS).resolveSibling(rows)));
+                    .forEach(rows -> requireReadable(key, run.resolve(ROWS).resolveSibling(rows)));
         }
-        addedData(key, run);
+        checkAddedData(key, run);
     }
 
-    private void addedData(String key, Path run) {
+    private void checkAddedData(String key, Path run) {
         DataRecord record;
         try {
             record = RunDataFile.read(run);
@@ -398,7 +398,7 @@ public final class InputResolver {
             record.additions().stream()
                     .flatMap(addition -> addition.paths().stream())
                     .forEach(path ->
-                            read(key, ShardCopies.NONE.localPath(Path.of(path)).toAbsolutePath()));
+                            requireReadable(key, ShardCopies.NONE.localPath(Path.of(path)).toAbsolutePath()));
         }
     }
 
@@ -408,27 +408,27 @@ public final class InputResolver {
                 .toList();
     }
 
-    private static Path recorded(JsonNode preparation, String field) {
+    private static Path recordedPath(JsonNode preparation, String field) {
         return Path.of(preparation.path(field).asText()).toAbsolutePath();
     }
 
-    private void ifPresent(String key, Path path) {
+    private void checkIfPresent(String key, Path path) {
         if (Files.exists(path, LinkOption.NOFOLLOW_LINKS)) {
-            read(key, path);
+            requireReadable(key, path);
         }
     }
 
-    private boolean existing(String key, Path path) {
-        read(key, path);
+    private boolean checkExists(String key, Path path) {
+        requireReadable(key, path);
         boolean exists = Files.exists(path);
-        if (!exists && !copied.contains(path)) {
+        if (!exists && !copiedModels.contains(path)) {
             check.missing(key, path);
         }
         return exists;
     }
 
     private JsonNode json(String key, Path file) {
-        read(key, file);
+        requireReadable(key, file);
         try {
             return JSON.readTree(file.toFile());
         } catch (IOException e) {
@@ -441,7 +441,7 @@ public final class InputResolver {
      * the caller.
      */
     private <T> T parse(String key, Path file, Function<String, T> parser) {
-        existing(key, file);
+        checkExists(key, file);
         try {
             if (!Files.isRegularFile(file) || Files.size(file) > RecipeReader.MAX_BYTES) {
                 throw invalid(key, file, "is not a file of at most " + RecipeReader.MAX_BYTES + " bytes");

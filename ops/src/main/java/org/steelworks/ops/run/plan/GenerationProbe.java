@@ -121,9 +121,9 @@ final class GenerationProbe {
         try (BatchGenerator<?> generator = new BatchGenerator<>(decoder, rows)) {
             Sampling sampling = new Sampling(grpo.temperature(), 0, grpo.topP(), 1, SEED);
             for (int answer = 0; answer < rows; answer++) {
-                generator.begin(prompt, new Generator.Request(tokens, sampling, Set.of()), NO_OP_LISTENER, () -> false);
+                generator.add(prompt, new Generator.Request(tokens, sampling, Set.of()), NO_OP_LISTENER, () -> false);
             }
-            while (generator.open() > 0) {
+            while (generator.activeCount() > 0) {
                 generator.advance();
             }
         }

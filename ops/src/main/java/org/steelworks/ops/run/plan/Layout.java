@@ -29,32 +29,32 @@ public record Layout(int workers, int machines, boolean lab) {
      * The maximum fraction of a machine's CPU that background threads take. With less than one core, they compete with
      * the workers. Measured with three lab machines on two cores.
      */
-    private static final double MAX_BACKGROUND_SHARE = 0.35;
+    private static final double MAX_BACKGROUND_FRACTION = 0.35;
 
     public static Layout local(int workers) {
         return new Layout(workers, 1, false);
     }
 
     /** The largest number of workers on one machine. */
-    public int perMachine() {
+    public int workersPerMachine() {
         return (workers + machines - 1) / machines;
     }
 
     /** Scales to another number of machines, with the same workers per machine. */
     public Layout withMachines(int count) {
-        return new Layout(perMachine() * count, count, lab);
+        return new Layout(workersPerMachine() * count, count, lab);
     }
 
     /** Returns the number of workers that share this physical host's CPUs. */
-    public int onHost() {
-        return lab ? workers : perMachine();
+    public int workersOnHost() {
+        return lab ? workers : workersPerMachine();
     }
 
     /** Returns the cores per machine that remain for computation and transfers after the background load. */
-    public double cores() {
-        double all = Runtime.getRuntime().availableProcessors() / (lab ? (double) machines : 1);
+    public double usableCores() {
+        double totalCores = Runtime.getRuntime().availableProcessors() / (lab ? (double) machines : 1);
         return Math.max(
-                all * (1 - MAX_BACKGROUND_SHARE), all - (machines > 1 ? NETWORK_BACKGROUND_CORES : BACKGROUND_CORES));
+                totalCores * (1 - MAX_BACKGROUND_FRACTION), totalCores - (machines > 1 ? NETWORK_BACKGROUND_CORES : BACKGROUND_CORES));
     }
 
     /** Returns the number of workers that hold a replica of each bucket. */

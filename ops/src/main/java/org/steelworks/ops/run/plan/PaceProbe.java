@@ -47,7 +47,7 @@ public final class PaceProbe {
     private static final long MAX_LAYER_PARAMETERS = 20_000_000;
 
     /** The maximum number of concurrent probes. Each needs the memory of a few layers. */
-    private static final int MAX_COPIES = 4;
+    private static final int MAX_CONCURRENT_PROBES = 4;
 
     private static final long SEED = 1;
 
@@ -71,21 +71,21 @@ public final class PaceProbe {
         ObjectiveSpec objective = run.objective();
         this.run = run;
         this.workload = workload;
-        this.train = objective == null ? run.train() : run.train().withRows(objective.rows());
+        this.train = objective == null ? run.train() : run.train().withRowsPerSample(objective.sequencesPerSample());
         this.shape = Shape.of(train, run.model().spec(), workload.length());
-        int maxCopies =
+        int maxConcurrency =
                 Runtime.getRuntime().availableProcessors() / run.cluster().threadsPerWorker();
-        int copies = train.device() == TrainSpec.Device.CUDA ? 1 : Math.min(Math.min(workers, MAX_COPIES), maxCopies);
-        this.times = measure(run, shape, Math.max(1, copies));
+        int concurrency = train.device() == TrainSpec.Device.CUDA ? 1 : Math.min(Math.min(workers, MAX_CONCURRENT_PROBES), maxConcurrency);
+        this.times = measure(run, shape, Math.max(1, concurrency));
         this.generationSeconds =
                 objective == null || objective.kind() != RunKind.GRPO ? 0 : GenerationProbe.measure(run, shape);
     }
 
-    /** Runs {@code copies} probes concurrently to simulate contention between workers, and returns their mean times. */
-    private static Times measure(RunSpec.Training run, Shape shape, int copies) {
+    /** Runs {@code concurrency} probes concurrently to simulate contention between workers, and returns their mean times. */
+    private static Times measure(RunSpec.Training run, Shape shape, int concurrency) {
         List<DeviceThread> devices = new ArrayList<>();
         try {
-            while (devices.size() < copies) {
+            while (devices.size() < concurrency) {
                 devices.add(DeviceThread.start(
                         Placement.of(run.train().device()),
                         new DeviceSettings(run.cluster().threadsPerWorker(), 1)));
@@ -113,7 +113,7 @@ public final class PaceProbe {
 
     private static Times measure(RunSpec.Training run, Shape shape) throws IOException, InterruptedException {
         try (KernelLibrary library = KernelLibrary.open()) {
-            int layers = deepLayers(run.model().spec());
+            int layers = deepProbeLayers(run.model().spec());
             double oneLayerSeconds = seconds(library, run, shape, 1, shape.smallVocab(), 1);
             double deepSeconds = seconds(library, run, shape, layers, shape.smallVocab(), 1);
             return new Times(
@@ -124,11 +124,11 @@ public final class PaceProbe {
         }
     }
 
-    private static int deepLayers(ModelSpec model) {
-        long cheap = 1
+    private static int deepProbeLayers(ModelSpec model) {
+        long affordableLayers = 1
                 + MAX_LAYER_PARAMETERS
                         / ParameterTable.of(model.base().withSize(1, 1)).elements();
-        return (int) Math.max(2, Math.min(cheap, Math.min(MAX_LAYERS, model.layers())));
+        return (int) Math.max(2, Math.min(affordableLayers, Math.min(MAX_LAYERS, model.layers())));
     }
 
     private static double seconds(
@@ -163,11 +163,11 @@ public final class PaceProbe {
      */
     public PacePlan plan(Layout layout, NetworkPlan network) {
         int workers = layout.activeWorkers(run);
-        int localWorkers = Math.min(workers, layout.perMachine());
+        int localWorkers = Math.min(workers, layout.workersPerMachine());
         boolean cuda = train.device() == TrainSpec.Device.CUDA;
         int busyCores = cuda ? localWorkers : localWorkers * run.cluster().threadsPerWorker();
         double slowdown = Math.max(
-                1, busyCores / (cuda ? Math.max(1, CudaDevices.detect().names().size()) : layout.cores()));
+                1, busyCores / (cuda ? Math.max(1, CudaDevices.detect().names().size()) : layout.usableCores()));
         PacePlan pace = PacePlan.of(
                 run.model().spec(),
                 train,
@@ -179,16 +179,16 @@ public final class PaceProbe {
                 layout.replicas(run),
                 1 / slowdown,
                 new PacePlan.Validation(workload.validationBatches(), workload.validationLength()));
-        if (run.objective() != null && run.objective().needsStartingWeights()) {
+        if (run.objective() != null && run.objective().needsReferenceModel()) {
             pace = pace.withReferencePass(train.steps());
         }
         long leaves = (train.leaves() + (long) workers - 1) / workers;
         pace = pace.withExtraStepTime(
                 leaves * run.train().leafSequences() * generationSeconds * slowdown, train.steps());
         if (layout.machines() > 1) {
-            double added = network.addedSeconds(
-                    layout.traffic(run), pace.stepSeconds(), leaves * train.accumulate(), busyCores, layout.cores());
-            pace = pace.withExtraStepTime(added, train.steps());
+            double networkSeconds = network.addedSeconds(
+                    layout.traffic(run), pace.stepSeconds(), leaves * train.accumulate(), busyCores, layout.usableCores());
+            pace = pace.withExtraStepTime(networkSeconds, train.steps());
         }
         // as in the metrics of a run, a row counts as data.sequence_length tokens
         double tokens = (double) train.globalBatch() * run.data().sequenceLength();

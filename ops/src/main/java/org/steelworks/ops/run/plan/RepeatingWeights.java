@@ -20,13 +20,13 @@ record RepeatingWeights(ParameterTable table, long seed) implements StateSource 
 
     /** Fills only the weights. The Adam moments keep their initial value of zero. */
     @Override
-    public void read(Base base, Bucket bucket, ByteBuffer weights, ByteBuffer moment, ByteBuffer square) {
-        FloatBuffer all = weights.duplicate().order(ByteOrder.LITTLE_ENDIAN).asFloatBuffer();
+    public void read(Base base, Bucket bucket, ByteBuffer weights, ByteBuffer firstMoment, ByteBuffer secondMoment) {
+        FloatBuffer bucketWeights = weights.duplicate().order(ByteOrder.LITTLE_ENDIAN).asFloatBuffer();
         for (ParameterPiece piece : table.pieces()) {
             long from = Math.max(piece.offset(), bucket.offset());
             long to = Math.min(piece.offset() + piece.length(), bucket.offset() + bucket.length());
             if (piece.vector() == bucket.vector() && from < to) {
-                FloatBuffer range = all.slice((int) (from - bucket.offset()), (int) (to - from));
+                FloatBuffer range = bucketWeights.slice((int) (from - bucket.offset()), (int) (to - from));
                 float[] pattern = new float[Math.min(PERIOD, range.remaining())];
                 ParameterInit.fill(
                         piece.parameter(), seed, piece.first() + from - piece.offset(), FloatBuffer.wrap(pattern));
@@ -38,7 +38,7 @@ record RepeatingWeights(ParameterTable table, long seed) implements StateSource 
     }
 
     @Override
-    public StateSource frozen() {
+    public StateSource frozenBaseSource() {
         return new RepeatingWeights(table.base(), seed);
     }
 }

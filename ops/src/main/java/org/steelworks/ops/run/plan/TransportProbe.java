@@ -28,9 +28,9 @@ public final class TransportProbe {
     private static final long ROUND_NS = TimeUnit.MILLISECONDS.toNanos(250);
     private static final List<SecretKeySpec> SECRETS = List.of(new SecretKeySpec(new byte[32], "HmacSHA256"));
 
-    private final ByteBuffer sent = ByteBuffer.allocateDirect(ITEMS * ITEM_BYTES);
-    private final ByteBuffer received = ByteBuffer.allocateDirect(ITEMS * ITEM_BYTES);
-    private long items;
+    private final ByteBuffer sendBuffer = ByteBuffer.allocateDirect(ITEMS * ITEM_BYTES);
+    private final ByteBuffer receiveBuffer = ByteBuffer.allocateDirect(ITEMS * ITEM_BYTES);
+    private long itemsSent;
 
     private TransportProbe() {}
 
@@ -45,7 +45,7 @@ public final class TransportProbe {
         try (TcpTransport transport = new TcpTransport(settings, new Sink());
                 TcpLink link = transport.link(address, 1, 1)) {
             while (!link.isOpen()) {
-                work(transport, link);
+                poll(transport, link);
             }
             double best = Double.POSITIVE_INFINITY;
             for (int round = 0; round < ROUNDS; round++) {
@@ -58,29 +58,29 @@ public final class TransportProbe {
     /** One thread sends and receives, so a round's duration is its CPU time. */
     private double round(TcpTransport transport, TcpLink link) throws IOException {
         long beganNs = System.nanoTime();
-        long before = items;
+        long before = itemsSent;
         do {
             if (link.isOpen() && link.queued() < ITEMS_IN_FLIGHT && System.nanoTime() - beganNs < ROUND_NS) {
-                FrameKey key = FrameKey.reduced(1, 1, ++items, 0, 0);
-                link.send(key, part(sent, key), delivered -> {});
+                FrameKey key = FrameKey.reduced(1, 1, ++itemsSent, 0, 0);
+                link.send(key, sliceFor(sendBuffer, key), delivered -> {});
             } else {
-                work(transport, link);
+                poll(transport, link);
             }
         } while (link.queued() > 0 || System.nanoTime() - beganNs < ROUND_NS);
-        return (System.nanoTime() - beganNs) / 1e9 / ((double) (items - before) * ITEM_BYTES);
+        return (System.nanoTime() - beganNs) / 1e9 / ((double) (itemsSent - before) * ITEM_BYTES);
     }
 
-    private static void work(TcpTransport transport, TcpLink link) throws IOException {
+    private static void poll(TcpTransport transport, TcpLink link) throws IOException {
         link.doWork(System.nanoTime());
-        if (!link.outage().isEmpty()) {
-            throw new IOException("the data plane cannot be measured over loopback TCP: " + link.outage());
+        if (!link.outageReason().isEmpty()) {
+            throw new IOException("the data plane cannot be measured over loopback TCP: " + link.outageReason());
         }
         if (transport.doWork() == 0) {
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
         }
     }
 
-    private static ByteBuffer part(ByteBuffer memory, FrameKey key) {
+    private static ByteBuffer sliceFor(ByteBuffer memory, FrameKey key) {
         return memory.slice((int) (key.step() % ITEMS) * ITEM_BYTES, ITEM_BYTES);
     }
 
@@ -93,7 +93,7 @@ public final class TransportProbe {
     private final class Sink implements TcpSink {
         @Override
         public ByteBuffer destination(FrameKey key, int totalLength) {
-            return part(received, key);
+            return sliceFor(receiveBuffer, key);
         }
 
         @Override

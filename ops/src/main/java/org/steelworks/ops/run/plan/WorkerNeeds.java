@@ -18,35 +18,35 @@ import org.steelworks.gpu.tensor.Placement;
  */
 public record WorkerNeeds(int leaves, MemoryPlan host, DevicePlan device) {
     /**
-     * @param length the longest sequence length
+     * @param sequenceLength the longest sequence length
      * @param deviceBytes a GPU's memory, or 0 if unknown
      */
-    public static WorkerNeeds of(RunSpec.Training run, int workers, int length, long deviceBytes) {
+    public static WorkerNeeds of(RunSpec.Training run, int workers, int sequenceLength, long deviceBytes) {
         ParameterTable table = ParameterTable.of(run.model().spec());
         TrainSpec train = run.train();
-        int rows = SteelDecoder.headChunkRows(table.spec().vocabSize(), train.device());
+        int headChunkRows = SteelDecoder.headChunkRows(table.spec().vocabSize(), train.device());
         int leaves = (train.leaves() - 1) / workers + 1;
         MemoryPlan host = MemoryPlan.of(
                 table,
                 train,
                 workers,
                 Math.min(run.cluster().replicas(), workers),
-                length,
+                sequenceLength,
                 run.objective(),
-                rows,
+                headChunkRows,
                 !DeviceFacts.hasNativeBf16(Placement.of(train.device())));
         if (train.device() == TrainSpec.Device.CPU) {
             return new WorkerNeeds(leaves, host, null);
         }
-        DevicePlan device = DevicePlan.of(table, train, leaves, length, run.objective(), rows, deviceBytes);
+        DevicePlan device = DevicePlan.of(table, train, leaves, sequenceLength, run.objective(), headChunkRows, deviceBytes);
         return new WorkerNeeds(leaves, device.sumsOnHost() ? host.withSumsOnHost(table, train, workers) : host, device);
     }
 
-    /** The GPU memory requirements of any worker of the run, for sequences of up to {@code length} tokens. */
-    public static TrainingFit onGpu(RunSpec.Training run, int length) {
+    /** The GPU memory requirements of any worker of the run, for sequences of up to {@code sequenceLength} tokens. */
+    public static TrainingFit onGpu(RunSpec.Training run, int sequenceLength) {
         ParameterTable table = ParameterTable.of(run.model().spec());
-        int rows = SteelDecoder.headChunkRows(table.spec().vocabSize(), TrainSpec.Device.CUDA);
-        return new TrainingFit(table, run.train(), length, run.objective(), rows);
+        int headChunkRows = SteelDecoder.headChunkRows(table.spec().vocabSize(), TrainSpec.Device.CUDA);
+        return new TrainingFit(table, run.train(), sequenceLength, run.objective(), headChunkRows);
     }
 
     /** Whether leaf gradients are summed on the host because the GPU is too small. */

@@ -14,9 +14,9 @@ public final class ForkKeyRule {
             "the learning rate and its schedule, the number of steps, the optimizer, the weights"
                     + " of data.train, the loss, validation, checkpoints and workers";
 
-    private static final List<String> SECTIONS = List.of("train.optimizer", "train.schedule", "train.loss");
+    private static final List<String> RECORDED_SECTIONS = List.of("train.optimizer", "train.schedule", "train.loss");
 
-    private static final Set<String> KEYS = Set.of(
+    private static final Set<String> RECORDED_KEYS = Set.of(
             "train.steps",
             "train.epochs",
             "train.skip_samples",
@@ -35,7 +35,7 @@ public final class ForkKeyRule {
             "grpo.scale_rewards",
             "grpo.mean");
 
-    private static final List<String> OPERATIONAL =
+    private static final List<String> OPERATIONAL_SECTIONS =
             List.of("checkpoint", "cluster.workers", "cluster.replicas", "cluster.other_machines");
 
     private ForkKeyRule() {}
@@ -45,12 +45,12 @@ public final class ForkKeyRule {
      * old value.
      */
     public static boolean isRecorded(String key) {
-        return KEYS.contains(key) || isIn(SECTIONS, key);
+        return RECORDED_KEYS.contains(key) || isIn(RECORDED_SECTIONS, key);
     }
 
     /** Whether a key may change. */
     public static boolean mayChange(String key) {
-        return isRecorded(key) || isIn(OPERATIONAL, key);
+        return isRecorded(key) || isIn(OPERATIONAL_SECTIONS, key);
     }
 
     /** Returns the error message for a key that a fork may not change, with a suggested alternative. */

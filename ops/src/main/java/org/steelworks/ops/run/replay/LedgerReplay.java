@@ -123,7 +123,7 @@ public final class LedgerReplay {
     }
 
     private static List<ReplayPlan.Part> parts(RecordedRun run, long from, long to) throws IOException {
-        return ReplayPlan.splitAtCheckpoints(ReplayPlan.chapters(run.ledger().replayChapters(), from, to), run.kept());
+        return ReplayPlan.splitAtCheckpoints(ReplayPlan.chapters(run.ledger().replayChapters(), from, to), run.retainedCheckpoints());
     }
 
     /**
@@ -157,10 +157,10 @@ public final class LedgerReplay {
         try (RecordedRun run = RecordedRun.open(dir, checkpoints, false);
                 RunData data = run.openData(note -> {})) {
             List<ReplayPlan.Part> parts = parts(run, from, to);
-            Fingerprint last = parts.get(parts.size() - 1).chapter().fingerprint();
-            RunSetup setup = run.setupOf(to).matching(last);
+            Fingerprint lastFingerprint = parts.get(parts.size() - 1).chapter().fingerprint();
+            RunSetup setup = run.setupOf(to).withArithmeticOf(lastFingerprint);
             try (DeviceThread device = DeviceThread.start(
-                    Placement.of(run.spec().train().device()), new DeviceSettings(run.threads(last), 1))) {
+                    Placement.of(run.spec().train().device()), new DeviceSettings(run.threads(lastFingerprint), 1))) {
                 return new Inspection(identity, device.call("look", () -> {
                     try (KernelLibrary host = KernelLibrary.open()) {
                         return RunDevice.fingerprint(host, setup);
@@ -170,14 +170,14 @@ public final class LedgerReplay {
         }
     }
 
-    private static long last(Path dir, long from, Long to, long recorded) throws NoSuchFileException {
-        if (recorded == 0) {
+    private static long last(Path dir, long from, Long to, long lastRecordedStep) throws NoSuchFileException {
+        if (lastRecordedStep == 0) {
             throw new NoSuchFileException(dir + ": its ledger has no step yet; wait until the run has completed one");
         }
-        long last = to == null ? recorded : to;
-        if (from < 1 || from > last || last > recorded) {
+        long last = to == null ? lastRecordedStep : to;
+        if (from < 1 || from > last || last > lastRecordedStep) {
             throw new IllegalArgumentException("steps " + from + " to " + last + " of " + dir
-                    + ": the ledger has the steps 1 to " + recorded + "; choose --from and --to among them, in order");
+                    + ": the ledger has the steps 1 to " + lastRecordedStep + "; choose --from and --to among them, in order");
         }
         return last;
     }
@@ -210,8 +210,8 @@ public final class LedgerReplay {
         try (KernelLibrary library = KernelLibrary.open()) {
             List<Optional<String>> fingerprintMismatch = new ArrayList<>();
             for (Start start : starts) {
-                RunSetup setup = run.setupOf(start.part().from()).matching(start.fingerprint());
-                DeviceThread.useThreads(run.threads(start.fingerprint()));
+                RunSetup setup = run.setupOf(start.part().from()).withArithmeticOf(start.fingerprint());
+                DeviceThread.setNumThreads(run.threads(start.fingerprint()));
                 fingerprintMismatch.add(fingerprintMismatch(start, RunDevice.fingerprint(library, setup)));
             }
             List<Verdict> verdicts = new ArrayList<>();
@@ -233,7 +233,7 @@ public final class LedgerReplay {
             throws IOException, InterruptedException {
         ReplayPlan.Part part = start.part();
         fingerprintMismatch.ifPresent(listener::note);
-        DeviceThread.useThreads(run.threads(start.fingerprint()));
+        DeviceThread.setNumThreads(run.threads(start.fingerprint()));
         try (Replay replay = new Replay(library, run, data, start.base(), start.fingerprint())) {
             ReplayRule.Differs differs = firstDifference(replay, part.from(), part.to());
             String note =
@@ -261,9 +261,9 @@ public final class LedgerReplay {
                     checkpoints + " holds no checkpoint: the replay begins with step 1, from the initial weights");
             return new Start(part, Base.initial(), chapter.fingerprint());
         }
-        RecoveryRule.Requirements wanted =
+        RecoveryRule.Requirements requirements =
                 new RecoveryRule.Requirements(recipeDigest, chapter.fingerprint(), chapter.step(), false);
-        CheckpointCatalog.Recovery recovery = catalog.recover(wanted, part.from() - 1);
+        CheckpointCatalog.Recovery recovery = catalog.recover(requirements, part.from() - 1);
         if (recovery.lost()) {
             return startFromLaterCheckpoint(part, catalog.list());
         }
@@ -274,7 +274,7 @@ public final class LedgerReplay {
                             : "no usable checkpoint of step " + (part.from() - 1)
                                     + " or before is kept: the replay begins with"
                                     + " step 1, from the initial weights (" + recovery.reason() + ")");
-            return new Start(part, Base.initial(), ReplayPlan.fingerprint(part, run.kept()));
+            return new Start(part, Base.initial(), ReplayPlan.fingerprint(part, run.retainedCheckpoints()));
         }
         CheckpointFacts facts = recovery.checkpoint().manifest().facts();
         listener.note("the replay begins with the checkpoint of step " + facts.step() + ": " + recovery.reason());
@@ -282,10 +282,10 @@ public final class LedgerReplay {
         return new Start(part, Base.checkpoint(facts.step(), facts.appliedSteps(), facts.folder()), fingerprint);
     }
 
-    private Start startFromLaterCheckpoint(ReplayPlan.Part part, List<CheckpointCatalog.Listing> kept) {
-        for (CheckpointCatalog.Listing listing : kept) {
-            boolean inside = listing.complete() && listing.step() >= part.from() && listing.step() < part.to();
-            if (inside && CheckpointCatalog.fault(listing.checkpoint()) == null) {
+    private Start startFromLaterCheckpoint(ReplayPlan.Part part, List<CheckpointCatalog.Listing> retainedCheckpoints) {
+        for (CheckpointCatalog.Listing listing : retainedCheckpoints) {
+            boolean withinPart = listing.complete() && listing.step() >= part.from() && listing.step() < part.to();
+            if (withinPart && CheckpointCatalog.fault(listing.checkpoint()) == null) {
                 CheckpointFacts facts = listing.checkpoint().manifest().facts();
                 if (facts.fingerprint().equals(part.chapter().fingerprint())) {
                     listener.note(skipMessage(part.chapter(), part.from(), facts.step()));
@@ -310,7 +310,7 @@ public final class LedgerReplay {
             return Optional.empty();
         }
         return start.fingerprint()
-                .difference(local)
+                .describeFirstDifference(local)
                 .map(item -> "on this machine " + item
                         + ", so the bits may differ although the run is correct: verify on a machine with the"
                         + " run's fingerprint");
@@ -324,15 +324,15 @@ public final class LedgerReplay {
         long base = replay.step();
         boolean noted = false;
         while (replay.step() < to) {
-            ReplayRule.Decision compared = replay.next();
-            if (compared instanceof ReplayRule.Differs differs && replay.step() >= from) {
+            ReplayRule.Decision comparison = replay.next();
+            if (comparison instanceof ReplayRule.Differs differs && replay.step() >= from) {
                 return differs;
             }
-            if (compared instanceof ReplayRule.Differs && !noted) {
+            if (comparison instanceof ReplayRule.Differs && !noted) {
                 noted = true;
-                listener.note("before the range: " + compared.reason());
+                listener.note("before the range: " + comparison.reason());
             }
-            listener.computed(replay.step() - base, to - base);
+            listener.onProgress(replay.step() - base, to - base);
         }
         return null;
     }

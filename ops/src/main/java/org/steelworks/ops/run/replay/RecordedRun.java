@@ -83,14 +83,14 @@ public final class RecordedRun implements Closeable {
     }
 
     /** Reads the recorded recipe with the given overrides. Environment variables are ignored. */
-    public Recipe read(List<String> options) throws IOException {
+    public Recipe read(List<String> overrides) throws IOException {
         Path file = dir.resolve(RunFolder.RECIPE);
         if (!Files.isRegularFile(file)) {
             throw new NoSuchFileException(
                     file + ": there is no such file; a run writes it when it starts, so check that"
                             + " this is a run's folder");
         }
-        return RunRecipes.reader().withHub(new RecordedModels(confined)).read(file, new Overrides(options, Map.of()));
+        return RunRecipes.reader().withHub(new RecordedModels(confined)).read(file, new Overrides(overrides, Map.of()));
     }
 
     /** Returns a recipe's spec with this run's tokenized rows and initial weights. */
@@ -99,14 +99,14 @@ public final class RecordedRun implements Closeable {
     }
 
     /** Downloads the initial weights if they come from a hub model that is no longer cached. */
-    public void fetchStart(Consumer<String> notes) throws IOException {
+    public void fetchInitialWeights(Consumer<String> notes) throws IOException {
         new RecordedModels(confined)
                 .fetch(Optional.ofNullable(spec.model().init()).map(Path::of).flatMap(RecordedModels::missing), notes);
     }
 
     /** Opens the samples and reads the starting weights, as a replay needs. */
     RunData openData(Consumer<String> notes) throws IOException {
-        fetchStart(notes);
+        fetchInitialWeights(notes);
         return RunData.open(spec, dir);
     }
 
@@ -135,26 +135,26 @@ public final class RecordedRun implements Closeable {
 
     /** Returns the overrides that restore the settings of {@code step} by undoing all later forks. */
     List<String> overridesAt(long step) {
-        List<String> options = new ArrayList<>();
+        List<String> overrides = new ArrayList<>();
         for (Fork fork : ledger.forks()) {
             if (fork.step() >= step) {
                 // The ledger is untrusted, so accept only allow-listed keys, none of which names a file or program. The
                 // oldest fork's value comes last and takes precedence.
                 fork.changes().stream()
                         .filter(change -> ForkKeyRule.isRecorded(change.key()))
-                        .forEach(change -> options.add(0, change.key() + "=" + change.from()));
+                        .forEach(change -> overrides.add(0, change.key() + "=" + change.from()));
             }
         }
-        return options;
+        return overrides;
     }
 
     /** The recipe that a step was trained with. */
     public Recipe recipeOf(long step) throws IOException {
-        List<String> options = overridesAt(step);
-        if (!options.isEmpty() && !earlierRecipes.containsKey(options)) {
-            earlierRecipes.put(options, read(options));
+        List<String> overrides = overridesAt(step);
+        if (!overrides.isEmpty() && !earlierRecipes.containsKey(overrides)) {
+            earlierRecipes.put(overrides, read(overrides));
         }
-        return earlierRecipes.getOrDefault(options, recipe);
+        return earlierRecipes.getOrDefault(overrides, recipe);
     }
 
     /** The device setup for computing a step. */
@@ -168,7 +168,7 @@ public final class RecordedRun implements Closeable {
                         0,
                         1,
                         0)
-                .begunWith(firstArithmetic)
+                .withInitialArithmetic(firstArithmetic)
                 .setup();
     }
 
@@ -187,7 +187,7 @@ public final class RecordedRun implements Closeable {
     }
 
     /** The complete checkpoints, oldest first. */
-    List<ReplayPlan.Kept> kept() throws IOException {
+    List<ReplayPlan.Kept> retainedCheckpoints() throws IOException {
         return listings().stream()
                 .filter(CheckpointCatalog.Listing::complete)
                 .map(listing -> listing.checkpoint().manifest().facts())
@@ -198,14 +198,14 @@ public final class RecordedRun implements Closeable {
     /**
      * Throws if the ledger does not have the step.
      *
-     * @param first 0 if the initial state is allowed, otherwise 1
+     * @param minStep 0 if the initial state is allowed, otherwise 1
      */
-    public void requireStep(long step, long first) {
-        if (step < first || step > ledger.lastStep()) {
+    public void requireStep(long step, long minStep) {
+        if (step < minStep || step > ledger.lastStep()) {
             throw new IllegalArgumentException(dir + " has no step " + step + ": its ledger "
-                    + (ledger.lastStep() < first
+                    + (ledger.lastStep() < minStep
                             ? "is empty; wait until the run has completed a step"
-                            : "ends at step " + ledger.lastStep() + "; choose a step from " + first + " to "
+                            : "ends at step " + ledger.lastStep() + "; choose a step from " + minStep + " to "
                                     + ledger.lastStep()));
         }
     }

@@ -36,10 +36,10 @@ public final class Replay implements AutoCloseable {
     /** Called on the device thread, or on the caller's thread before the device starts. */
     public interface Listener {
         /** Receives a remark that is needed to interpret the result. */
-        void note(String sentence);
+        void note(String message);
 
         /** Reports that {@code done} of {@code total} steps are computed. */
-        void computed(long done, long total);
+        void onProgress(long done, long total);
     }
 
     private final KernelLibrary library;
@@ -65,7 +65,7 @@ public final class Replay implements AutoCloseable {
     }
 
     private void open(Base base, Function<RunSetup, StateSource> source) throws IOException {
-        RunSetup next = run.setupOf(step + 1).matching(fingerprint);
+        RunSetup next = run.setupOf(step + 1).withArithmeticOf(fingerprint);
         RunDevice opened =
                 RunDevice.open(library, next, source.apply(next), BufferSource.PRIVATE, AnswerJudge.of(next));
         try {
@@ -102,15 +102,15 @@ public final class Replay implements AutoCloseable {
     private record InMemoryState(RunMemory memory, StateSource files) implements StateSource {
 
         @Override
-        public void read(Base base, Bucket bucket, ByteBuffer weights, ByteBuffer moment, ByteBuffer square)
+        public void read(Base base, Bucket bucket, ByteBuffer weights, ByteBuffer firstMoment, ByteBuffer secondMoment)
                 throws IOException {
             if (base.source() == Base.Source.INITIAL) {
-                files.read(base, bucket, weights, moment, square);
+                files.read(base, bucket, weights, firstMoment, secondMoment);
                 return;
             }
             weights.duplicate().put(memory.weight(bucket.ordinal()).duplicate());
-            moment.duplicate().put(memory.firstMoment(bucket.ordinal()).duplicate());
-            square.duplicate().put(memory.secondMoment(bucket.ordinal()).duplicate());
+            firstMoment.duplicate().put(memory.firstMoment(bucket.ordinal()).duplicate());
+            secondMoment.duplicate().put(memory.secondMoment(bucket.ordinal()).duplicate());
         }
 
         @Override
@@ -119,8 +119,8 @@ public final class Replay implements AutoCloseable {
         }
 
         @Override
-        public StateSource frozen() throws IOException {
-            return files.frozen();
+        public StateSource frozenBaseSource() throws IOException {
+            return files.frozenBaseSource();
         }
     }
 
@@ -141,18 +141,18 @@ public final class Replay implements AutoCloseable {
     /** Computes the next step and compares it with the ledger. */
     public ReplayRule.Decision next() throws IOException, InterruptedException {
         RunDevice current = device();
-        long number = step + 1;
+        long stepNumber = step + 1;
         Decision decision = new TrainStep(
                         current, StepSpecs.of(setup, current.memory().buckets().size()))
-                .run(number, appliedSteps, leaf -> tokens(number, leaf));
-        step = number;
+                .run(stepNumber, appliedSteps, leaf -> tokens(stepNumber, leaf));
+        step = stepNumber;
         appliedSteps = decision.appliedSteps();
-        return ReplayRule.decide(run.ledger().read(number), StepRecords.of(decision, data.feed(), setup.objective()));
+        return ReplayRule.decide(run.ledger().read(stepNumber), StepRecords.of(decision, data.feed(), setup.objective()));
     }
 
-    private int[] tokens(long number, int leaf) {
+    private int[] tokens(long stepNumber, int leaf) {
         try {
-            return data.read(data.feed().leaf(number, leaf));
+            return data.read(data.feed().leaf(stepNumber, leaf));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -167,12 +167,12 @@ public final class Replay implements AutoCloseable {
                         step,
                         "replay",
                         memory.buckets().buckets(),
-                        (bucket, use) -> use.with(
+                        (bucket, use) -> use.accept(
                                 memory.weight(bucket.ordinal()),
                                 memory.firstMoment(bucket.ordinal()),
                                 memory.secondMoment(bucket.ordinal())));
         new CheckpointPublisher(store, 1, earlier -> true)
-                .publish(data.facts(step, appliedSteps, setup.model(), fingerprint()), List.of(group));
+                .publish(data.checkpointMetadata(step, appliedSteps, setup.model(), fingerprint()), List.of(group));
     }
 
     @Override

@@ -26,13 +26,13 @@ public final class ReplayPlan {
     /** Splits a range at chapter boundaries. Superseded steps are excluded. */
     public static List<Part> chapters(List<Chapter> chapters, long from, long to) {
         List<Part> parts = new ArrayList<>();
-        long end = Long.MAX_VALUE;
-        for (int i = chapters.size() - 1; i >= 0 && end >= from; i--) {
+        long chapterEnd = Long.MAX_VALUE;
+        for (int i = chapters.size() - 1; i >= 0 && chapterEnd >= from; i--) {
             Chapter chapter = chapters.get(i);
-            if (chapter.step() < Math.min(end, to)) {
-                parts.add(0, new Part(chapter, Math.max(from, chapter.step() + 1), Math.min(end, to), end));
+            if (chapter.step() < Math.min(chapterEnd, to)) {
+                parts.add(0, new Part(chapter, Math.max(from, chapter.step() + 1), Math.min(chapterEnd, to), chapterEnd));
             }
-            end = Math.min(end, chapter.step());
+            chapterEnd = Math.min(chapterEnd, chapter.step());
         }
         return parts;
     }
@@ -41,16 +41,16 @@ public final class ReplayPlan {
      * Splits the parts further after each checkpoint of their chapter, so that no part depends on another. A chapter
      * without a fingerprint in the ledger gets that of its checkpoints.
      *
-     * @param kept the retained checkpoints, oldest first
+     * @param retainedCheckpoints the retained checkpoints, oldest first
      */
-    public static List<Part> splitAtCheckpoints(List<Part> chapters, List<Kept> kept) {
+    public static List<Part> splitAtCheckpoints(List<Part> chapters, List<Kept> retainedCheckpoints) {
         List<Part> parts = new ArrayList<>();
         for (Part chapterPart : chapters) {
             Chapter recorded = chapterPart.chapter();
             Chapter chapter =
-                    new Chapter(recorded.number(), recorded.step(), fingerprint(chapterPart, kept), recorded.differs());
+                    new Chapter(recorded.number(), recorded.step(), fingerprint(chapterPart, retainedCheckpoints), recorded.differs());
             long from = chapterPart.from();
-            for (Kept checkpoint : kept) {
+            for (Kept checkpoint : retainedCheckpoints) {
                 if (checkpoint.step() >= from
                         && checkpoint.step() < chapterPart.to()
                         && checkpoint.fingerprint().equals(chapter.fingerprint())) {
@@ -64,9 +64,9 @@ public final class ReplayPlan {
     }
 
     /** Returns the fingerprint of a part's chapter from the ledger, or else from the chapter's newest checkpoint. */
-    static Fingerprint fingerprint(Part part, List<Kept> kept) {
+    static Fingerprint fingerprint(Part part, List<Kept> retainedCheckpoints) {
         Fingerprint newest = part.chapter().fingerprint();
-        for (Kept checkpoint : kept) {
+        for (Kept checkpoint : retainedCheckpoints) {
             if (part.chapter().fingerprint() == null && checkpoint.step() <= part.end()) {
                 newest = checkpoint.fingerprint();
             }

@@ -27,7 +27,7 @@ public final class RunStateSource implements StateSource {
     private final ParameterTable table;
     private String openFolder = "";
     private BucketGroupReader checkpoint;
-    private ModelImport init;
+    private ModelImport pretrainedModel;
 
     public RunStateSource(RunSetup setup) {
         this.setup = setup;
@@ -35,11 +35,11 @@ public final class RunStateSource implements StateSource {
     }
 
     @Override
-    public void read(Base base, Bucket bucket, ByteBuffer weights, ByteBuffer moment, ByteBuffer square)
+    public void read(Base base, Bucket bucket, ByteBuffer weights, ByteBuffer firstMoment, ByteBuffer secondMoment)
             throws IOException {
         switch (base.source()) {
-            case CHECKPOINT -> readCheckpoint(base.checkpoint(), bucket, weights, moment, square);
-            case INITIAL -> readInitial(bucket, weights, moment, square);
+            case CHECKPOINT -> readCheckpoint(base.checkpoint(), bucket, weights, firstMoment, secondMoment);
+            case INITIAL -> readInitial(bucket, weights, firstMoment, secondMoment);
             case MEMBERS -> throw new IOException("bucket " + bucket.ordinal() + " has no source but the members");
         }
     }
@@ -66,11 +66,11 @@ public final class RunStateSource implements StateSource {
     }
 
     @Override
-    public StateSource frozen() {
+    public StateSource frozenBaseSource() {
         return new RunStateSource(setup.withoutLora());
     }
 
-    private void readCheckpoint(String folder, Bucket bucket, ByteBuffer weights, ByteBuffer moment, ByteBuffer square)
+    private void readCheckpoint(String folder, Bucket bucket, ByteBuffer weights, ByteBuffer firstMoment, ByteBuffer secondMoment)
             throws IOException {
         if (!openFolder.equals(folder)) {
             closeCheckpoint();
@@ -78,10 +78,10 @@ public final class RunStateSource implements StateSource {
             checkpoint = CheckpointFolder.open(store, folder).reader();
             openFolder = folder;
         }
-        if (moment == null) {
+        if (firstMoment == null) {
             checkpoint.read(bucket.ordinal(), StatePart.WEIGHTS, weights);
         } else {
-            checkpoint.read(bucket.ordinal(), weights, moment, square);
+            checkpoint.read(bucket.ordinal(), weights, firstMoment, secondMoment);
         }
     }
 
@@ -93,20 +93,20 @@ public final class RunStateSource implements StateSource {
         }
     }
 
-    private void readInitial(Bucket bucket, ByteBuffer weights, ByteBuffer moment, ByteBuffer square)
+    private void readInitial(Bucket bucket, ByteBuffer weights, ByteBuffer firstMoment, ByteBuffer secondMoment)
             throws IOException {
         // A LoRA adapter is always initialized randomly from the seed.
-        if (!setup.init().isEmpty() && init == null && !setup.model().hasLora()) {
-            init = ModelImport.open(Path.of(setup.init()), setup.model());
+        if (!setup.init().isEmpty() && pretrainedModel == null && !setup.model().hasLora()) {
+            pretrainedModel = ModelImport.open(Path.of(setup.init()), setup.model());
         }
         for (ParameterPiece piece : table.pieces()) {
             if (piece.vector() == bucket.vector()) {
                 fill(piece, bucket, weights);
             }
         }
-        if (moment != null) {
-            zero(moment);
-            zero(square);
+        if (firstMoment != null) {
+            zero(firstMoment);
+            zero(secondMoment);
         }
     }
 
@@ -120,8 +120,8 @@ public final class RunStateSource implements StateSource {
         int bytes = Math.toIntExact((to - from) * Float.BYTES);
         ByteBuffer range = weights.slice(offset, bytes).order(ByteOrder.LITTLE_ENDIAN);
         long first = piece.first() + from - piece.offset();
-        if (init != null) {
-            init.read(piece.parameter(), first, range);
+        if (pretrainedModel != null) {
+            pretrainedModel.read(piece.parameter(), first, range);
         } else {
             ParameterInit.fill(piece.parameter(), setup.train().seed(), first, range.asFloatBuffer());
         }

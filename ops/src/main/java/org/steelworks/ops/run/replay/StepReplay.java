@@ -39,24 +39,24 @@ public final class StepReplay {
     /** A callback that uses the replayed state on the device thread. */
     @FunctionalInterface
     public interface Use<T> {
-        T with(Replay replay) throws IOException, InterruptedException;
+        T apply(Replay replay) throws IOException, InterruptedException;
     }
 
     private final RecordedRun run;
     private final long step;
-    private final String digest;
+    private final String recipeDigest;
     private final ReplayPlan.Part part;
     private final CheckpointCatalog.Recovery recovery;
 
-    private StepReplay(RecordedRun run, long step, long stepInChapter, String digest) throws IOException {
-        this.digest = digest;
+    private StepReplay(RecordedRun run, long step, long stepInChapter, String recipeDigest) throws IOException {
+        this.recipeDigest = recipeDigest;
         this.run = run;
         this.step = step;
         this.part = ReplayPlan.chapters(run.ledger().replayChapters(), stepInChapter, stepInChapter)
                 .get(0);
         Chapter chapter = part.chapter();
         RecoveryRule.Requirements expected =
-                new RecoveryRule.Requirements(digest, chapter.fingerprint(), chapter.step(), false);
+                new RecoveryRule.Requirements(recipeDigest, chapter.fingerprint(), chapter.step(), false);
         this.recovery = Files.isDirectory(run.checkpoints())
                 ? new CheckpointCatalog(new DirectoryStore(run.checkpoints())).recover(expected, step)
                 : new CheckpointCatalog.Recovery(null, true, chapter.step() > 0, ReasonCode.NO_CHECKPOINT.of());
@@ -64,41 +64,41 @@ public final class StepReplay {
             throw new IOException(
                     "step " + step + " of " + run.dir() + " cannot be replayed: chapter " + chapter.number()
                             + " began after step " + chapter.step() + ", and none of its checkpoints up to step " + step
-                            + " is left. " + nearest() + ". checkpoint.keep_every keeps old checkpoints");
+                            + " is left. " + describeNearestCheckpoints() + ". checkpoint.keep_every keeps old checkpoints");
         }
     }
 
     /** Plans a replay to the state after {@code step}. Step 0 is the initial state. */
     public static StepReplay after(RecordedRun run, long step) throws IOException {
         run.requireStep(step, 0);
-        return new StepReplay(run, step, Math.max(1, step), digest(run));
+        return new StepReplay(run, step, Math.max(1, step), recipeDigest(run));
     }
 
     /**
      * Plans a replay to a fork's starting state. The recipe digest is passed in, because the fork's folder may not
      * record it yet.
      */
-    public static StepReplay ofFork(RecordedRun fork, String digest) throws IOException {
+    public static StepReplay ofFork(RecordedRun fork, String recipeDigest) throws IOException {
         long step = fork.spec().fork().step();
-        return new StepReplay(fork, step, step, digest);
+        return new StepReplay(fork, step, step, recipeDigest);
     }
 
     /** Plans a replay to the state just before {@code step}, using the arithmetic version of that step's chapter. */
     public static StepReplay before(RecordedRun run, long step) throws IOException {
         run.requireStep(step, 1);
-        return new StepReplay(run, step - 1, step, digest(run));
+        return new StepReplay(run, step - 1, step, recipeDigest(run));
     }
 
-    private static String digest(RecordedRun run) throws IOException {
-        String digest = FolderRecipe.digest(run.dir());
-        if (digest == null) {
+    private static String recipeDigest(RecordedRun run) throws IOException {
+        String recipeDigest = FolderRecipe.digest(run.dir());
+        if (recipeDigest == null) {
             throw new IOException(run.dir() + " is a fork that has not started yet: start it, or use its parent");
         }
-        return digest;
+        return recipeDigest;
     }
 
     /** Returns the verified checkpoint of the target step, if it is still retained. */
-    public Optional<CheckpointFolder> kept() {
+    public Optional<CheckpointFolder> retainedCheckpoint() {
         return base().filter(checkpoint -> checkpoint.manifest().facts().step() == step);
     }
 
@@ -111,7 +111,7 @@ public final class StepReplay {
      * The fingerprint of the workers that computed the step; empty if neither the ledger nor a checkpoint records it.
      */
     public Optional<Fingerprint> fingerprint() throws IOException {
-        Fingerprint known = ReplayPlan.fingerprint(part, run.kept());
+        Fingerprint known = ReplayPlan.fingerprint(part, run.retainedCheckpoints());
         // a fork's ledger line records the fingerprint of the steps before it
         return Optional.ofNullable(known).or(() -> run.ledger().chapters().stream()
                 .filter(chapter -> chapter.step() > 0 && chapter.step() < part.end())
@@ -137,9 +137,9 @@ public final class StepReplay {
     }
 
     /** Returns this machine's fingerprint. Throws if it is known to differ from the run's. */
-    public Fingerprint requireThisMachine() throws IOException {
+    public Fingerprint requireMatchingLocalFingerprint() throws IOException {
         Fingerprint expected = fingerprint().orElse(null);
-        RunSetup setup = run.setupOf(step).matching(expected);
+        RunSetup setup = run.setupOf(step).withArithmeticOf(expected);
         try (DeviceThread device = DeviceThread.start(
                 Placement.of(run.spec().train().device()), new DeviceSettings(run.threads(expected), 1))) {
             Fingerprint local = device.call("take the fingerprint", () -> {
@@ -153,16 +153,16 @@ public final class StepReplay {
     }
 
     /** Throws if the recipe digest has changed, for example because the initial model was modified. */
-    public void requireSameStart(String digestNow) throws IOException {
-        if (!digestNow.equals(digest)) {
+    public void requireSameRecipeDigest(String currentDigest) throws IOException {
+        if (!currentDigest.equals(recipeDigest)) {
             throw new IOException("the starting model or the validation data of " + run.dir()
                     + " changed after the run began, or its recipe was edited: restore what " + RunFolder.RECIPE
                     + " names");
         }
     }
 
-    /** Replays up to the step, and hands the state to {@code use}. */
-    public <T> T replay(Replay.Listener listener, Use<T> use) throws IOException {
+    /** Replays up to the step, and hands the state to {@code callback}. */
+    public <T> T replay(Replay.Listener listener, Use<T> callback) throws IOException {
         CheckpointFacts facts = recovery.checkpoint() == null
                 ? null
                 : recovery.checkpoint().manifest().facts();
@@ -172,13 +172,13 @@ public final class StepReplay {
         try (RunData data = run.openData(listener::note);
                 DeviceThread device = DeviceThread.start(
                         Placement.of(run.spec().train().device()), new DeviceSettings(run.threads(fingerprint), 1))) {
-            requireSameStart(data.recipeDigest());
+            requireSameRecipeDigest(data.recipeDigest());
             return device.call("replay", () -> {
                 try (KernelLibrary library = KernelLibrary.open();
                         Replay replay = new Replay(library, run, data, base, fingerprint)) {
                     requireFingerprint(fingerprint, replay.fingerprint());
                     advance(replay, listener);
-                    return use.with(replay);
+                    return callback.apply(replay);
                 } catch (IOException e) {
                     throw new UncheckedIOException(e);
                 }
@@ -189,11 +189,11 @@ public final class StepReplay {
     }
 
     private void requireFingerprint(Fingerprint expected, Fingerprint local) throws IOException {
-        Optional<String> difference = expected == null ? Optional.empty() : expected.difference(local);
+        Optional<String> difference = expected == null ? Optional.empty() : expected.describeFirstDifference(local);
         if (difference.isPresent() && step > 0) {
             throw new IOException("step " + step + " of " + run.dir() + " cannot be reproduced on this machine: "
                     + difference.get() + ". Use a machine like those of chapter "
-                    + part.chapter().number() + ". " + nearest());
+                    + part.chapter().number() + ". " + describeNearestCheckpoints());
         }
     }
 
@@ -201,29 +201,29 @@ public final class StepReplay {
         long base = replay.step();
         if (base < step) {
             listener.note("replaying steps " + (base + 1) + " to " + step + " of " + run.dir());
-            listener.computed(0, step - base);
+            listener.onProgress(0, step - base);
         }
         while (replay.step() < step) {
             requireMatch(replay.next());
-            listener.computed(replay.step() - base, step - base);
+            listener.onProgress(replay.step() - base, step - base);
         }
     }
 
     /** Throws if a replayed step does not match the ledger. */
-    public void requireMatch(ReplayRule.Decision compared) throws IOException {
-        if (compared instanceof ReplayRule.Differs differs) {
+    public void requireMatch(ReplayRule.Decision comparison) throws IOException {
+        if (comparison instanceof ReplayRule.Differs differs) {
             throw new IOException(run.dir() + ": " + differs.reason() + ". The replay is not used. Steps up to "
-                    + (differs.step() - 1) + " can be rebuilt. " + nearest());
+                    + (differs.step() - 1) + " can be rebuilt. " + describeNearestCheckpoints());
         }
     }
 
     /** Names the nearest retained checkpoints before and after the step, for error messages. */
-    private String nearest() throws IOException {
+    private String describeNearestCheckpoints() throws IOException {
         NavigableSet<Long> steps = new TreeSet<>();
-        run.kept().forEach(kept -> steps.add(kept.step()));
+        run.retainedCheckpoints().forEach(retainedCheckpoint -> steps.add(retainedCheckpoint.step()));
         List<String> near = Stream.of(steps.floor(step), steps.higher(step))
                 .filter(Objects::nonNull)
-                .map(kept -> "step " + kept)
+                .map(retainedCheckpoint -> "step " + retainedCheckpoint)
                 .toList();
         return near.isEmpty()
                 ? "The run keeps no checkpoint"

@@ -30,7 +30,7 @@ public record VerifiedPart(long from, long to, Long base, String difference, Lis
     }
 
     /** Describes the verdict in one sentence. */
-    public Reason sentence() {
+    public Reason summary() {
         if (base == null) {
             return ReasonCode.STEPS_SKIPPED.of(from, to);
         }

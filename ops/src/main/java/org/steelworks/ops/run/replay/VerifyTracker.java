@@ -27,22 +27,22 @@ public final class VerifyTracker {
     /** The numbers of the chapters in which at least one part was replayed. */
     private final Set<Long> replayedChapters = new HashSet<>();
 
-    private final long total;
+    private final long totalSteps;
 
     /**
      * @param parts the parts of the range
      * @param earlierVerdicts earlier verdicts; only successful ones that match a part are kept
      */
     public VerifyTracker(List<Part> parts, List<VerifiedPart> earlierVerdicts) {
-        total = parts.stream().mapToLong(Part::steps).sum();
+        totalSteps = parts.stream().mapToLong(Part::steps).sum();
         for (Part part : parts) {
-            Optional<VerifiedPart> before = earlierVerdicts.stream()
+            Optional<VerifiedPart> earlierVerdict = earlierVerdicts.stream()
                     .filter(verdict ->
                             verdict.from() == part.from() && verdict.to() == part.to() && verdict.base() != null)
                     .filter(verdict -> verdict.difference() == null)
                     .findFirst();
-            if (before.isPresent()) {
-                verified.put(part.from(), before.get());
+            if (earlierVerdict.isPresent()) {
+                verified.put(part.from(), earlierVerdict.get());
                 replayedChapters.add(part.chapter().number());
             } else {
                 waiting.put(part.from(), part);
@@ -58,8 +58,8 @@ public final class VerifyTracker {
         if (assigned.containsKey(process)) {
             return Optional.empty();
         }
-        Optional<Part> next = needed(waiting.values()).stream()
-                .filter(part -> difference(part, fingerprint).isEmpty())
+        Optional<Part> next = beforeFirstMismatch(waiting.values()).stream()
+                .filter(part -> fingerprintMismatch(part, fingerprint).isEmpty())
                 .findFirst();
         next.ifPresent(part -> {
             waiting.remove(part.from());
@@ -71,16 +71,16 @@ public final class VerifyTracker {
     /** Describes the mismatch if the fingerprint fits none of the remaining parts. Otherwise returns empty. */
     public Optional<String> incompatibility(Fingerprint fingerprint) {
         boolean matchesAssigned = assigned.values().stream()
-                .anyMatch(part -> difference(part, fingerprint).isEmpty());
-        List<Optional<String>> reasons = needed(waiting.values()).stream()
-                .map(part -> difference(part, fingerprint))
+                .anyMatch(part -> fingerprintMismatch(part, fingerprint).isEmpty());
+        List<Optional<String>> reasons = beforeFirstMismatch(waiting.values()).stream()
+                .map(part -> fingerprintMismatch(part, fingerprint))
                 .toList();
         return matchesAssigned || reasons.isEmpty() || reasons.stream().anyMatch(Optional::isEmpty)
                 ? Optional.empty()
                 : reasons.get(0);
     }
 
-    private static Optional<String> difference(Part part, Fingerprint fingerprint) {
+    private static Optional<String> fingerprintMismatch(Part part, Fingerprint fingerprint) {
         Fingerprint expected = part.chapter().fingerprint();
         if (expected == null) {
             return Optional.empty();
@@ -89,16 +89,16 @@ public final class VerifyTracker {
         Map<String, String> items =
                 new HashMap<>(fingerprint.with(Arithmetic.of(expected)).items());
         items.computeIfPresent(DeviceFacts.THREADS, expected.items()::getOrDefault);
-        return expected.difference(new Fingerprint(items));
+        return expected.describeFirstDifference(new Fingerprint(items));
     }
 
-    private List<Part> needed(Collection<Part> parts) {
+    private List<Part> beforeFirstMismatch(Collection<Part> parts) {
         long end = firstDifference().map(VerifiedPart::from).orElse(Long.MAX_VALUE);
         return parts.stream().filter(part -> part.from() < end).toList();
     }
 
     /** The part that is assigned to a process. */
-    public Optional<Part> outstanding(String process) {
+    public Optional<Part> assignedPart(String process) {
         return Optional.ofNullable(assigned.get(process));
     }
 
@@ -128,7 +128,7 @@ public final class VerifyTracker {
     }
 
     /** Requeues the part of a lost process, which another process then restarts. */
-    public void lost(String process) {
+    public void onProcessLost(String process) {
         Part part = assigned.remove(process);
         computed.remove(process);
         if (part != null) {
@@ -160,12 +160,12 @@ public final class VerifyTracker {
 
     /** The number of unassigned parts that are still needed. */
     public int waiting() {
-        return needed(waiting.values()).size();
+        return beforeFirstMismatch(waiting.values()).size();
     }
 
     /** Whether all parts up to the first mismatch, or up to the end, have a verdict. */
-    public boolean decided() {
-        return needed(waiting.values()).isEmpty() && needed(assigned.values()).isEmpty();
+    public boolean isComplete() {
+        return beforeFirstMismatch(waiting.values()).isEmpty() && beforeFirstMismatch(assigned.values()).isEmpty();
     }
 
     /** Returns the earliest part with a mismatch found so far. */
@@ -186,14 +186,14 @@ public final class VerifyTracker {
     }
 
     /** The number of replayed or skipped steps. */
-    public long done() {
+    public long completedSteps() {
         return verified.values().stream()
                         .mapToLong(part -> part.to() - part.from() + 1)
                         .sum()
                 + computed.values().stream().mapToLong(Long::longValue).sum();
     }
 
-    public long total() {
-        return total;
+    public long totalSteps() {
+        return totalSteps;
     }
 }

@@ -23,13 +23,13 @@ import org.steelworks.ops.run.files.RunFolder;
  * instance resumes where the last one stopped. Blocking, and not thread-safe.
  */
 public final class CheckpointSeries {
-    private final Path run;
+    private final Path runDir;
     private final EvalSpec spec;
     private final Clock clock;
     private final Set<CompleteCheckpoint> done = new HashSet<>();
 
-    private CheckpointSeries(Path run, EvalSpec spec, Clock clock) {
-        this.run = run;
+    private CheckpointSeries(Path runDir, EvalSpec spec, Clock clock) {
+        this.runDir = runDir;
         this.spec = spec;
         this.clock = clock;
     }
@@ -40,23 +40,23 @@ public final class CheckpointSeries {
      * @throws NoSuchFileException if the model is not a run folder
      */
     public static CheckpointSeries of(EvalSpec spec, Clock clock) throws NoSuchFileException {
-        Path run = spec.model().toAbsolutePath().normalize();
-        if (!Files.isRegularFile(run.resolve(RunFolder.RECIPE))
-                || !Files.isDirectory(run.resolve(CheckpointLocation.FOLDER))) {
+        Path runDir = spec.model().toAbsolutePath().normalize();
+        if (!Files.isRegularFile(runDir.resolve(RunFolder.RECIPE))
+                || !Files.isDirectory(runDir.resolve(CheckpointLocation.FOLDER))) {
             throw new NoSuchFileException(
-                    run + ": is not a run folder, so it has no series of checkpoints to score: it has no "
+                    runDir + ": is not a run folder, so it has no series of checkpoints to score: it has no "
                             + RunFolder.RECIPE + ", or no folder " + CheckpointLocation.FOLDER
                             + "; name the --dir of a training run");
         }
-        return new CheckpointSeries(run, spec, clock);
+        return new CheckpointSeries(runDir, spec, clock);
     }
 
     /** Returns the next action: score a checkpoint, wait or end. */
     public NextCheckpoint next() throws IOException {
-        Optional<String> end = RunEnd.reason(run, clock.instant());
-        List<CompleteCheckpoint> complete = CheckpointLocation.completeCheckpoints(run);
+        Optional<String> endReason = RunEnd.reason(runDir, clock.instant());
+        List<CompleteCheckpoint> complete = CheckpointLocation.completeCheckpoints(runDir);
         if (!done.containsAll(complete)) {
-            List<Score> scores = ScoreCurve.valid(ScoresFile.read(run));
+            List<Score> scores = ScoreCurve.withoutSuperseded(ScoresFile.read(runDir));
             complete.stream().filter(checkpoint -> isScored(checkpoint, scores)).forEach(done::add);
         }
         return NextCheckpointRule.decide(
@@ -65,7 +65,7 @@ public final class CheckpointSeries {
                         .filter(complete::contains)
                         .map(CompleteCheckpoint::step)
                         .collect(Collectors.toSet()),
-                end);
+                endReason);
     }
 
     private boolean isScored(CompleteCheckpoint checkpoint, List<Score> scores) {
@@ -77,23 +77,23 @@ public final class CheckpointSeries {
 
     /** Returns the evaluation spec for the checkpoint of {@code step}. */
     public EvalSpec of(long step) {
-        return spec.withModel(run.resolve(CheckpointLocation.FOLDER).resolve(CheckpointFacts.folder(step)));
+        return spec.withModel(runDir.resolve(CheckpointLocation.FOLDER).resolve(CheckpointFacts.folder(step)));
     }
 
     /** Marks a checkpoint as scored or skipped. It is not returned again, even if no score was stored. */
     public void done(long step) throws IOException {
-        CheckpointLocation.completeCheckpoints(run).stream()
+        CheckpointLocation.completeCheckpoints(runDir).stream()
                 .filter(checkpoint -> checkpoint.step() == step)
                 .forEach(done::add);
     }
 
     /** Returns the reason to skip a checkpoint whose evaluation failed, or empty if it exists and is intact. */
     public Optional<String> skipReason(long step) throws IOException {
-        if (CheckpointLocation.completeCheckpoints(run).stream().noneMatch(checkpoint -> checkpoint.step() == step)) {
+        if (CheckpointLocation.completeCheckpoints(runDir).stream().noneMatch(checkpoint -> checkpoint.step() == step)) {
             return Optional.of("the run deleted its checkpoint of step " + step
                     + " before it was scored; checkpoint.keep in its recipe says how many it keeps");
         }
-        String fault = CheckpointCatalog.fault(CheckpointLocation.catalog(run).open(step));
+        String fault = CheckpointCatalog.fault(CheckpointLocation.catalog(runDir).open(step));
         return Optional.ofNullable(fault).map(problem -> "the checkpoint of step " + step + " was skipped: " + problem);
     }
 }

@@ -26,8 +26,8 @@ final class EvalRequest {
         }
         PromptOptions options = spec.promptOptions();
         flag(text, " --chat", options.chat());
-        flag(text, " --letters", options.letters());
-        flag(text, " --reasoned", options.reasoned());
+        flag(text, " --letters", options.scoreByLetterLikelihood());
+        flag(text, " --reasoned", options.chainOfThought());
         flag(text, " --thinking " + options.thinking().key(), options.thinking() != Thinking.AUTO);
         flag(text, " --base " + spec.base(), spec.base() != null);
         flag(text, " --style " + options.style().key(), options.style() != Style.ORIGINAL);

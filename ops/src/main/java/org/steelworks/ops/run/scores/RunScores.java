@@ -62,7 +62,7 @@ public final class RunScores {
                 .findFirst()
                 .orElse(1);
         List<Score> scores = new ArrayList<>();
-        for (ScoreReport.Headline headline : report.headlines()) {
+        for (ScoreReport.Headline headline : report.primaryScores()) {
             for (EvalTask task : spec.tasks()) {
                 if (headline.task().startsWith(task.key()) && Double.isFinite(headline.value())) {
                     scores.add(new Score(
@@ -83,11 +83,11 @@ public final class RunScores {
     private static void exportCurves(Path run, List<Score> added, Clock clock) throws IOException {
         try (TensorBoardFile events = TensorBoardFile.create(run.resolve(TENSORBOARD), "scores", clock)) {
             for (Score score : added) {
-                events.scalars(score.step(), Map.of("eval/" + score.task(), score.value()));
+                events.writeScalars(score.step(), Map.of("eval/" + score.task(), score.value()));
             }
         }
         for (ScoreCurve curve : ScoreCurve.of(ScoresFile.read(run))) {
-            RunPlots.write(run.resolve("plots"), "eval_" + curve.task(), curve.line(curve.task() + " over steps"));
+            RunPlots.write(run.resolve("plots"), "eval_" + curve.task(), curve.toChartCurve(curve.task() + " over steps"));
         }
     }
 }

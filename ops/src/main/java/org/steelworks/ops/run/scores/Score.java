@@ -15,7 +15,7 @@ import java.time.Instant;
 public record Score(
         long step, long chapter, String task, String metric, double value, long questions, String asked, Instant time) {
     /** Whether the scores are equal apart from their time. */
-    boolean repeats(Score other) {
+    boolean equalsIgnoringTime(Score other) {
         return equals(new Score(
                 other.step, other.chapter, other.task, other.metric, other.value, other.questions, other.asked, time));
     }

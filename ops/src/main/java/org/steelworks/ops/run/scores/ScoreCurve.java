@@ -27,9 +27,9 @@ public record ScoreCurve(String task, String metric, List<Score> points) {
     public static List<ScoreCurve> of(List<Score> scores) {
         Map<String, Score> newest = new LinkedHashMap<>();
         Map<String, TreeMap<Long, Score>> points = new LinkedHashMap<>();
-        List<Score> valid = valid(scores);
-        valid.forEach(score -> newest.put(score.task(), score));
-        for (Score score : valid) {
+        List<Score> withoutSuperseded = withoutSuperseded(scores);
+        withoutSuperseded.forEach(score -> newest.put(score.task(), score));
+        for (Score score : withoutSuperseded) {
             Score last = newest.get(score.task());
             if (score.asked().equals(last.asked()) && score.metric().equals(last.metric())) {
                 points.computeIfAbsent(score.task(), task -> new TreeMap<>()).put(score.step(), score);
@@ -42,7 +42,7 @@ public record ScoreCurve(String task, String metric, List<Score> points) {
     }
 
     /** Converts the scores to a chart series. */
-    public LineChart.Curve line(String title) {
+    public LineChart.Curve toChartCurve(String title) {
         return new LineChart.Curve(
                 title,
                 points.stream()
@@ -51,12 +51,12 @@ public record ScoreCurve(String task, String metric, List<Score> points) {
     }
 
     /** Removes the scores of checkpoints that a later chapter superseded. */
-    static List<Score> valid(List<Score> scores) {
+    static List<Score> withoutSuperseded(List<Score> scores) {
         // the first scored step of each chapter
-        TreeMap<Long, Long> chapters = new TreeMap<>();
-        scores.forEach(score -> chapters.merge(score.chapter(), score.step(), Math::min));
+        TreeMap<Long, Long> firstStepByChapter = new TreeMap<>();
+        scores.forEach(score -> firstStepByChapter.merge(score.chapter(), score.step(), Math::min));
         return scores.stream()
-                .filter(score -> chapters.tailMap(score.chapter(), false).values().stream()
+                .filter(score -> firstStepByChapter.tailMap(score.chapter(), false).values().stream()
                         .allMatch(first -> score.step() < first))
                 .toList();
     }

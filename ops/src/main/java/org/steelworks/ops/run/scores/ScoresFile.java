@@ -62,7 +62,7 @@ public final class ScoresFile {
     static List<Score> add(Path run, List<Score> scores) throws IOException {
         List<Score> existing = read(run);
         List<Score> added = scores.stream()
-                .filter(score -> existing.stream().noneMatch(score::repeats))
+                .filter(score -> existing.stream().noneMatch(score::equalsIgnoringTime))
                 .toList();
         if (added.isEmpty()) {
             return added;

@@ -59,12 +59,12 @@ final class PartialCheckpoint {
         present.set(entry.bucket().ordinal());
     }
 
-    void markCompleteFor(long number) {
-        generation = number;
+    void markCompleteFor(long generationNumber) {
+        generation = generationNumber;
     }
 
     /** Returns whether all buckets assigned to this node in the given generation have been downloaded. */
-    boolean isCompleteFor(long number) {
-        return generation == number;
+    boolean isCompleteFor(long generationNumber) {
+        return generation == generationNumber;
     }
 }

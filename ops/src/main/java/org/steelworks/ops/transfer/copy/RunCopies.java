@@ -71,7 +71,7 @@ public final class RunCopies {
     private final Path dir;
     private final Map<Path, CompletionStage<Done>> inFlight = new ConcurrentHashMap<>();
     private final Map<Path, PartialCheckpoint> partial = new ConcurrentHashMap<>();
-    private final AtomicLong fetched = new AtomicLong();
+    private final AtomicLong fetchedBytes = new AtomicLong();
     /** The local workers of each run. A run's copies are deleted when its last worker leaves. */
     private final Map<RunId, Set<WorkerId>> users = new HashMap<>();
 
@@ -89,13 +89,13 @@ public final class RunCopies {
     }
 
     /** Returns the setup with its paths replaced by this node's local folders. */
-    public RunSetup local(RunSetup setup) {
+    public RunSetup withLocalPaths(RunSetup setup) {
         return new RunSetup(
                 setup.run(),
                 setup.model(),
                 setup.train(),
                 setup.sequenceLength(),
-                setup.init().isEmpty() ? "" : init(setup.run()).toString(),
+                setup.init().isEmpty() ? "" : initialModelDir(setup.run()).toString(),
                 checkpoints(setup.run()).toString(),
                 setup.checkpointEvery(),
                 setup.validationBatches(),
@@ -124,20 +124,20 @@ public final class RunCopies {
     }
 
     /** Whether this node has every file that its workers need to enter a generation. */
-    public boolean has(RunSetup setup, GenerationPlan plan) {
+    public boolean hasFilesFor(RunSetup setup, GenerationPlan plan) {
         return !lacksInitialModel(setup, plan.base()) && !lacksBuckets(setup.run(), plan);
     }
 
     /** Whether workers need the initial model's weights or tokenizer even when they resume from a later state. */
     private static boolean needsInitialModel(RunSetup setup) {
-        return setup.needsStart()
+        return setup.needsInitialWeights()
                 || (setup.objective() != null && setup.objective().kind() == RunKind.GRPO);
     }
 
     private boolean lacksInitialModel(RunSetup setup, Base base) {
         return (base.source() == Base.Source.INITIAL || needsInitialModel(setup))
                 && !setup.init().isEmpty()
-                && !Files.isDirectory(init(setup.run()));
+                && !Files.isDirectory(initialModelDir(setup.run()));
     }
 
     private boolean lacksBuckets(RunId run, GenerationPlan plan) {
@@ -151,22 +151,22 @@ public final class RunCopies {
 
     /**
      * Downloads the missing files. Concurrent callers share the download in progress, which may be for an older plan,
-     * so check {@link #has} again afterwards.
+     * so check {@link #hasFilesFor} again afterwards.
      *
      * @param node the name of this node
      */
     public CompletionStage<Done> fetch(RunSetup setup, GenerationPlan plan, String node) {
         RunId run = setup.run();
         CompletionStage<Done> completed = CompletableFuture.completedFuture(Done.getInstance());
-        CompletionStage<Done> start = lacksInitialModel(setup, plan.base())
-                ? fetchOnce(init(run), target -> fetchInitialModel(run, target))
+        CompletionStage<Done> modelDownload = lacksInitialModel(setup, plan.base())
+                ? fetchOnce(initialModelDir(run), target -> fetchInitialModel(run, target))
                 : completed;
-        CompletionStage<Done> buckets = lacksBuckets(run, plan)
+        CompletionStage<Done> bucketDownload = lacksBuckets(run, plan)
                 ? fetchOnce(
                         checkpoints(run).resolve(plan.base().checkpoint()),
                         target -> fetchBuckets(run, plan, node, target))
                 : completed;
-        return start.thenCombine(buckets, (one, other) -> one);
+        return modelDownload.thenCombine(bucketDownload, (modelDone, bucketsDone) -> modelDone);
     }
 
     /**
@@ -174,39 +174,39 @@ public final class RunCopies {
      * on this node yet.
      */
     public CompletionStage<Path> fetchModel(RunId run) {
-        return fetchOnce(init(run), target -> Patterns.retry(
+        return fetchOnce(initialModelDir(run), target -> Patterns.retry(
                                 () -> host(run), LOOKUP_RETRIES, Duration.ofSeconds(1), system)
                         .thenCompose(found -> Files.isDirectory(target)
                                 ? CompletableFuture.completedFuture(Done.getInstance())
                                 : fetchInitialModel(run, target)))
-                .thenApply(done -> init(run));
+                .thenApply(done -> initialModelDir(run));
     }
 
     private CompletionStage<Done> fetchOnce(Path target, Function<Path, CompletionStage<Done>> copy) {
         return inFlight.computeIfAbsent(
-                target, folder -> copy.apply(folder).whenComplete((done, failure) -> forget(folder)));
+                target, folder -> copy.apply(folder).whenComplete((done, failure) -> removeInFlight(folder)));
     }
 
     /**
      * Removes the entry asynchronously, because a copy that completes immediately is still inside
      * {@code computeIfAbsent}.
      */
-    private void forget(Path folder) {
+    private void removeInFlight(Path folder) {
         system.executionContext().execute(() -> inFlight.remove(folder));
     }
 
     private CompletionStage<Done> fetchInitialModel(RunId run, Path target) {
-        Path unfinished = target.resolveSibling(target.getFileName() + ".tmp");
+        Path tempDir = target.resolveSibling(target.getFileName() + ".tmp");
         return host(run).thenCompose(host -> this.<Listed>ask(host, reply -> new ListFiles(Place.INIT, "", reply))
                 .thenCompose(listed -> {
                     requireSuccess(listed.failure());
-                    recreateFolder(unfinished);
+                    recreateFolder(tempDir);
                     return Source.from(listed.files())
-                            .mapAsync(1, name -> fetchFile(host, name, unfinished))
+                            .mapAsync(1, name -> fetchFile(host, name, tempDir))
                             .run(system);
                 })
                 .thenApply(done -> {
-                    move(unfinished, target);
+                    move(tempDir, target);
                     return done;
                 }));
     }
@@ -263,14 +263,14 @@ public final class RunCopies {
     private Source<ByteString, ?> bytes(Content content) {
         requireSuccess(content.failure());
         return content.content().getSource().idleTimeout(IDLE_TIMEOUT).map(chunk -> {
-            fetched.addAndGet(chunk.size());
+            fetchedBytes.addAndGet(chunk.size());
             return chunk;
         });
     }
 
     /** Bytes that this node has fetched so far. */
-    public long fetched() {
-        return fetched.get();
+    public long fetchedBytes() {
+        return fetchedBytes.get();
     }
 
     /** Uploads a worker's part of a checkpoint to the host. The local file is deleted only on success. */
@@ -317,7 +317,7 @@ public final class RunCopies {
         return dir.resolve(run.value()).resolve("checkpoints");
     }
 
-    private Path init(RunId run) {
+    private Path initialModelDir(RunId run) {
         return dir.resolve(run.value()).resolve("init");
     }
 

@@ -5,7 +5,7 @@ import java.io.IOException;
 
 /** An open archive of a job's files. Thread-safe. */
 interface Archive extends Closeable {
-    DownloadProtocol.Opened facts();
+    DownloadProtocol.Opened metadata();
 
     /** The block that starts at {@code offset}. */
     byte[] block(long offset) throws IOException;

@@ -27,7 +27,7 @@ final class ChildArchive implements Archive {
     }
 
     @Override
-    public Opened facts() {
+    public Opened metadata() {
         return session.result();
     }
 
@@ -64,7 +64,7 @@ final class ChildArchive implements Archive {
         public Opened run(TaskProgress progress) throws IOException {
             TarArchive archive = new TarArchive(JobFiles.of(job, models));
             OPEN.put(handle.key(), archive);
-            return archive.facts();
+            return archive.metadata();
         }
     }
 

@@ -20,23 +20,23 @@ final class Contents implements Closeable {
     /**
      * Adds a file.
      *
-     * @param identity a version string that changes whenever the file's content does
+     * @param contentId a version string that changes whenever the file's content does
      */
-    void add(String folder, ExportFile file, String identity) {
+    void add(String folder, ExportFile file, String contentId) {
         String name = folder + "/" + file.name();
         files.add(new ExportFile(name, file.size(), file.content()));
         version.put(
-                ByteBuffer.wrap((name + "\0" + file.size() + "\0" + identity + "\0").getBytes(StandardCharsets.UTF_8)));
+                ByteBuffer.wrap((name + "\0" + file.size() + "\0" + contentId + "\0").getBytes(StandardCharsets.UTF_8)));
     }
 
     /** Keeps a source open until this is closed. */
-    <T extends Closeable> T hold(T source) {
+    <T extends Closeable> T keepOpen(T source) {
         sources.add(source);
         return source;
     }
 
-    void note(String sentence) {
-        notes.add(sentence);
+    void note(String message) {
+        notes.add(message);
     }
 
     List<ExportFile> files() {

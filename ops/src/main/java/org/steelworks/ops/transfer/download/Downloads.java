@@ -61,9 +61,9 @@ final class Downloads {
      * retried request gets the result.
      */
     CompletableFuture<Answer> open(Open request) {
-        Archive resumed = archives.use(request.job().id(), request.version());
+        Archive resumed = archives.getAndTouch(request.job().id(), request.version());
         if (resumed != null) {
-            return CompletableFuture.completedFuture(resumed.facts());
+            return CompletableFuture.completedFuture(resumed.metadata());
         }
         Key key = new Key(
                 request.job().id(), request.job().changedMs(), request.name(), request.dtype(), request.version());
@@ -71,7 +71,7 @@ final class Downloads {
         if (work == null && opening.size() >= OpenArchives.MAX_OPEN) {
             return CompletableFuture.completedFuture(BUSY);
         }
-        return claim(key, work == null ? start(key, request) : work);
+        return awaitOrPending(key, work == null ? start(key, request) : work);
     }
 
     private CompletableFuture<Answer> start(Key key, Open request) {
@@ -83,7 +83,7 @@ final class Downloads {
         return work;
     }
 
-    private CompletableFuture<Answer> claim(Key key, CompletableFuture<Answer> work) {
+    private CompletableFuture<Answer> awaitOrPending(Key key, CompletableFuture<Answer> work) {
         return work.copy()
                 .completeOnTimeout(PREPARING, REPLY_TIMEOUT_S, TimeUnit.SECONDS)
                 .whenComplete((answer, failure) -> {
@@ -100,17 +100,17 @@ final class Downloads {
                 request.job(),
                 new ModelFiles(request.name(), request.dtype(), damaged.faults(), owner != null && owner.confined()));
         if (request.version() != null
-                && !request.version().equals(archive.facts().version())) {
+                && !request.version().equals(archive.metadata().version())) {
             archive.close();
             return CHANGED;
         }
-        return archives.add(request.job().id(), archive) ? archive.facts() : BUSY;
+        return archives.add(request.job().id(), archive) ? archive.metadata() : BUSY;
     }
 
     CompletableFuture<Answer> read(Read request) {
         return CompletableFuture.supplyAsync(
                 () -> {
-                    Archive archive = archives.use(request.version());
+                    Archive archive = archives.getAndTouch(request.version());
                     if (archive == null) {
                         return PREPARING;
                     }

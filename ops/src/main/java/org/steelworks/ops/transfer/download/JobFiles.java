@@ -124,7 +124,7 @@ final class JobFiles {
         }
         String name = base.relativize(file).toString();
         long modified = Files.getLastModifiedTime(file).toMillis();
-        Store.Input input = contents.hold(new DirectoryStore(base).open(name));
+        Store.Input input = contents.keepOpen(new DirectoryStore(base).open(name));
         contents.add(archiveDir, new ExportFile(name, input.size(), input::read), Long.toString(modified));
     }
 }

@@ -40,18 +40,18 @@ record ModelFiles(String title, DType dtype, Map<String, String> damaged, boolea
         Path checkpoints = run.configured("/checkpoint/dir", CheckpointLocation.FOLDER);
         run.resolve(StepLedgerFile.FILE);
         // given the run's folder, the search also skips checkpoints that a later chapter superseded
-        Path searched = checkpoints.equals(run.resolve(CheckpointLocation.FOLDER)) ? run.root() : checkpoints;
+        Path searchRoot = checkpoints.equals(run.resolve(CheckpointLocation.FOLDER)) ? run.root() : checkpoints;
         while (Files.isDirectory(checkpoints)) {
             run.files(checkpoints, 2);
-            List<String> before = JobFolder.names(checkpoints);
+            List<String> namesBeforeSearch = JobFolder.names(checkpoints);
             CheckpointLocation.Found found = null;
             ModelFolder model;
             try {
-                found = CheckpointLocation.newest(searched, checkpoint -> damaged.get(identity(checkpoint)));
-                new RecordedModels(confined).fetch(RecordedModels.missingBase(searched), note -> {});
-                model = contents.hold(ModelFolder.openVerifying(found));
+                found = CheckpointLocation.newest(searchRoot, checkpoint -> damaged.get(identity(checkpoint)));
+                new RecordedModels(confined).fetch(RecordedModels.missingBase(searchRoot), note -> {});
+                model = contents.keepOpen(ModelFolder.openVerifying(found));
             } catch (NoSuchFileException | FormatException e) {
-                if (!before.equals(JobFolder.names(checkpoints))) {
+                if (!namesBeforeSearch.equals(JobFolder.names(checkpoints))) {
                     // the run replaced its checkpoint during the search
                     continue;
                 }

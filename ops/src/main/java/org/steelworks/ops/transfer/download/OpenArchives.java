@@ -37,8 +37,8 @@ final class OpenArchives {
 
     /** Takes ownership of an archive. Closes it and returns false if too many others are in use. */
     boolean add(JobId job, Archive archive) {
-        String version = archive.facts().version();
-        if (use(version) == null && isFull()) {
+        String version = archive.metadata().version();
+        if (getAndTouch(version) == null && isFull()) {
             closeUnused(EVICTABLE_AFTER, 1);
         }
         synchronized (this) {
@@ -48,7 +48,7 @@ final class OpenArchives {
             }
         }
         close(archive);
-        return use(version) != null;
+        return getAndTouch(version) != null;
     }
 
     private synchronized boolean isFull() {
@@ -56,7 +56,7 @@ final class OpenArchives {
     }
 
     /** Returns the archive and marks it as used, or returns null if that version is not open. */
-    synchronized Archive use(String version) {
+    synchronized Archive getAndTouch(String version) {
         Entry entry = open.remove(version);
         if (entry == null) {
             return null;
@@ -66,9 +66,9 @@ final class OpenArchives {
     }
 
     /** Returns null if that version is not open or belongs to another job. */
-    synchronized Archive use(JobId job, String version) {
+    synchronized Archive getAndTouch(JobId job, String version) {
         Entry entry = open.get(version);
-        return entry != null && entry.job().equals(job) ? use(version) : null;
+        return entry != null && entry.job().equals(job) ? getAndTouch(version) : null;
     }
 
     void remove(String version) {

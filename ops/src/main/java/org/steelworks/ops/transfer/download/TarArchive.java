@@ -51,7 +51,7 @@ final class TarArchive implements Archive {
     }
 
     @Override
-    public Opened facts() {
+    public Opened metadata() {
         return metadata;
     }
 

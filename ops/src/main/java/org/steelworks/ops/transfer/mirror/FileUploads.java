@@ -35,13 +35,13 @@ final class FileUploads {
     private final long revision;
     private final Map<String, StoredFile> stored = new HashMap<>();
 
-    /** @param lost files to upload even if they are unchanged */
-    FileUploads(MirrorStore store, Path dir, MirrorIndex index, Set<String> lost) {
+    /** @param forceUpload files to upload even if they are unchanged */
+    FileUploads(MirrorStore store, Path dir, MirrorIndex index, Set<String> forceUpload) {
         this.store = store;
         this.dir = dir;
         this.revision = index.revision() + 1;
         index.files().forEach(file -> stored.put(file.name(), file));
-        stored.keySet().removeAll(lost);
+        stored.keySet().removeAll(forceUpload);
     }
 
     /** @param logs see {@link LogFiles#lengths} */
@@ -49,13 +49,13 @@ final class FileUploads {
         List<StoredFile> files = new ArrayList<>();
         for (Map.Entry<String, Long> log : logs.entrySet()) {
             try (FileChannel file = open(dir.resolve(log.getKey()))) {
-                files.add(inBlocks(log.getKey(), file, log.getValue()));
+                files.add(uploadChangedBlocks(log.getKey(), file, log.getValue()));
             }
         }
-        for (String name : MirrorNames.RECORDS) {
+        for (String name : MirrorNames.MUTABLE_FILES) {
             if (Files.exists(dir.resolve(name))) {
                 try (FileChannel file = open(dir.resolve(name))) {
-                    files.add(inBlocks(name, file, file.size()));
+                    files.add(uploadChangedBlocks(name, file, file.size()));
                 }
             }
         }
@@ -71,13 +71,13 @@ final class FileUploads {
      * Uploads a file's changed blocks. Logs are compared backwards, stopping at the first unchanged block. The last
      * stored block does not stop the scan, because a late validation result rewrites the line that was last.
      */
-    private StoredFile inBlocks(String name, FileChannel file, long length) throws IOException {
-        List<Block> before = stored.containsKey(name) ? stored.get(name).blocks() : List.of();
+    private StoredFile uploadChangedBlocks(String name, FileChannel file, long length) throws IOException {
+        List<Block> previous = stored.containsKey(name) ? stored.get(name).blocks() : List.of();
         Block[] blocks = new Block[Math.toIntExact((length + BLOCK_BYTES - 1) / BLOCK_BYTES)];
         boolean restUnchanged = false;
         for (int i = blocks.length - 1; i >= 0; i--) {
             if (restUnchanged) {
-                blocks[i] = before.get(i);
+                blocks[i] = previous.get(i);
                 continue;
             }
             long from = (long) i * BLOCK_BYTES;
@@ -86,9 +86,9 @@ final class FileUploads {
                 throw new IOException(dir.resolve(name) + " became shorter while it was read");
             }
             String sha256 = HexFormat.of().formatHex(Sha256.digest().digest(bytes.array()));
-            if (i < before.size() && sha256.equals(before.get(i).sha256())) {
-                blocks[i] = before.get(i);
-                restUnchanged = MirrorNames.LOGS.contains(name) && i < before.size() - 1;
+            if (i < previous.size() && sha256.equals(previous.get(i).sha256())) {
+                blocks[i] = previous.get(i);
+                restUnchanged = MirrorNames.LOGS.contains(name) && i < previous.size() - 1;
             } else {
                 store.storage().put(store.url().resolve(StoredFile.key(name, revision, i)), bytes.array());
                 blocks[i] = new Block(revision, bytes.capacity(), sha256);
@@ -113,14 +113,14 @@ final class FileUploads {
             throw new IOException(file + " has a name that a mirror cannot hold: rename or delete it");
         }
         long modifiedMs = Files.getLastModifiedTime(file).toMillis();
-        StoredFile before = stored.get(name);
-        if (before != null && before.modifiedMs() == modifiedMs && before.bytes() == Files.size(file)) {
-            return before;
+        StoredFile previous = stored.get(name);
+        if (previous != null && previous.modifiedMs() == modifiedMs && previous.bytes() == Files.size(file)) {
+            return previous;
         }
         String sha256 = sha256(file);
-        if (before != null
-                && before.blocks().stream().map(Block::sha256).toList().equals(List.of(sha256))) {
-            return new StoredFile(name, modifiedMs, before.blocks());
+        if (previous != null
+                && previous.blocks().stream().map(Block::sha256).toList().equals(List.of(sha256))) {
+            return new StoredFile(name, modifiedMs, previous.blocks());
         }
         uploads.put(store.url().resolve(StoredFile.key(name, revision, 0)), file);
         return new StoredFile(name, modifiedMs, List.of(new Block(revision, Files.size(file), sha256)));
@@ -134,7 +134,7 @@ final class FileUploads {
         Path manifest = checkpointDir.resolve(Manifest.FILE);
         StoredCheckpoint entry = new StoredCheckpoint(
                 step,
-                Files.exists(checkpointDir.resolve(CheckpointPublisher.TIMED)),
+                Files.exists(checkpointDir.resolve(CheckpointPublisher.TIMED_MARKER_FILE)),
                 revision,
                 checkpoint.bytes() + Files.size(manifest),
                 sha256(manifest));

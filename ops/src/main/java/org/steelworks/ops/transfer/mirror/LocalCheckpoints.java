@@ -35,14 +35,14 @@ final class LocalCheckpoints {
     private record Stamp(long step, Object file, FileTime modified) {}
 
     private final Path folder;
-    private final Path held;
+    private final Path linkFolder;
     private final Map<Stamp, String> digests = new HashMap<>();
-    private final Map<Stamp, String> faults = new HashMap<>();
+    private final Map<Stamp, String> verificationErrors = new HashMap<>();
 
     /** Deletes the temporary hard-link folders left by an earlier mirror writer. */
     LocalCheckpoints(Path folder) throws IOException {
         this.folder = folder;
-        this.held = folder.resolve("mirror-" + UUID.randomUUID() + ".tmp");
+        this.linkFolder = folder.resolve("mirror-" + UUID.randomUUID() + ".tmp");
         for (Path leftover :
                 Disk.list(folder, path -> path.getFileName().toString().matches("mirror-[0-9a-f-]{36}\\.tmp"))) {
             Disk.delete(leftover);
@@ -54,7 +54,7 @@ final class LocalCheckpoints {
      * manifest is read only once.
      */
     NavigableMap<Long, String> list() throws IOException {
-        NavigableMap<Long, String> found = new TreeMap<>();
+        NavigableMap<Long, String> digestsByStep = new TreeMap<>();
         Set<Stamp> present = new HashSet<>();
         for (Path checkpoint : Disk.list(folder, path -> Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS))) {
             Matcher name = PUBLISHED.matcher(checkpoint.getFileName().toString());
@@ -64,26 +64,26 @@ final class LocalCheckpoints {
             try {
                 Path manifest = checkpoint.resolve(Manifest.FILE);
                 BasicFileAttributes attributes = Files.readAttributes(manifest, BasicFileAttributes.class);
-                Stamp stamp =
+                Stamp manifestKey =
                         new Stamp(Long.parseLong(name.group(1)), attributes.fileKey(), attributes.lastModifiedTime());
-                if (!digests.containsKey(stamp)) {
-                    digests.put(stamp, FileUploads.sha256(manifest));
+                if (!digests.containsKey(manifestKey)) {
+                    digests.put(manifestKey, FileUploads.sha256(manifest));
                 }
-                present.add(stamp);
-                if (!faults.containsKey(stamp)) {
-                    found.put(stamp.step(), digests.get(stamp));
+                present.add(manifestKey);
+                if (!verificationErrors.containsKey(manifestKey)) {
+                    digestsByStep.put(manifestKey.step(), digests.get(manifestKey));
                 }
             } catch (NoSuchFileException deleted) {
                 LOG.debug("{} was deleted while it was listed", checkpoint, deleted);
             }
         }
         digests.keySet().retainAll(present);
-        faults.keySet().retainAll(present);
-        return found;
+        verificationErrors.keySet().retainAll(present);
+        return digestsByStep;
     }
 
-    boolean isSetAside(long step) {
-        return Files.exists(folder.resolve(CheckpointFacts.folder(step) + CheckpointCatalog.DOUBTFUL));
+    boolean isQuarantined(long step) {
+        return Files.exists(folder.resolve(CheckpointFacts.folder(step) + CheckpointCatalog.QUARANTINE_SUFFIX));
     }
 
     /**
@@ -94,11 +94,11 @@ final class LocalCheckpoints {
         Path checkpoint = folder.resolve(CheckpointFacts.folder(step));
         release();
         try {
-            Files.createDirectory(held);
+            Files.createDirectory(linkFolder);
             for (Path file : Disk.list(checkpoint)) {
-                Files.createLink(held.resolve(file.getFileName()), file);
+                Files.createLink(linkFolder.resolve(file.getFileName()), file);
             }
-            return held;
+            return linkFolder;
         } catch (IOException | UnsupportedOperationException e) {
             // Fall back to reading in place. The upload then fails if the checkpoint is deleted before it finishes.
             LOG.debug("{} cannot be linked", checkpoint, e);
@@ -107,14 +107,14 @@ final class LocalCheckpoints {
     }
 
     void release() throws IOException {
-        Disk.delete(held);
+        Disk.delete(linkFolder);
     }
 
     /**
      * Verifies a checkpoint's checksums, because a corrupt checkpoint must not replace an intact one in the mirror.
      * Returns empty if it is corrupt.
      */
-    Optional<CheckpointFolder> verified(long step, Path checkpointDir) throws IOException {
+    Optional<CheckpointFolder> verify(long step, Path checkpointDir) throws IOException {
         try {
             CheckpointFolder checkpoint = CheckpointFolder.open(new DirectoryStore(checkpointDir), "");
             checkpoint.verify();
@@ -123,16 +123,16 @@ final class LocalCheckpoints {
             String fault = "the checkpoint of step " + step + " in " + folder + " is damaged and is not mirrored: "
                     + e.getMessage();
             LOG.warn("{}", fault);
-            digests.keySet().stream().filter(stamp -> stamp.step() == step).forEach(stamp -> faults.put(stamp, fault));
+            digests.keySet().stream().filter(manifestKey -> manifestKey.step() == step).forEach(manifestKey -> verificationErrors.put(manifestKey, fault));
             return Optional.empty();
         }
     }
 
-    /** Returns the error message of any checkpoint newer than {@code step} that failed {@link #verified}. */
-    Optional<String> faultAfter(long step) {
-        return faults.keySet().stream()
-                .filter(stamp -> stamp.step() > step)
-                .map(faults::get)
+    /** Returns the error message of any checkpoint newer than {@code step} that failed {@link #verify}. */
+    Optional<String> verificationErrorAfter(long step) {
+        return verificationErrors.keySet().stream()
+                .filter(manifestKey -> manifestKey.step() > step)
+                .map(verificationErrors::get)
                 .findAny();
     }
 }

@@ -19,7 +19,7 @@ import org.steelworks.core.io.Disk;
 /** Reads a run's append-only JSONL logs while they may still be growing. */
 final class LogFiles {
     private static final Pattern CHAPTER = Pattern.compile("\\{\"chapter\":[0-9]+,\"after_step\":([0-9]{1,18})");
-    private static final int PIECE_BYTES = 4096;
+    private static final int CHUNK_BYTES = 4096;
 
     private LogFiles() {}
 
@@ -28,21 +28,21 @@ final class LogFiles {
         Map<String, Long> lengths = new LinkedHashMap<>();
         for (String name : MirrorNames.LOGS) {
             if (Files.exists(dir.resolve(name))) {
-                lengths.put(name, wholeLines(dir.resolve(name)));
+                lengths.put(name, completeLinesLength(dir.resolve(name)));
             }
         }
         return lengths;
     }
 
-    static long wholeLines(Path log) throws IOException {
+    static long completeLinesLength(Path log) throws IOException {
         try (FileChannel file = FileChannel.open(log)) {
-            for (long end = file.size(); end > 0; end -= PIECE_BYTES) {
-                long from = Math.max(0, end - PIECE_BYTES);
-                ByteBuffer piece = ByteBuffer.allocate((int) (end - from));
-                Disk.read(file, piece, from);
-                for (int at = piece.position(); at > 0; at--) {
-                    if (piece.get(at - 1) == '\n') {
-                        return from + at;
+            for (long end = file.size(); end > 0; end -= CHUNK_BYTES) {
+                long from = Math.max(0, end - CHUNK_BYTES);
+                ByteBuffer chunk = ByteBuffer.allocate((int) (end - from));
+                Disk.read(file, chunk, from);
+                for (int offset = chunk.position(); offset > 0; offset--) {
+                    if (chunk.get(offset - 1) == '\n') {
+                        return from + offset;
                     }
                 }
             }
@@ -54,14 +54,14 @@ final class LogFiles {
      * Returns the {@code after_step} of each chapter record in the ledger's byte range {@code [from, to)}. The range
      * must consist of complete lines.
      */
-    static List<Long> chapters(Path dir, long from, long to) throws IOException {
+    static List<Long> chapterStartSteps(Path dir, long from, long to) throws IOException {
         List<Long> steps = new ArrayList<>();
         // ISO 8859-1 maps each byte to one character, so line lengths are byte counts.
         try (FileChannel file = FileChannel.open(dir.resolve(MirrorNames.LEDGER));
                 BufferedReader lines =
                         new BufferedReader(Channels.newReader(file.position(from), StandardCharsets.ISO_8859_1))) {
             String line;
-            for (long at = from; at < to && (line = lines.readLine()) != null; at += line.length() + 1) {
+            for (long offset = from; offset < to && (line = lines.readLine()) != null; offset += line.length() + 1) {
                 Matcher chapter = CHAPTER.matcher(line);
                 if (chapter.lookingAt()) {
                     steps.add(Long.parseLong(chapter.group(1)));

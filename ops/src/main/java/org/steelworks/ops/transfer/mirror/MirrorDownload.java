@@ -31,13 +31,13 @@ import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredFile;
  * Missing or corrupt objects cause a {@link FormatException}.
  */
 final class MirrorDownload {
-    private static final long REPORT_NS = 1_000_000_000L;
+    private static final long REPORT_INTERVAL_NS = 1_000_000_000L;
 
     private final MirrorStore store;
     private final Map<String, S3Object> objects;
     private final Consumer<Reason> progress;
     private long doneBytes;
-    private long reportedNs = System.nanoTime() - REPORT_NS;
+    private long lastReportNs = System.nanoTime() - REPORT_INTERVAL_NS;
 
     MirrorDownload(MirrorStore store, Consumer<Reason> progress) throws IOException {
         this.store = store;
@@ -56,24 +56,24 @@ final class MirrorDownload {
             blocks.put(scratch.resolve("block-" + i), object(file.key(i)));
         }
         fetch(blocks, scratch);
-        Path whole = Files.write(scratch.resolve("whole"), new byte[0]);
+        Path assembled = Files.write(scratch.resolve("whole"), new byte[0]);
         for (int i = 0; i < file.blocks().size(); i++) {
             Path block = scratch.resolve("block-" + i);
             requireDigest(block, file.blocks().get(i).sha256(), file.key(i));
             if (i == 0) {
-                Files.move(block, whole, StandardCopyOption.REPLACE_EXISTING);
+                Files.move(block, assembled, StandardCopyOption.REPLACE_EXISTING);
             } else {
-                try (OutputStream out = Files.newOutputStream(whole, StandardOpenOption.APPEND)) {
+                try (OutputStream out = Files.newOutputStream(assembled, StandardOpenOption.APPEND)) {
                     Files.copy(block, out);
                 }
             }
         }
-        if (MirrorNames.isInFolder(file.name())) {
+        if (MirrorNames.isInSubfolder(file.name())) {
             // Restore the modification time, so that the next upload need not hash the file.
-            Files.setLastModifiedTime(whole, FileTime.fromMillis(file.modifiedMs()));
+            Files.setLastModifiedTime(assembled, FileTime.fromMillis(file.modifiedMs()));
         }
         Files.createDirectories(target.getParent());
-        Disk.publish(whole, target);
+        Disk.publish(assembled, target);
         Disk.delete(scratch);
     }
 
@@ -101,7 +101,7 @@ final class MirrorDownload {
             throw e;
         }
         if (checkpoint.timed()) {
-            Files.write(folder.resolve(CheckpointPublisher.TIMED), new byte[0]);
+            Files.write(folder.resolve(CheckpointPublisher.TIMED_MARKER_FILE), new byte[0]);
         }
         Disk.sync(folder);
     }
@@ -129,17 +129,17 @@ final class MirrorDownload {
                         .sum();
         long free = Files.getFileStore(folder).getUsableSpace();
         if (needed > free) {
-            throw new IOException("restoring " + store.url() + " needs at least " + ByteSize.text(needed) + " more in "
-                    + folder + ", but only " + ByteSize.text(free) + " are free: free some space and try again");
+            throw new IOException("restoring " + store.url() + " needs at least " + ByteSize.format(needed) + " more in "
+                    + folder + ", but only " + ByteSize.format(free) + " are free: free some space and try again");
         }
-        store.storage().downloadAll(missing, this::received);
+        store.storage().downloadAll(missing, this::onBytesReceived);
     }
 
-    private synchronized void received(long bytes) {
+    private synchronized void onBytesReceived(long bytes) {
         doneBytes += bytes;
-        if (System.nanoTime() - reportedNs >= REPORT_NS) {
-            reportedNs = System.nanoTime();
-            progress.accept(ReasonCode.MIRROR_RESTORING.of(store.url(), ByteSize.text(doneBytes)));
+        if (System.nanoTime() - lastReportNs >= REPORT_INTERVAL_NS) {
+            lastReportNs = System.nanoTime();
+            progress.accept(ReasonCode.MIRROR_RESTORING.of(store.url(), ByteSize.format(doneBytes)));
         }
     }
 }

@@ -28,7 +28,7 @@ final class MirrorNames {
     static final List<String> LOGS = List.of(EVENTS, "metrics.jsonl", LEDGER);
 
     /** Files that may be replaced at any time. Forks of earlier releases have {@code model.json}. */
-    static final List<String> RECORDS = List.of(
+    static final List<String> MUTABLE_FILES = List.of(
             RunFolder.RECIPE,
             RunDataFile.FILE,
             ShardTrust.FILE,
@@ -39,22 +39,22 @@ final class MirrorNames {
 
     /** Folders that do not change while the run trains. */
     static final List<String> FOLDERS =
-            List.of(KeptInputs.START, KeptInputs.TOKENIZER, TuningRun.FOLDER, RunLicence.FOLDER);
+            List.of(KeptInputs.INITIAL_MODEL_FOLDER, KeptInputs.TOKENIZER, TuningRun.FOLDER, RunLicence.FOLDER);
 
     private MirrorNames() {}
 
     /** Returns all mirrored top-level names, with the ledger last. */
     static List<String> topLevel() {
-        return Stream.of(FOLDERS, RECORDS, LOGS).flatMap(List::stream).toList();
+        return Stream.of(FOLDERS, MUTABLE_FILES, LOGS).flatMap(List::stream).toList();
     }
 
-    static boolean isInFolder(String name) {
+    static boolean isInSubfolder(String name) {
         return name.contains("/");
     }
 
     static boolean isAllowed(String name) {
-        if (!isInFolder(name)) {
-            return LOGS.contains(name) || RECORDS.contains(name);
+        if (!isInSubfolder(name)) {
+            return LOGS.contains(name) || MUTABLE_FILES.contains(name);
         }
         List<String> parts = List.of(name.split("/", -1));
         return FOLDERS.contains(parts.get(0))

@@ -70,7 +70,7 @@ public final class MirrorRestore implements AutoCloseable {
      * an unfinished restore.
      */
     public boolean isReachable() throws IOException {
-        try (S3Storage probe = S3Storage.open(settings.withAttempts(Math.min(PROBE_ATTEMPTS, settings.attempts())))) {
+        try (S3Storage probe = S3Storage.open(settings.withAttempts(Math.min(PROBE_ATTEMPTS, settings.maxAttempts())))) {
             new MirrorStore(probe, mirror.url()).read();
             return true;
         } catch (S3Failure e) {
@@ -85,7 +85,7 @@ public final class MirrorRestore implements AutoCloseable {
     public void requireUnused() throws IOException {
         Optional<MirrorIndex> used = index().filter(index -> index.newestStep() > 0);
         if (used.isPresent()) {
-            throw new MirrorConflict(mirror.url(), OwnerRule.refusal(used.get()));
+            throw new MirrorConflict(mirror.url(), OwnerRule.conflictMessage(used.get()));
         }
     }
 
@@ -109,15 +109,15 @@ public final class MirrorRestore implements AutoCloseable {
      * Restores the newest intact checkpoint, each chapter's starting checkpoint, and the checkpoints needed for a
      * rollback if a shard proves corrupt.
      *
-     * @param all whether to restore all other checkpoints too
+     * @param allCheckpoints whether to restore all other checkpoints too
      * @return a summary of what was restored and skipped; empty if the mirror has no checkpoint
      */
-    public Optional<Reason> restore(boolean all, Listener listener) throws IOException {
+    public Optional<Reason> restore(boolean allCheckpoints, Listener listener) throws IOException {
         MirrorIndex index = index().orElse(null);
         if (index == null || index.checkpoints().isEmpty()) {
             return Optional.empty();
         }
-        try (FolderLock lock = FolderLock.borrow(Files.createDirectories(mirror.dir()))) {
+        try (FolderLock lock = FolderLock.acquireUnfenced(Files.createDirectories(mirror.dir()))) {
             prepare(index);
             MirrorDownload download = new MirrorDownload(store, listener::progress);
             List<Reason> skipped = new ArrayList<>();
@@ -128,11 +128,11 @@ public final class MirrorRestore implements AutoCloseable {
             listener.checkRecipe(staged);
             download.file(required(index, MirrorNames.LEDGER), staged);
             fetchFiles(index, download, skipped);
-            long step = fetchCheckpoints(index, all, download, skipped);
+            long step = fetchCheckpoints(index, allCheckpoints, download, skipped);
             ShardTrust.damageWarning(staged, step).ifPresent(skipped::add);
             listener.checkRun(staged);
             install(MirrorMark.restored(index, step));
-            return Optional.of(ReasonCode.MIRROR_RESTORED.of(step, mirror.url()).with(Reason.all(skipped)));
+            return Optional.of(ReasonCode.MIRROR_RESTORED.of(step, mirror.url()).withDetail(Reason.combine(skipped)));
         } catch (FormatException e) {
             throw new IOException(
                     "the run in " + mirror.url() + " cannot be restored, because the mirror is incomplete or damaged: "
@@ -151,7 +151,7 @@ public final class MirrorRestore implements AutoCloseable {
      */
     private void prepare(MirrorIndex index) throws IOException {
         boolean wasInstalling = Files.exists(staged.resolve(MirrorNames.LEDGER))
-                && !KeptInputs.hasBegun(mirror.dir())
+                && !KeptInputs.hasStarted(mirror.dir())
                 && MirrorMark.of(staged).equals(MirrorMark.of(mirror.dir()));
         List<Path> targets = new ArrayList<>(
                 MirrorNames.topLevel().stream().map(mirror.dir()::resolve).toList());
@@ -168,7 +168,7 @@ public final class MirrorRestore implements AutoCloseable {
             }
         }
         if (!MirrorMark.of(staged).isRestoredFrom(index)) {
-            discard();
+            deleteStaging();
         }
         Files.createDirectories(stagedCheckpoints);
         MirrorMark.restored(index, 0).write(Files.createDirectories(staged));
@@ -190,18 +190,18 @@ public final class MirrorRestore implements AutoCloseable {
     }
 
     /** Downloads the required checkpoints and returns the step of the newest intact one. */
-    private long fetchCheckpoints(MirrorIndex index, boolean all, MirrorDownload download, List<Reason> skipped)
+    private long fetchCheckpoints(MirrorIndex index, boolean allCheckpoints, MirrorDownload download, List<Reason> skipped)
             throws IOException {
         long newest = 0;
-        NavigableSet<Long> needed = new TreeSet<>(ShardTrust.rollbackSteps(staged));
-        needed.add(Long.MAX_VALUE);
+        NavigableSet<Long> rollbackTargets = new TreeSet<>(ShardTrust.rollbackSteps(staged));
+        rollbackTargets.add(Long.MAX_VALUE);
         for (int i = index.checkpoints().size() - 1; i >= 0; i--) {
             StoredCheckpoint checkpoint = index.checkpoints().get(i);
-            Set<Long> served = needed.tailSet(checkpoint.step());
-            if (all || !served.isEmpty() || index.chapters().contains(checkpoint.step())) {
+            Set<Long> coveredTargets = rollbackTargets.tailSet(checkpoint.step());
+            if (allCheckpoints || !coveredTargets.isEmpty() || index.chapters().contains(checkpoint.step())) {
                 try {
                     download.checkpoint(checkpoint, stagedCheckpoints);
-                    served.clear();
+                    coveredTargets.clear();
                     newest = Math.max(newest, checkpoint.step());
                 } catch (FormatException e) {
                     skipped.add(ReasonCode.CHECKPOINT_SKIPPED.of(checkpoint.step(), e.getMessage()));
@@ -212,14 +212,14 @@ public final class MirrorRestore implements AutoCloseable {
             }
         }
         if (newest == 0) {
-            throw new FormatException(Reason.all(skipped).english());
+            throw new FormatException(Reason.combine(skipped).english());
         }
         return newest;
     }
 
-    private void install(MirrorMark mark) throws IOException {
-        mark.write(staged);
-        mark.write(mirror.dir());
+    private void install(MirrorMark marker) throws IOException {
+        marker.write(staged);
+        marker.write(mirror.dir());
         Files.createDirectories(mirror.checkpoints());
         for (Path checkpoint : Disk.list(stagedCheckpoints)) {
             move(checkpoint, mirror.checkpoints());
@@ -229,14 +229,14 @@ public final class MirrorRestore implements AutoCloseable {
                 move(staged.resolve(name), mirror.dir());
             }
         }
-        discard();
+        deleteStaging();
     }
 
     private static void move(Path from, Path folder) throws IOException {
         Disk.publish(from, folder.resolve(from.getFileName()));
     }
 
-    private void discard() throws IOException {
+    private void deleteStaging() throws IOException {
         Disk.delete(stagedCheckpoints);
         Disk.delete(staged);
     }

@@ -36,19 +36,19 @@ final class MirrorRetentionRule {
      * Returns the checkpoints to keep in the mirror.
      *
      * @param local the manifest digests of the local checkpoints, by step
-     * @param withdrawn matches steps whose checkpoints are quarantined or superseded by a new chapter
+     * @param isInvalidated matches steps whose checkpoints are quarantined or superseded by a new chapter
      * @param pinned the starting steps of chapters, and the steps that a rollback may need
      */
-    static List<StoredCheckpoint> kept(
+    static List<StoredCheckpoint> checkpointsToKeep(
             List<StoredCheckpoint> stored,
             Map<Long, String> local,
-            LongPredicate withdrawn,
+            LongPredicate isInvalidated,
             List<Long> pinned,
             int keep,
             long keepEvery) {
         List<StoredCheckpoint> valid = stored.stream()
                 .filter(checkpoint -> checkpoint.manifest().equals(local.get(checkpoint.step()))
-                        || !withdrawn.test(checkpoint.step()))
+                        || !isInvalidated.test(checkpoint.step()))
                 .toList();
         List<Long> expired = RetentionRule.decide(
                         valid.stream()
@@ -68,13 +68,13 @@ final class MirrorRetentionRule {
     /**
      * Returns the local files, plus the mirrored files under {@link MirrorNames#FOLDERS} that do not exist locally.
      *
-     * @param lost the names of mirrored files whose S3 objects are missing
+     * @param missingFiles the names of mirrored files whose S3 objects are missing
      */
-    static List<StoredFile> keptFiles(List<StoredFile> stored, List<StoredFile> local, Set<String> lost) {
+    static List<StoredFile> filesToKeep(List<StoredFile> stored, List<StoredFile> local, Set<String> missingFiles) {
         Set<String> present = local.stream().map(StoredFile::name).collect(Collectors.toSet());
         Stream<StoredFile> onlyStored = stored.stream()
-                .filter(file -> MirrorNames.isInFolder(file.name()))
-                .filter(file -> !present.contains(file.name()) && !lost.contains(file.name()));
+                .filter(file -> MirrorNames.isInSubfolder(file.name()))
+                .filter(file -> !present.contains(file.name()) && !missingFiles.contains(file.name()));
         return Stream.concat(local.stream(), onlyStored).toList();
     }
 }

@@ -57,19 +57,19 @@ record MirrorStore(S3Storage storage, S3Url url) {
         }
     }
 
-    /** Replaces the index with a compare-and-swap. Returns false if the stored version is no longer {@code before}. */
-    boolean commit(Version before, MirrorIndex next) throws IOException {
+    /** Replaces the index with a compare-and-swap. Returns false if the stored version is no longer {@code expected}. */
+    boolean commit(Version expected, MirrorIndex next) throws IOException {
         S3Url key = url.resolve(INDEX);
         // Check the ETag first, because some servers ignore conditional write headers.
-        if (!Objects.equals(before.etag(), storage.head(key).map(S3Object::etag).orElse(null))) {
+        if (!Objects.equals(expected.etag(), storage.head(key).map(S3Object::etag).orElse(null))) {
             return false;
         }
         try {
             byte[] json = JSON.writeValueAsBytes(next);
-            if (before.etag() == null) {
+            if (expected.etag() == null) {
                 storage.putIfAbsent(key, json);
             } else {
-                storage.putIfMatch(key, json, before.etag());
+                storage.putIfMatch(key, json, expected.etag());
             }
             return true;
         } catch (S3Failure e) {
@@ -78,7 +78,7 @@ record MirrorStore(S3Storage storage, S3Url url) {
             }
             // avoid endless retries if the server rejects a precondition that actually holds
             Optional<Version> current = read();
-            if (Objects.equals(before.etag(), current.map(Version::etag).orElse(null))) {
+            if (Objects.equals(expected.etag(), current.map(Version::etag).orElse(null))) {
                 throw e;
             }
             return false;
@@ -120,10 +120,10 @@ record MirrorStore(S3Storage storage, S3Url url) {
      * Deletes unreferenced objects under a prefix. Newer revisions are kept, because they may belong to a newer writer.
      */
     private void sweep(S3Url folder, MirrorIndex index) throws IOException {
-        Set<String> listed = index.keys();
+        Set<String> referenced = index.keys();
         Map<String, S3Object> unused = objects(folder);
         unused.keySet()
-                .removeIf(key -> listed.contains(MirrorIndex.entryOf(key))
+                .removeIf(key -> referenced.contains(MirrorIndex.entryOf(key))
                         || MirrorIndex.revisionOf(key).orElseThrow() > index.revision());
         storage.delete(unused.values().stream().map(S3Object::url).toList());
     }

@@ -34,7 +34,7 @@ public final class MirrorWriter implements AutoCloseable {
 
     private final Mirror mirror;
     private final CheckpointSpec retention;
-    private final MirrorMark mark;
+    private final MirrorMark marker;
     private final MirrorIndex.Writer self;
     private final MirrorStore store;
     private final LocalCheckpoints checkpoints;
@@ -43,7 +43,7 @@ public final class MirrorWriter implements AutoCloseable {
      * Files in the index whose S3 objects are missing. They stay in the index until they are uploaded again, so that a
      * restore detects the loss.
      */
-    private final Set<String> lost = new HashSet<>();
+    private final Set<String> missingFiles = new HashSet<>();
 
     private boolean hasClaimed;
 
@@ -57,10 +57,10 @@ public final class MirrorWriter implements AutoCloseable {
             throws IOException {
         this.mirror = mirror;
         this.retention = retention;
-        this.mark = MirrorMark.of(mirror.dir());
-        mark.write(mirror.dir());
+        this.marker = MirrorMark.of(mirror.dir());
+        marker.write(mirror.dir());
         this.self = new MirrorIndex.Writer(
-                mark.owner(), UUID.randomUUID(), fence, node, mirror.dir().toString());
+                marker.owner(), UUID.randomUUID(), fence, node, mirror.dir().toString());
         this.checkpoints = new LocalCheckpoints(mirror.checkpoints());
         this.store = new MirrorStore(S3Storage.open(settings), mirror.url());
         this.heartbeat = new Heartbeat(store, self, mirror.heartbeat());
@@ -69,16 +69,16 @@ public final class MirrorWriter implements AutoCloseable {
     /**
      * Uploads everything that the mirror lacks, newest checkpoint first. May be repeated after a failure.
      *
-     * @param mirrored receives the step of each uploaded checkpoint
+     * @param onCheckpointUploaded receives the step of each uploaded checkpoint
      * @return the newest step in the mirror, or 0
      * @throws MirrorConflict if the mirror belongs to another run
      */
-    public long catchUp(LongConsumer mirrored) throws IOException {
+    public long sync(LongConsumer onCheckpointUploaded) throws IOException {
         try {
             while (true) {
-                OptionalLong newest = update(claim(), mirrored);
+                OptionalLong newest = update(claim(), onCheckpointUploaded);
                 if (newest.isPresent()) {
-                    Optional<String> fault = checkpoints.faultAfter(newest.getAsLong());
+                    Optional<String> fault = checkpoints.verificationErrorAfter(newest.getAsLong());
                     if (fault.isPresent()) {
                         throw new IOException(fault.get());
                     }
@@ -96,22 +96,22 @@ public final class MirrorWriter implements AutoCloseable {
     /** Takes ownership of the mirror if necessary, and returns the index that names this writer. */
     private Version claim() throws IOException {
         while (true) {
-            Version found = store.read().orElse(new Version(MirrorIndex.empty(self), null));
-            MirrorIndex index = found.index();
+            Version current = store.read().orElse(new Version(MirrorIndex.empty(self), null));
+            MirrorIndex index = current.index();
             long ledgerBytes = mirror.dir().resolve(MirrorNames.LEDGER).toFile().length();
-            OwnerRule.Decision decision = OwnerRule.decide(index, self, mark, hasClaimed, ledgerBytes);
+            OwnerRule.Decision decision = OwnerRule.decide(index, self, marker, hasClaimed, ledgerBytes);
             if (decision == OwnerRule.Decision.REFUSE) {
-                throw new MirrorConflict(mirror.url(), OwnerRule.refusal(index));
+                throw new MirrorConflict(mirror.url(), OwnerRule.conflictMessage(index));
             } else if (decision == OwnerRule.Decision.CLAIM_IF_IDLE) {
                 Heartbeat.requireIdle(store, index.writer(), mirror.heartbeat());
             } else if (decision == OwnerRule.Decision.CLAIM) {
                 new Heartbeat(store, index.writer(), mirror.heartbeat()).remove();
-            } else if (found.etag() != null) {
+            } else if (current.etag() != null) {
                 hasClaimed = true;
-                return found;
+                return current;
             }
             heartbeat.start();
-            hasClaimed |= store.commit(found, claimed(index));
+            hasClaimed |= store.commit(current, buildClaimIndex(index));
         }
     }
 
@@ -119,15 +119,15 @@ public final class MirrorWriter implements AutoCloseable {
      * Builds the index that claims the mirror. Missing objects, and checkpoints that the restore found damaged, will be
      * uploaded again.
      */
-    private MirrorIndex claimed(MirrorIndex index) throws IOException {
+    private MirrorIndex buildClaimIndex(MirrorIndex index) throws IOException {
         Map<String, Long> bytes = new HashMap<>();
         store.objects().forEach((key, object) -> bytes.merge(MirrorIndex.entryOf(key), object.bytes(), Long::sum));
-        long lastIntact = mark.isRestoredFrom(index) ? mark.source().step() : Long.MAX_VALUE;
+        long lastIntact = marker.isRestoredFrom(index) ? marker.source().step() : Long.MAX_VALUE;
         index.files().stream()
                 .filter(file -> IntStream.range(0, file.blocks().size())
                         .anyMatch(i -> bytes.getOrDefault(file.key(i), -1L)
                                 != file.blocks().get(i).bytes()))
-                .forEach(file -> lost.add(file.name()));
+                .forEach(file -> missingFiles.add(file.name()));
         List<StoredCheckpoint> intact = index.checkpoints().stream()
                 .filter(checkpoint -> checkpoint.step() <= lastIntact
                         && bytes.getOrDefault(checkpoint.key(), -1L) >= checkpoint.bytes())
@@ -139,7 +139,7 @@ public final class MirrorWriter implements AutoCloseable {
      * Writes one revision with at most one new checkpoint. Returns the newest step if the mirror is now up to date, or
      * empty if another update is needed.
      */
-    private OptionalLong update(Version version, LongConsumer mirrored) throws IOException {
+    private OptionalLong update(Version version, LongConsumer onCheckpointUploaded) throws IOException {
         MirrorIndex index = version.index();
         NavigableMap<Long, String> local = checkpoints.list();
         if (local.isEmpty() && index.checkpoints().isEmpty()) {
@@ -147,51 +147,51 @@ public final class MirrorWriter implements AutoCloseable {
         }
         NavigableMap<Long, String> missing = new TreeMap<>(local);
         index.checkpoints().forEach(checkpoint -> missing.remove(checkpoint.step(), checkpoint.manifest()));
-        Path held = missing.isEmpty() ? null : checkpoints.hold(missing.lastKey());
-        Map<String, Long> logs = LogFiles.lengths(mirror.dir());
+        Path checkpointDir = missing.isEmpty() ? null : checkpoints.hold(missing.lastKey());
+        Map<String, Long> logLengths = LogFiles.lengths(mirror.dir());
         if (!checkpoints.list().equals(local)) {
             // the ledger and the checkpoints must form a consistent snapshot
             return OptionalLong.empty();
         }
-        long ledgerBytes = logs.getOrDefault(MirrorNames.LEDGER, 0L);
+        long ledgerBytes = logLengths.getOrDefault(MirrorNames.LEDGER, 0L);
         List<Long> chapters = chapters(index, ledgerBytes);
         long lastSharedStep = MirrorRetentionRule.lastSharedStep(index.chapters(), chapters);
 
-        FileUploads uploads = new FileUploads(store, mirror.dir(), index, lost);
-        List<StoredFile> files = MirrorRetentionRule.keptFiles(index.files(), uploads.files(logs), lost);
-        if (!LogFiles.chapters(
+        FileUploads uploads = new FileUploads(store, mirror.dir(), index, missingFiles);
+        List<StoredFile> files = MirrorRetentionRule.filesToKeep(index.files(), uploads.files(logLengths), missingFiles);
+        if (!LogFiles.chapterStartSteps(
                         mirror.dir(),
                         ledgerBytes,
-                        LogFiles.wholeLines(mirror.dir().resolve(MirrorNames.LEDGER)))
+                        LogFiles.completeLinesLength(mirror.dir().resolve(MirrorNames.LEDGER)))
                 .isEmpty()) {
             // A chapter began during the upload, so the other files may already belong to it. Retry.
             return OptionalLong.empty();
         }
         List<StoredCheckpoint> stored = new ArrayList<>(index.checkpoints());
-        if (held != null) {
+        if (checkpointDir != null) {
             long step = missing.lastKey();
-            Optional<CheckpointFolder> intact = checkpoints.verified(step, held);
+            Optional<CheckpointFolder> intact = checkpoints.verify(step, checkpointDir);
             if (intact.isEmpty()) {
                 return OptionalLong.empty();
             }
             stored.removeIf(checkpoint -> checkpoint.step() == step);
-            stored.add(uploads.checkpoint(step, held, intact.get()));
+            stored.add(uploads.checkpoint(step, checkpointDir, intact.get()));
         }
-        LongPredicate withdrawn = step -> checkpoints.isSetAside(step) || step > lastSharedStep;
+        LongPredicate isInvalidated = step -> checkpoints.isQuarantined(step) || step > lastSharedStep;
         List<Long> pinned = Stream.concat(chapters.stream(), ShardTrust.rollbackSteps(mirror.dir()).stream())
                 .toList();
         MirrorIndex next = index.next(
                 self,
                 files,
                 chapters,
-                MirrorRetentionRule.kept(stored, local, withdrawn, pinned, retention.keep(), retention.keepEvery()));
+                MirrorRetentionRule.checkpointsToKeep(stored, local, isInvalidated, pinned, retention.keep(), retention.keepEvery()));
         if (!store.commit(version, next)) {
             return OptionalLong.empty();
         }
-        lost.clear();
+        missingFiles.clear();
         ledgerMirrored = true;
-        if (held != null) {
-            mirrored.accept(missing.lastKey());
+        if (checkpointDir != null) {
+            onCheckpointUploaded.accept(missing.lastKey());
         }
         sweep(index, next);
         return missing.size() > 1 ? OptionalLong.empty() : OptionalLong.of(next.newestStep());
@@ -206,9 +206,9 @@ public final class MirrorWriter implements AutoCloseable {
         }
         if (!ledgerMirrored) {
             // A folder that had fewer steps than its mirror may have begun a chapter within the mirrored range.
-            return LogFiles.chapters(mirror.dir(), 0, ledgerBytes);
+            return LogFiles.chapterStartSteps(mirror.dir(), 0, ledgerBytes);
         }
-        List<Long> added = LogFiles.chapters(mirror.dir(), index.ledgerBytes(), ledgerBytes);
+        List<Long> added = LogFiles.chapterStartSteps(mirror.dir(), index.ledgerBytes(), ledgerBytes);
         return Stream.concat(index.chapters().stream(), added.stream()).toList();
     }
 

@@ -21,23 +21,23 @@ final class OwnerRule {
      * @param ledgerBytes the length of the local ledger
      */
     static Decision decide(MirrorIndex index, Writer self, MirrorMark mark, boolean hasClaimed, long ledgerBytes) {
-        Writer other = index.writer();
-        if (other.equals(self)) {
+        Writer currentWriter = index.writer();
+        if (currentWriter.equals(self)) {
             return Decision.WRITE;
         }
-        boolean sameRun = other.owner().equals(self.owner());
-        if (sameRun && other.dir().equals(self.dir())) {
+        boolean sameRun = currentWriter.owner().equals(self.owner());
+        if (sameRun && currentWriter.dir().equals(self.dir())) {
             // A partitioned coordinator may claim the mirror after its successor did. The higher fencing token then
             // reclaims it.
-            return !hasClaimed || other.fence() < self.fence() ? Decision.CLAIM : Decision.REFUSE;
+            return !hasClaimed || currentWriter.fence() < self.fence() ? Decision.CLAIM : Decision.REFUSE;
         }
-        boolean losesNothing = index.files().isEmpty();
+        boolean mirrorIsEmpty = index.files().isEmpty();
         boolean upToDate = sameRun ? ledgerBytes >= index.ledgerBytes() : mark.isRestoredFrom(index);
-        return !hasClaimed && (upToDate || losesNothing) ? Decision.CLAIM_IF_IDLE : Decision.REFUSE;
+        return !hasClaimed && (upToDate || mirrorIsEmpty) ? Decision.CLAIM_IF_IDLE : Decision.REFUSE;
     }
 
     /** The text of a {@link MirrorConflict}, which follows the mirror's URL. */
-    static String refusal(MirrorIndex index) {
+    static String conflictMessage(MirrorIndex index) {
         return "belongs to the run in " + index.writer().location() + ", which has mirrored "
                 + (index.newestStep() == 0 ? "no checkpoint yet" : "step " + index.newestStep())
                 + ". Two runs cannot share a mirror: give this run another one, or continue that run in an empty folder"

@@ -23,14 +23,14 @@ import org.steelworks.ops.run.files.RunNews;
  */
 public final class RunMirror implements Consumer<RunNews>, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RunMirror.class);
-    private static final Set<RunNotice.Type> CHANGES = Set.of(
+    private static final Set<RunNotice.Type> SYNC_TRIGGERS = Set.of(
             RunNotice.Type.CHECKPOINT, RunNotice.Type.CHAPTER, RunNotice.Type.DATA_ADDED, RunNotice.Type.DATA_MIXED);
-    private static final long MAX_PAUSE_MS = 60_000;
+    private static final long MAX_BACKOFF_MS = 60_000;
     /** The interval at which a persistent failure is reported again, so that newly started dashboards show it. */
     private static final long REPORT_AGAIN_NS = TimeUnit.MINUTES.toNanos(10);
 
     private final Mirror mirror;
-    private final Callable<MirrorWriter> writers;
+    private final Callable<MirrorWriter> writerFactory;
     private final Semaphore changes = new Semaphore(0);
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private volatile Thread thread;
@@ -42,13 +42,13 @@ public final class RunMirror implements Consumer<RunNews>, AutoCloseable {
     // Confined to the mirror thread.
     private MirrorWriter writer;
     /** The retry backoff, or 0 if the last attempt succeeded. */
-    private long pauseMs;
+    private long backoffMs;
 
-    private long reportedNs;
+    private long lastReportNs;
 
-    public RunMirror(Mirror mirror, Callable<MirrorWriter> writers) {
+    public RunMirror(Mirror mirror, Callable<MirrorWriter> writerFactory) {
         this.mirror = mirror;
-        this.writers = writers;
+        this.writerFactory = writerFactory;
     }
 
     /**
@@ -67,7 +67,7 @@ public final class RunMirror implements Consumer<RunNews>, AutoCloseable {
     @Override
     public void accept(RunNews news) {
         if (news instanceof RunNews.Noticed noticed
-                && CHANGES.contains(noticed.notice().type())) {
+                && SYNC_TRIGGERS.contains(noticed.notice().type())) {
             changes.release();
         }
     }
@@ -108,14 +108,14 @@ public final class RunMirror implements Consumer<RunNews>, AutoCloseable {
         try {
             while (!closed) {
                 changes.drainPermits();
-                boolean last = finishing;
-                attempt(last);
-                if (last) {
+                boolean isFinal = finishing;
+                attempt(isFinal);
+                if (isFinal) {
                     return;
-                } else if (pauseMs == 0) {
+                } else if (backoffMs == 0) {
                     changes.acquire();
                 } else {
-                    var unused = changes.tryAcquire(pauseMs, TimeUnit.MILLISECONDS);
+                    var unused = changes.tryAcquire(backoffMs, TimeUnit.MILLISECONDS);
                 }
             }
         } catch (MirrorConflict e) {
@@ -133,46 +133,46 @@ public final class RunMirror implements Consumer<RunNews>, AutoCloseable {
         }
     }
 
-    private void attempt(boolean last) throws MirrorConflict {
+    private void attempt(boolean isFinal) throws MirrorConflict {
         try {
             if (writer == null) {
-                writer = writers.call();
+                writer = writerFactory.call();
             }
-            writer.catchUp(step -> {
+            writer.sync(step -> {
                 report(RunNotice.Type.MIRRORED, step, ReasonCode.MIRROR_COPIED.of(mirror.url()));
-                recovered();
+                onSuccess();
             });
-            recovered();
-            if (last) {
+            onSuccess();
+            if (isFinal) {
                 writer.release();
             }
         } catch (MirrorConflict e) {
             throw e;
         } catch (Exception e) {
-            failed(e, last);
+            onFailure(e, isFinal);
         }
     }
 
-    private void recovered() {
-        if (pauseMs != 0) {
-            pauseMs = 0;
+    private void onSuccess() {
+        if (backoffMs != 0) {
+            backoffMs = 0;
             report(RunNotice.Type.MIRROR_RECOVERED, -1, ReasonCode.MIRROR_WORKS.of(mirror.url()));
         }
     }
 
-    private void failed(Exception failure, boolean last) {
-        if (!closed && (last || pauseMs == 0 || System.nanoTime() - reportedNs >= REPORT_AGAIN_NS)) {
-            reportedNs = System.nanoTime();
+    private void onFailure(Exception failure, boolean isFinal) {
+        if (!closed && (isFinal || backoffMs == 0 || System.nanoTime() - lastReportNs >= REPORT_AGAIN_NS)) {
+            lastReportNs = System.nanoTime();
             LOG.warn("{} is not mirrored to {}", mirror.dir(), mirror.url(), failure);
             String message = Futures.message(failure);
             report(
                     RunNotice.Type.MIRROR_FAILED,
                     -1,
-                    last
+                    isFinal
                             ? ReasonCode.MIRROR_LEFT_BEHIND.of(mirror.url(), message, mirror.dir())
                             : ReasonCode.MIRROR_RETRIED.of(mirror.url(), message));
         }
-        pauseMs = Math.min(MAX_PAUSE_MS, Math.max(mirror.heartbeat().toMillis(), 2 * pauseMs));
+        backoffMs = Math.min(MAX_BACKOFF_MS, Math.max(mirror.heartbeat().toMillis(), 2 * backoffMs));
     }
 
     private void report(RunNotice.Type type, long step, Reason reason) {

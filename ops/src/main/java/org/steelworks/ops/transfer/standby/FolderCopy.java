@@ -33,24 +33,24 @@ import org.steelworks.ops.transfer.standby.StandbyProtocol.Piece;
  * @param dir the jobs folder
  */
 record FolderCopy(Path dir, Source source) {
-    static final String UNFINISHED = ".copy";
+    static final String TEMP_SUFFIX = ".copy";
 
     /** Top-level files and subfolders are copied concurrently, and each copier holds the lock briefly. */
     private static final long LOCK_WAIT_NS = TimeUnit.SECONDS.toNanos(1);
 
     private static final FileFacts NO_LEDGER = new FileFacts(StepLedgerFile.FILE, 0, 0);
-    private static final Pattern DOUBTED = Pattern.compile("(" + CheckpointLocation.FOLDER + "/step-\\d+)\\.doubtful");
+    private static final Pattern QUARANTINED_CHECKPOINT = Pattern.compile("(" + CheckpointLocation.FOLDER + "/step-\\d+)\\.doubtful");
     /** Matches the append-only logs. */
     private static final Pattern LOGS = Pattern.compile("(ledger|metrics|events)\\.jsonl|tensorboard/.*");
 
-    private static final int REPAIRED_BYTES = JobsFolder.PIECE_BYTES / 2;
+    private static final int TAIL_REPAIR_BYTES = JobsFolder.MAX_READ_BYTES / 2;
     private static final Pattern CHECKPOINT = Pattern.compile("step-\\d+");
 
     /** Copies the run's top-level files, such as the ledger, metrics, events, recipe and data record. */
-    void copyRecords(String run) throws IOException {
+    void copyTopLevelFiles(String run) throws IOException {
         // read the local ledger first, so that the concurrent copier's writes are not mistaken for newer steps
         FileFacts local = localLedger(run);
-        List<FileFacts> files = all(run, false);
+        List<FileFacts> files = listAllFiles(run, false);
         if (isAhead(local, ledger(files))) {
             throw new IOException("the copy of " + run + " here has later steps and is left unchanged");
         }
@@ -76,15 +76,15 @@ record FolderCopy(Path dir, Source source) {
      * @return whether the source was ahead
      */
     boolean catchUp(String run) throws IOException {
-        if (!isAhead(ledger(all(run, false)), localLedger(run))) {
+        if (!isAhead(ledger(listAllFiles(run, false)), localLedger(run))) {
             return false;
         }
-        for (String checkpoint : all(run, true).stream().map(FileFacts::name).toList()) {
-            Matcher doubted = DOUBTED.matcher(checkpoint);
-            if (doubted.lookingAt()) {
+        for (String checkpoint : listAllFiles(run, true).stream().map(FileFacts::name).toList()) {
+            Matcher quarantined = QUARANTINED_CHECKPOINT.matcher(checkpoint);
+            if (quarantined.lookingAt()) {
                 // The source quarantined this checkpoint. If the step was saved again under the same name, it is copied
                 // below.
-                Disk.delete(dir.resolve(run).resolve(doubted.group(1)));
+                Disk.delete(dir.resolve(run).resolve(quarantined.group(1)));
             }
         }
         copyAll(run);
@@ -117,8 +117,8 @@ record FolderCopy(Path dir, Source source) {
 
     /** @return the names of the source's checkpoints */
     private Set<String> copyAll(String run) throws IOException {
-        List<FileFacts> files = all(run, true);
-        copyRecords(run); // as at the source, a checkpoint may appear only after the ledger has its steps
+        List<FileFacts> files = listAllFiles(run, true);
+        copyTopLevelFiles(run); // as at the source, a checkpoint may appear only after the ledger has its steps
         TreeMap<String, List<FileFacts>> checkpoints = new TreeMap<>(Comparator.reverseOrder());
         for (FileFacts file : files) {
             Path name = Path.of(file.name());
@@ -142,10 +142,10 @@ record FolderCopy(Path dir, Source source) {
     }
 
     private FolderLock lock(String run) throws IOException {
-        return FolderLock.borrow(Files.createDirectories(dir.resolve(run)), LOCK_WAIT_NS);
+        return FolderLock.acquireUnfenced(Files.createDirectories(dir.resolve(run)), LOCK_WAIT_NS);
     }
 
-    private List<FileFacts> all(String run, boolean subfolders) throws IOException {
+    private List<FileFacts> listAllFiles(String run, boolean subfolders) throws IOException {
         List<FileFacts> files = new ArrayList<>();
         List<FileFacts> page = source.files(run, subfolders, "");
         while (!page.isEmpty()) {
@@ -168,12 +168,12 @@ record FolderCopy(Path dir, Source source) {
         }
         String name = run + "/" + file.name();
         boolean complete = localBytes > 0 && localBytes < file.bytes() && appendMissing(name, target, file.bytes());
-        if (!complete && LOGS.matcher(file.name()).matches() && localBytes > REPAIRED_BYTES) {
-            complete = repairEnd(name, target) && appendMissing(name, target, file.bytes());
+        if (!complete && LOGS.matcher(file.name()).matches() && localBytes > TAIL_REPAIR_BYTES) {
+            complete = repairTail(name, target) && appendMissing(name, target, file.bytes());
         }
         if (!complete) {
             Files.createDirectories(target.getParent());
-            Path temporary = target.resolveSibling(target.getFileName() + UNFINISHED);
+            Path temporary = target.resolveSibling(target.getFileName() + TEMP_SUFFIX);
             Files.deleteIfExists(temporary);
             if (!appendMissing(name, temporary, file.bytes())) {
                 throw new IOException(name + " was rewritten while it was copied");
@@ -187,18 +187,18 @@ record FolderCopy(Path dir, Source source) {
      * Replaces a log's tail with the source's. After a failover, the last lines may come from the previous coordinator.
      * Truncates only from the first differing byte. Returns false if the files differ before the tail.
      */
-    private boolean repairEnd(String name, Path target) throws IOException {
+    private boolean repairTail(String name, Path target) throws IOException {
         try (FileChannel channel = FileChannel.open(target, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
-            long from = channel.size() - REPAIRED_BYTES;
-            Piece piece = source.read(name, from, JobsFolder.precedingDigest(channel, from));
-            ByteBuffer local = ByteBuffer.allocate(REPAIRED_BYTES);
-            if (piece.other() || !Disk.read(channel, local, from)) {
+            long from = channel.size() - TAIL_REPAIR_BYTES;
+            Piece response = source.read(name, from, JobsFolder.precedingDigest(channel, from));
+            ByteBuffer local = ByteBuffer.allocate(TAIL_REPAIR_BYTES);
+            if (response.other() || !Disk.read(channel, local, from)) {
                 return false;
             }
-            int first = Arrays.mismatch(local.array(), piece.bytes());
-            if (first >= 0) {
-                channel.truncate(from + first).position(from + first);
-                Disk.write(channel, ByteBuffer.wrap(piece.bytes()).position(first));
+            int firstMismatch = Arrays.mismatch(local.array(), response.bytes());
+            if (firstMismatch >= 0) {
+                channel.truncate(from + firstMismatch).position(from + firstMismatch);
+                Disk.write(channel, ByteBuffer.wrap(response.bytes()).position(firstMismatch));
             }
             return true;
         }
@@ -213,11 +213,11 @@ record FolderCopy(Path dir, Source source) {
                 target, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
             while (channel.size() < bytes) {
                 long from = channel.size();
-                Piece piece = source.read(name, from, JobsFolder.precedingDigest(channel, from));
-                if (piece.other() || piece.bytes().length == 0) {
+                Piece response = source.read(name, from, JobsFolder.precedingDigest(channel, from));
+                if (response.other() || response.bytes().length == 0) {
                     return false;
                 }
-                ByteBuffer chunk = ByteBuffer.wrap(piece.bytes());
+                ByteBuffer chunk = ByteBuffer.wrap(response.bytes());
                 while (chunk.hasRemaining()) {
                     channel.write(chunk, from + chunk.position());
                 }
@@ -234,7 +234,7 @@ record FolderCopy(Path dir, Source source) {
         if (isUpToDate(target, name, files)) {
             return;
         }
-        Path temporary = Files.createDirectories(checkpoints.resolve(name + UNFINISHED));
+        Path temporary = Files.createDirectories(checkpoints.resolve(name + TEMP_SUFFIX));
         for (FileFacts file : files) {
             Path part = temporary.resolve(relativePath(name, file));
             Files.createDirectories(part.getParent());
@@ -279,7 +279,7 @@ record FolderCopy(Path dir, Source source) {
     private void deleteRemovedCheckpoints(String run, Set<String> kept) throws IOException {
         Path checkpoints = dir.resolve(run).resolve(CheckpointLocation.FOLDER);
         for (Path folder : Disk.list(checkpoints)) {
-            String name = folder.getFileName().toString().replace(UNFINISHED, "");
+            String name = folder.getFileName().toString().replace(TEMP_SUFFIX, "");
             if (CHECKPOINT.matcher(name).matches() && !kept.contains(name)) {
                 try (FolderLock lock = lock(run)) {
                     Disk.delete(folder);

@@ -34,19 +34,19 @@ final class JobsFolder implements Source {
     /** The maximum number of entries in a listing. */
     static final int PAGE_SIZE = 1000;
     /** The maximum number of bytes in a read. */
-    static final int PIECE_BYTES = 512 << 10;
+    static final int MAX_READ_BYTES = 512 << 10;
     /** The number of bytes before a read offset that must match on both nodes. */
     static final int COMPARED_BYTES = 64 << 10;
 
     /** The suffixes of files that are still being written. */
-    private static final List<String> UNFINISHED = List.of(".tmp", ".part", ".next", FolderCopy.UNFINISHED);
+    private static final List<String> TEMP_SUFFIXES = List.of(".tmp", ".part", ".next", FolderCopy.TEMP_SUFFIX);
     /** A run stays active this long after its lock is released, so that its last writes are replicated. */
-    private static final long ACTIVE_NS = 120_000_000_000L;
+    private static final long ACTIVE_GRACE_NS = 120_000_000_000L;
 
     private final Path dir;
     private final StandbyTracker tracker;
     private final LongSupplier nanoTime;
-    private final Map<String, Long> seenNs = new HashMap<>();
+    private final Map<String, Long> lastLockedNs = new HashMap<>();
 
     JobsFolder(Path dir, StandbyTracker tracker, LongSupplier nanoTime) {
         this.dir = dir;
@@ -55,18 +55,18 @@ final class JobsFolder implements Source {
     }
 
     @Override
-    public List<Change> active() throws IOException {
+    public List<Change> activeRuns() throws IOException {
         long now = nanoTime.getAsLong();
         Path real = dir.toRealPath();
-        for (Path run : FolderLock.held()) {
+        for (Path run : FolderLock.lockedFolders()) {
             if (run.startsWith(real) && !isPrepareJob(real.relativize(run).toString())) {
-                seenNs.put(real.relativize(run).toString(), now);
+                lastLockedNs.put(real.relativize(run).toString(), now);
             }
         }
-        seenNs.values().removeIf(seen -> now - seen > ACTIVE_NS);
-        return seenNs.keySet().stream()
+        lastLockedNs.values().removeIf(seen -> now - seen > ACTIVE_GRACE_NS);
+        return lastLockedNs.keySet().stream()
                 .sorted()
-                .map(run -> new Change(run, tracker.newest(run)))
+                .map(run -> new Change(run, tracker.latestVersion(run)))
                 .toList();
     }
 
@@ -138,7 +138,7 @@ final class JobsFolder implements Source {
     }
 
     private static boolean isUnfinished(Path path) {
-        return UNFINISHED.stream().anyMatch(path.getFileName().toString()::endsWith);
+        return TEMP_SUFFIXES.stream().anyMatch(path.getFileName().toString()::endsWith);
     }
 
     @Override
@@ -147,7 +147,7 @@ final class JobsFolder implements Source {
             if (from > channel.size() || !precedingDigest(channel, from).equals(precedingDigest)) {
                 return new Piece(new byte[0], true, "");
             }
-            return new Piece(FileRanges.read(channel, from, PIECE_BYTES), false, "");
+            return new Piece(FileRanges.read(channel, from, MAX_READ_BYTES), false, "");
         }
     }
 

@@ -63,7 +63,7 @@ public final class JobsFolderHost extends AbstractBehavior<ToHost> {
                     return this;
                 })
                 .onMessage(Copied.class, copied -> {
-                    tracker.copied(copied);
+                    tracker.onAck(copied);
                     return this;
                 })
                 .build();
@@ -71,7 +71,7 @@ public final class JobsFolderHost extends AbstractBehavior<ToHost> {
 
     private Active active() {
         try {
-            return new Active(folder.active(), "");
+            return new Active(folder.activeRuns(), "");
         } catch (IOException e) {
             return new Active(List.of(), e.toString());
         }

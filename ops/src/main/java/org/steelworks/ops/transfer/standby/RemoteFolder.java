@@ -28,7 +28,7 @@ record RemoteFolder(ActorSystem<?> system, ActorRef<ToHost> host) implements Sou
     private static final Duration ASK_TIMEOUT = Duration.ofSeconds(5);
 
     @Override
-    public List<Change> active() throws IOException {
+    public List<Change> activeRuns() throws IOException {
         Active active = ask(ListActive::new);
         requireSuccess(active.failure());
         return active.runs();

@@ -14,8 +14,8 @@ final class RemoteUpload extends InputStream {
     private final ActorRef<UploadProtocol.ToHost> host;
     private final UploadId upload;
     private final String path;
-    private long next;
-    private ByteBuffer piece = ByteBuffer.allocate(0);
+    private long nextOffset;
+    private ByteBuffer chunk = ByteBuffer.allocate(0);
 
     /** @param path empty for the manifest */
     RemoteUpload(ActorSystem<?> system, ActorRef<UploadProtocol.ToHost> host, UploadId upload, String path, long from) {
@@ -23,26 +23,26 @@ final class RemoteUpload extends InputStream {
         this.host = host;
         this.upload = upload;
         this.path = path;
-        this.next = from;
+        this.nextOffset = from;
     }
 
     /** Fetches the next chunk if the buffer is empty. Returns false at the end of the file. */
     boolean hasMore() throws IOException {
-        if (!piece.hasRemaining()) {
-            Piece answer = RemoteFolder.<UploadProtocol.ToHost, Piece>ask(
-                    system, host, reply -> new UploadProtocol.Read(upload, path, next, reply));
-            if (!answer.failure().isEmpty()) {
-                throw new IOException(answer.failure());
+        if (!chunk.hasRemaining()) {
+            Piece response = RemoteFolder.<UploadProtocol.ToHost, Piece>ask(
+                    system, host, reply -> new UploadProtocol.Read(upload, path, nextOffset, reply));
+            if (!response.failure().isEmpty()) {
+                throw new IOException(response.failure());
             }
-            piece = ByteBuffer.wrap(answer.bytes());
-            next += piece.remaining();
+            chunk = ByteBuffer.wrap(response.bytes());
+            nextOffset += chunk.remaining();
         }
-        return piece.hasRemaining();
+        return chunk.hasRemaining();
     }
 
     @Override
     public int read() throws IOException {
-        return hasMore() ? Byte.toUnsignedInt(piece.get()) : -1;
+        return hasMore() ? Byte.toUnsignedInt(chunk.get()) : -1;
     }
 
     @Override
@@ -50,8 +50,8 @@ final class RemoteUpload extends InputStream {
         if (maxBytes > 0 && !hasMore()) {
             return -1;
         }
-        int length = Math.min(maxBytes, piece.remaining());
-        piece.get(buffer, offset, length);
+        int length = Math.min(maxBytes, chunk.remaining());
+        chunk.get(buffer, offset, length);
         return length;
     }
 }

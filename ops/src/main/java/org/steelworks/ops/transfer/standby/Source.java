@@ -8,7 +8,7 @@ import org.steelworks.ops.transfer.standby.StandbyProtocol.Piece;
 
 /** A jobs folder to replicate. Listings of runs and files are paged, and an empty page marks the end. */
 interface Source {
-    List<Change> active() throws IOException;
+    List<Change> activeRuns() throws IOException;
 
     List<String> runs(String after) throws IOException;
 

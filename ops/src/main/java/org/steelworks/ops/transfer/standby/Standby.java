@@ -52,7 +52,7 @@ public final class Standby extends AbstractBehavior<Standby.Command> {
 
     private record Hosts(Set<ActorRef<ToHost>> hosts) implements Command {}
 
-    private record Ack(long change, long atNs) {}
+    private record Ack(long version, long atNs) {}
 
     private final Path dir;
     private final String node;
@@ -127,7 +127,7 @@ public final class Standby extends AbstractBehavior<Standby.Command> {
         RemoteFolder source = new RemoteFolder(getContext().getSystem(), host);
         FolderCopy copy = new FolderCopy(dir, source);
         try {
-            List<Change> active = source.active();
+            List<Change> active = source.activeRuns();
             sentAcks.keySet().retainAll(active.stream().map(Change::run).toList());
             for (Change run : active) {
                 replicate(copy, run);
@@ -154,25 +154,25 @@ public final class Standby extends AbstractBehavior<Standby.Command> {
     private void replicate(FolderCopy copy, Change run) {
         Ack lastAck = sentAcks.get(run.run());
         long now = System.nanoTime();
-        if (lastAck != null && lastAck.change() == run.change() && now - lastAck.atNs() < ACK_INTERVAL_NS) {
+        if (lastAck != null && lastAck.version() == run.change() && now - lastAck.atNs() < ACK_INTERVAL_NS) {
             return;
         }
-        long change = run.change();
+        long version = run.change();
         try {
             copy(copy, run.run());
         } catch (IOException e) {
             warn(run.run(), e);
-            change = -1;
+            version = -1;
         }
-        sentAcks.put(run.run(), new Ack(change, now));
-        leaderHost.tell(new Copied(node, run.run(), change, subfolders));
+        sentAcks.put(run.run(), new Ack(version, now));
+        leaderHost.tell(new Copied(node, run.run(), version, subfolders));
     }
 
     private void copy(FolderCopy copy, String run) throws IOException {
         if (subfolders) {
             copy.copySubfolders(run);
         } else {
-            copy.copyRecords(run);
+            copy.copyTopLevelFiles(run);
         }
     }
 

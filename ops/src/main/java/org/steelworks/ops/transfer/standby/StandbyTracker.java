@@ -19,7 +19,7 @@ public final class StandbyTracker {
 
     private final Path dir;
     private final LongSupplier nanoTime;
-    private final Map<String, Long> changes = new HashMap<>();
+    private final Map<String, Long> versions = new HashMap<>();
     private final Set<String> catchingUp = new HashSet<>();
     private final Map<Key, Ack> acks = new HashMap<>();
 
@@ -37,27 +37,27 @@ public final class StandbyTracker {
         String name = dir.relativize(run).toString();
         return new Copies() {
             @Override
-            public long changed() {
+            public long markChanged() {
                 return change(name);
             }
 
             @Override
-            public boolean have(long change, boolean includeSubfolders) {
-                return isCopied(name, change, false) && (!includeSubfolders || isCopied(name, change, true));
+            public boolean have(long version, boolean includeSubfolders) {
+                return isCopied(name, version, false) && (!includeSubfolders || isCopied(name, version, true));
             }
         };
     }
 
     private synchronized long change(String run) {
-        return changes.merge(run, 1L, Long::sum);
+        return versions.merge(run, 1L, Long::sum);
     }
 
-    private synchronized boolean isCopied(String run, long change, boolean subfolders) {
+    private synchronized boolean isCopied(String run, long version, boolean subfolders) {
         long now = nanoTime.getAsLong();
         acks.values().removeIf(ack -> now - ack.atNs() > ACK_TIMEOUT_NS);
         return acks.entrySet().stream()
                 .filter(ack -> ack.getKey().run().equals(run) && ack.getKey().subfolders() == subfolders)
-                .allMatch(ack -> ack.getValue().change() >= change);
+                .allMatch(ack -> ack.getValue().change() >= version);
     }
 
     /**
@@ -76,16 +76,16 @@ public final class StandbyTracker {
     }
 
     /** The version number of a run's last change; 0 before the first. */
-    synchronized long newest(String run) {
-        return changes.getOrDefault(run, 0L);
+    synchronized long latestVersion(String run) {
+        return versions.getOrDefault(run, 0L);
     }
 
-    synchronized void copied(StandbyProtocol.Copied copied) {
-        Key key = new Key(copied.run(), copied.node(), copied.within());
-        if (copied.change() < 0) {
+    synchronized void onAck(StandbyProtocol.Copied ack) {
+        Key key = new Key(ack.run(), ack.node(), ack.within());
+        if (ack.change() < 0) {
             acks.remove(key);
         } else {
-            acks.put(key, new Ack(copied.change(), nanoTime.getAsLong()));
+            acks.put(key, new Ack(ack.change(), nanoTime.getAsLong()));
         }
     }
 }

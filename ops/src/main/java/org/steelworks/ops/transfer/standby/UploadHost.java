@@ -82,7 +82,7 @@ public final class UploadHost extends AbstractBehavior<ToHost> {
         copying.values().removeIf(copy -> "".equals(copy.getNow(null)));
         CompletableFuture<String> copy = copying.get(fetch.upload());
         try {
-            if (store.use(fetch.upload())) {
+            if (store.touch(fetch.upload())) {
                 return new Fetched(true, "");
             }
         } catch (IOException e) {
@@ -122,7 +122,7 @@ public final class UploadHost extends AbstractBehavior<ToHost> {
 
     private Piece piece(Read read) {
         try (FileChannel file = FileChannel.open(store.file(read.upload(), read.path()))) {
-            return new Piece(FileRanges.read(file, read.from(), JobsFolder.PIECE_BYTES), false, "");
+            return new Piece(FileRanges.read(file, read.from(), JobsFolder.MAX_READ_BYTES), false, "");
         } catch (IOException e) {
             return new Piece(new byte[0], false, e.toString());
         }

@@ -35,7 +35,7 @@ public record UploadPeers(ActorSystem<?> system, ActorRef<ToHost> localHost) imp
 
     @Override
     public boolean replicate(UploadId upload) throws UploadRefused {
-        boolean everywhere = true;
+        boolean fullyReplicated = true;
         for (ActorRef<ToHost> peer : peers()) {
             try {
                 Fetched fetched =
@@ -43,7 +43,7 @@ public record UploadPeers(ActorSystem<?> system, ActorRef<ToHost> localHost) imp
                 if (!fetched.failure().isEmpty()) {
                     throw new IOException(fetched.failure());
                 }
-                everywhere &= fetched.done();
+                fullyReplicated &= fetched.done();
             } catch (IOException e) {
                 throw new UploadRefused(
                         UploadRefused.Reason.UNAVAILABLE,
@@ -52,7 +52,7 @@ public record UploadPeers(ActorSystem<?> system, ActorRef<ToHost> localHost) imp
                         "Try again, or ask an administrator to check that node");
             }
         }
-        return everywhere;
+        return fullyReplicated;
     }
 
     @Override

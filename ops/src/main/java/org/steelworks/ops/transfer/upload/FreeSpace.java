@@ -15,14 +15,14 @@ record FreeSpace(UploadSettings settings) {
         if (bytes > 0 && free - bytes < settings.minFree()) {
             throw new UploadRefused(
                     Reason.DISK_FULL,
-                    "the upload needs " + ByteSize.text(bytes) + ", the cluster's disk has " + ByteSize.text(free)
-                            + " free, and steel.uploads.min-free reserves " + ByteSize.text(settings.minFree()),
+                    "the upload needs " + ByteSize.format(bytes) + ", the cluster's disk has " + ByteSize.format(free)
+                            + " free, and steel.uploads.min-free reserves " + ByteSize.format(settings.minFree()),
                     HINT);
         }
     }
 
     /** Converts an I/O error during an upload to a {@code DISK_FULL} rejection, unless it already is a rejection. */
-    static UploadRefused failed(IOException e) {
+    static UploadRefused toRejection(IOException e) {
         return e instanceof UploadRefused refused
                 ? refused
                 : new UploadRefused(Reason.DISK_FULL, "the cluster cannot store the upload: " + e, HINT);

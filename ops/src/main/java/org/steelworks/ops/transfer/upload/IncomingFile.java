@@ -18,12 +18,12 @@ record IncomingFile(FileChannel channel, String sha256, long bytes, FreeSpace sp
     private static final long SPACE_CHECK_INTERVAL_BYTES = 64 << 20;
 
     /** Appends the rest of the content, checks the hash of the whole file and forces it to the disk. */
-    void complete(InputStream rest) throws IOException {
+    void complete(InputStream remainingContent) throws IOException {
         try {
             // A resumed file is hashed after the transfer, because hashing its existing part first would leave the
             // connection idle.
             MessageDigest digest = channel.size() == 0 ? Sha256.digest() : null;
-            append(rest, digest);
+            append(remainingContent, digest);
             String actualHash = digest == null ? Sha256.of(channel, read -> {}) : Sha256.hex(digest);
             if (!actualHash.equals(sha256)) {
                 throw new UploadRefused(
@@ -41,16 +41,16 @@ record IncomingFile(FileChannel channel, String sha256, long bytes, FreeSpace sp
         }
     }
 
-    private void append(InputStream rest, MessageDigest digest) throws IOException {
-        byte[] buffer = new byte[Sha256.BUFFER];
+    private void append(InputStream remainingContent, MessageDigest digest) throws IOException {
+        byte[] buffer = new byte[Sha256.BUFFER_BYTES];
         long position = channel.size();
-        long checkAt = position;
+        long nextSpaceCheck = position;
         while (position < bytes) {
-            if (position >= checkAt) {
+            if (position >= nextSpaceCheck) {
                 space.require(bytes - position);
-                checkAt = position + SPACE_CHECK_INTERVAL_BYTES;
+                nextSpaceCheck = position + SPACE_CHECK_INTERVAL_BYTES;
             }
-            int read = read(rest, buffer, position);
+            int read = read(remainingContent, buffer, position);
             if (digest != null) {
                 digest.update(buffer, 0, read);
             }
@@ -60,10 +60,10 @@ record IncomingFile(FileChannel channel, String sha256, long bytes, FreeSpace sp
         }
     }
 
-    private int read(InputStream rest, byte[] buffer, long position) throws UploadRefused {
+    private int read(InputStream remainingContent, byte[] buffer, long position) throws UploadRefused {
         String cause = "the body ended";
         try {
-            int read = rest.read(buffer, 0, (int) Math.min(buffer.length, bytes - position));
+            int read = remainingContent.read(buffer, 0, (int) Math.min(buffer.length, bytes - position));
             if (read >= 0) {
                 return read;
             }

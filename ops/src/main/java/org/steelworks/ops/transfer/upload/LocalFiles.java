@@ -99,7 +99,7 @@ public record LocalFiles(Path root, SortedMap<String, BasicFileAttributes> files
      * Returns a digest of the file names, sizes and modification times, without reading any content. Machines that
      * mount the same storage get the same digest.
      */
-    public String listing() {
+    public String listingDigest() {
         return Sha256.of(files.entrySet().stream()
                 .map(file -> file.getValue().size() + " "
                         + file.getValue().lastModifiedTime().toInstant().getEpochSecond() + " " + file.getKey() + "\0")

@@ -27,10 +27,10 @@ public record UploadManifest(List<Entry> files) {
     /** Bounds the memory that one request takes. */
     public static final int MAX_FILES = 20_000;
 
-    private static final int MAX_JSON = 8 << 20;
+    private static final int MAX_JSON_BYTES = 8 << 20;
     private static final int MAX_DEPTH = 16;
-    private static final int MAX_NAME = 255;
-    private static final int MAX_PATH = 1024;
+    private static final int MAX_NAME_BYTES = 255;
+    private static final int MAX_PATH_BYTES = 1024;
     /** The maximum file size, chosen so that the sum of all sizes cannot overflow. */
     private static final long MAX_BYTES = 1L << 44;
 
@@ -55,17 +55,17 @@ public record UploadManifest(List<Entry> files) {
     public static UploadManifest read(InputStream in) throws IOException {
         byte[] json;
         try {
-            json = in.readNBytes(MAX_JSON + 1);
+            json = in.readNBytes(MAX_JSON_BYTES + 1);
         } catch (IOException e) {
             throw new UploadRefused(
                     Reason.BROKEN_OFF, "the list of files was truncated: " + e.getMessage(), "Send it again");
         }
-        if (json.length > MAX_JSON) {
-            throw invalid("the list of files is larger than " + ByteSize.text(MAX_JSON), "Send fewer, larger files");
+        if (json.length > MAX_JSON_BYTES) {
+            throw invalid("the list of files is larger than " + ByteSize.format(MAX_JSON_BYTES), "Send fewer, larger files");
         }
         try {
-            UploadManifest given = JSON.readValue(json, UploadManifest.class);
-            return of(given == null ? List.of() : given.files());
+            UploadManifest parsed = JSON.readValue(json, UploadManifest.class);
+            return of(parsed == null ? List.of() : parsed.files());
         } catch (JsonProcessingException e) {
             throw invalid(
                     "the list of files cannot be read: " + e.getOriginalMessage(),
@@ -85,8 +85,8 @@ public record UploadManifest(List<Entry> files) {
                 throw invalid("a file has no valid sha256", "Give 64 lowercase hexadecimal digits");
             }
             checkPath(file.path());
-            Long sameHash = sizes.put(file.sha256(), file.bytes());
-            if (file.bytes() < 0 || file.bytes() > MAX_BYTES || (sameHash != null && sameHash != file.bytes())) {
+            Long previousSize = sizes.put(file.sha256(), file.bytes());
+            if (file.bytes() < 0 || file.bytes() > MAX_BYTES || (previousSize != null && previousSize != file.bytes())) {
                 throw invalid(file.path() + " cannot have " + file.bytes() + " bytes", "Give the size of the file");
             }
             if (!paths.add(file.path())) {
@@ -105,32 +105,32 @@ public record UploadManifest(List<Entry> files) {
     }
 
     static void checkPath(String path) throws UploadRefused {
-        String shown = "the path '" + UNPRINTABLE.matcher(path).replaceAll("?") + "'";
+        String description = "the path '" + UNPRINTABLE.matcher(path).replaceAll("?") + "'";
         String[] names = path.split("/", -1);
-        if (length(path) > MAX_PATH || names.length > MAX_DEPTH) {
+        if (utf8Length(path) > MAX_PATH_BYTES || names.length > MAX_DEPTH) {
             throw invalid(
-                    "a path is longer than " + MAX_PATH + " bytes or has more than " + MAX_DEPTH + " levels",
+                    "a path is longer than " + MAX_PATH_BYTES + " bytes or has more than " + MAX_DEPTH + " levels",
                     "Use shorter paths");
         }
         for (String name : names) {
             if (name.isEmpty() || name.equals(".") || name.equals("..")) {
-                throw invalid(shown + " is absolute, or has '..', '.' or an empty name", "Give a plain relative path");
+                throw invalid(description + " is absolute, or has '..', '.' or an empty name", "Give a plain relative path");
             }
-            if (length(name) > MAX_NAME || UNPRINTABLE.matcher(name).find()) {
-                throw invalid(shown + " has a control character or a name over " + MAX_NAME + " bytes", "Rename it");
+            if (utf8Length(name) > MAX_NAME_BYTES || UNPRINTABLE.matcher(name).find()) {
+                throw invalid(description + " has a control character or a name over " + MAX_NAME_BYTES + " bytes", "Rename it");
             }
             if (name.equals(RUN_RECIPE)) {
-                throw invalid(shown + " belongs to a run, and runs cannot be uploaded", "Leave that file out");
+                throw invalid(description + " belongs to a run, and runs cannot be uploaded", "Leave that file out");
             }
         }
         try {
             var unused = Path.of(path);
         } catch (InvalidPathException e) {
-            throw invalid(shown + " cannot be stored: " + e.getReason(), "Rename it, or use a UTF-8 locale");
+            throw invalid(description + " cannot be stored: " + e.getReason(), "Rename it, or use a UTF-8 locale");
         }
     }
 
-    private static int length(String text) {
+    private static int utf8Length(String text) {
         return text.getBytes(StandardCharsets.UTF_8).length;
     }
 

@@ -59,11 +59,11 @@ record UploadSpace(Path dir) {
         return dir.resolve(id + PART);
     }
 
-    Path checked(String id, String sha256, long bytes) {
+    Path verifiedFile(String id, String sha256, long bytes) {
         return staging(id).resolve(sha256 + "-" + bytes);
     }
 
-    Path part(String id, String sha256, long bytes) {
+    Path partialFile(String id, String sha256, long bytes) {
         return staging(id).resolve(sha256 + "-" + bytes + PART);
     }
 
@@ -80,24 +80,24 @@ record UploadSpace(Path dir) {
     }
 
     void writeManifest(String id, UploadManifest manifest) throws IOException {
-        Path next = dir.resolve("manifest.next");
-        Files.write(next, manifest.json());
-        Disk.publish(next, manifestFile(id));
+        Path tempFile = dir.resolve("manifest.next");
+        Files.write(tempFile, manifest.json());
+        Disk.publish(tempFile, manifestFile(id));
     }
 
     /** Builds the upload's folder from its hash-verified files. Files with equal content become hard links. */
     void publish(String id, UploadManifest manifest) throws IOException {
         Path tree = staging(id).resolve(TREE);
         Disk.delete(tree);
-        Map<String, Path> placed = new HashMap<>();
+        Map<String, Path> pathByHash = new HashMap<>();
         for (Entry file : manifest.files()) {
             Path target = tree.resolve(file.path());
             Files.createDirectories(target.getParent());
-            Path same = placed.put(file.sha256(), target);
-            if (same == null) {
-                Files.move(checked(id, file.sha256(), file.bytes()), target);
-            } else if (!link(target, same)) {
-                Disk.sync(Files.copy(same, target));
+            Path identicalFile = pathByHash.put(file.sha256(), target);
+            if (identicalFile == null) {
+                Files.move(verifiedFile(id, file.sha256(), file.bytes()), target);
+            } else if (!link(target, identicalFile)) {
+                Disk.sync(Files.copy(identicalFile, target));
             }
         }
         try (Stream<Path> all = Files.walk(tree)) {

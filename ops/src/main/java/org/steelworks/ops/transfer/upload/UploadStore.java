@@ -31,9 +31,9 @@ import org.steelworks.ops.transfer.upload.UploadRefused.Reason;
  */
 public final class UploadStore {
     /** Each transfer holds a thread. */
-    private static final int TRANSFERS_PER_TOKEN = 8;
+    private static final int MAX_TRANSFERS_PER_TOKEN = 8;
     /** Small files cost inodes, which the quota does not count. */
-    private static final int FILES_PER_TOKEN = 100_000;
+    private static final int MAX_FILES_PER_TOKEN = 100_000;
 
     /**
      * One lock object per upload space. This map and {@link #RECEIVING} are static because file locks are process-wide,
@@ -70,14 +70,14 @@ public final class UploadStore {
 
     /** The folder that holds all uploads of the token with this id. It may not exist yet. */
     public static Path folderOf(Path jobsDir, String token) {
-        return jobsDir.resolve(UploadId.FOLDER).resolve(UploadId.spaceOf(token));
+        return jobsDir.resolve(UploadId.FOLDER).resolve(UploadId.namespaceOf(token));
     }
 
     private UploadSpace space(String name) {
         return new UploadSpace(settings.dir().resolve(name));
     }
 
-    private <T> T locked(String name, Work<T> work) throws IOException {
+    private <T> T withLock(String name, Work<T> work) throws IOException {
         UploadSpace space = space(name);
         synchronized (MONITORS.computeIfAbsent(space.dir(), dir -> new Object())) {
             Path file = Files.createDirectories(space.dir()).resolve("lock");
@@ -97,7 +97,7 @@ public final class UploadStore {
         UploadId upload = new UploadId(spaceName, manifest.id());
         String id = upload.id();
         try {
-            return locked(spaceName, space -> {
+            return withLock(spaceName, space -> {
                 boolean isNew = !Files.exists(space.manifestFile(id));
                 try {
                     if (isNew) {
@@ -113,34 +113,34 @@ public final class UploadStore {
                 }
             });
         } catch (IOException e) {
-            throw FreeSpace.failed(e);
+            throw FreeSpace.toRejection(e);
         }
     }
 
     private void begin(UploadSpace space, String id, UploadManifest manifest, long quota) throws IOException {
         Map<Content, Path> stored = new HashMap<>();
-        Set<Content> counted = new HashSet<>();
+        Set<Content> distinctContents = new HashSet<>();
         int files = manifest.files().size();
         for (String other : space.ids()) {
             boolean complete = space.isComplete(other);
             for (Entry file : space.manifest(other).files()) {
                 files++;
-                counted.add(Content.of(file));
+                distinctContents.add(Content.of(file));
                 if (complete) {
                     stored.put(Content.of(file), space.folder(other).resolve(file.path()));
                 }
             }
         }
-        long used = Content.bytes(counted);
-        manifest.files().forEach(file -> counted.add(Content.of(file)));
-        requireQuota(used, Content.bytes(counted) - used, files, quota);
+        long used = Content.bytes(distinctContents);
+        manifest.files().forEach(file -> distinctContents.add(Content.of(file)));
+        requireQuota(used, Content.bytes(distinctContents) - used, files, quota);
         space.writeManifest(id, manifest);
         Files.createDirectories(space.staging(id));
         for (Entry file : manifest.distinct()) {
-            Path same = stored.get(Content.of(file));
-            if (same != null) {
+            Path identicalFile = stored.get(Content.of(file));
+            if (identicalFile != null) {
                 // If hard-linking fails, the client sends the file again.
-                UploadSpace.link(space.checked(id, file.sha256(), file.bytes()), same);
+                UploadSpace.link(space.verifiedFile(id, file.sha256(), file.bytes()), identicalFile);
             }
         }
     }
@@ -159,15 +159,15 @@ public final class UploadStore {
         if (additional > 0 && used + additional > quota) {
             throw new UploadRefused(
                     Reason.QUOTA,
-                    "the upload needs " + ByteSize.text(additional) + ", and the token already uses "
-                            + ByteSize.text(used) + " of its quota of " + ByteSize.text(quota),
+                    "the upload needs " + ByteSize.format(additional) + ", and the token already uses "
+                            + ByteSize.format(used) + " of its quota of " + ByteSize.format(quota),
                     "Remove uploads with steel uploads rm, or ask an administrator to raise steel.uploads.quota or to"
                             + " create the token with --upload-quota");
         }
-        if (files > FILES_PER_TOKEN) {
+        if (files > MAX_FILES_PER_TOKEN) {
             throw new UploadRefused(
                     Reason.QUOTA,
-                    "the token's uploads would have " + files + " files, and the limit is " + FILES_PER_TOKEN,
+                    "the token's uploads would have " + files + " files, and the limit is " + MAX_FILES_PER_TOKEN,
                     "Remove uploads with steel uploads rm, or send fewer, larger files");
         }
     }
@@ -179,11 +179,11 @@ public final class UploadStore {
         }
         Files.createDirectories(space.staging(id));
         List<UploadState.Missing> missing = new ArrayList<>();
-        boolean busy = transfers(space.dir()) >= TRANSFERS_PER_TOKEN;
+        boolean busy = activeTransfers(space.dir()) >= MAX_TRANSFERS_PER_TOKEN;
         long needed = 0;
         for (Entry file : manifest.distinct()) {
-            if (!Files.exists(space.checked(id, file.sha256(), file.bytes()))) {
-                Path part = space.part(id, file.sha256(), file.bytes());
+            if (!Files.exists(space.verifiedFile(id, file.sha256(), file.bytes()))) {
+                Path part = space.partialFile(id, file.sha256(), file.bytes());
                 busy |= isBeingWritten(part);
                 long offset = Files.size(part);
                 missing.add(new UploadState.Missing(file, offset));
@@ -197,7 +197,7 @@ public final class UploadStore {
         return new UploadState(upload, space.folder(id), busy && !missing.isEmpty(), missing);
     }
 
-    private static long transfers(Path folder) {
+    private static long activeTransfers(Path folder) {
         return RECEIVING.stream().filter(part -> part.startsWith(folder)).count();
     }
 
@@ -219,30 +219,30 @@ public final class UploadStore {
      *
      * @param bytes the size of the whole file
      */
-    public void receive(UploadId upload, String sha256, long bytes, long offset, InputStream rest)
+    public void receive(UploadId upload, String sha256, long bytes, long offset, InputStream remainingContent)
             throws UploadRefused {
         if (!sha256.matches("[0-9a-f]{64}")) {
             throw notExpected(upload, sha256, bytes);
         }
-        Path part = space(upload.space()).part(upload.id(), sha256, bytes);
+        Path part = space(upload.space()).partialFile(upload.id(), sha256, bytes);
         try {
-            FileChannel channel = locked(upload.space(), space -> {
+            FileChannel channel = withLock(upload.space(), space -> {
                 if (!Files.exists(part)) {
                     throw notExpected(upload, sha256, bytes);
                 }
                 return claim(space, part, offset);
             });
             try (channel) {
-                new IncomingFile(channel, sha256, bytes, freeSpace).complete(rest);
-                locked(upload.space(), space -> {
+                new IncomingFile(channel, sha256, bytes, freeSpace).complete(remainingContent);
+                withLock(upload.space(), space -> {
                     space.touch(upload.id(), clock.instant());
-                    return Disk.rename(part, space.checked(upload.id(), sha256, bytes));
+                    return Disk.rename(part, space.verifiedFile(upload.id(), sha256, bytes));
                 });
             } finally {
                 RECEIVING.remove(part);
             }
         } catch (IOException e) {
-            throw FreeSpace.failed(e);
+            throw FreeSpace.toRejection(e);
         }
     }
 
@@ -255,7 +255,7 @@ public final class UploadStore {
 
     private static FileChannel claim(UploadSpace space, Path part, long offset) throws IOException {
         String hint = "POST the list of files again, wait until it is not busy, and use the offset in the answer";
-        if (transfers(space.dir()) >= TRANSFERS_PER_TOKEN || isBeingWritten(part)) {
+        if (activeTransfers(space.dir()) >= MAX_TRANSFERS_PER_TOKEN || isBeingWritten(part)) {
             throw new UploadRefused(Reason.CONFLICT, "other transfers of this token are under way", hint);
         }
         if (Files.size(part) != offset) {
@@ -275,12 +275,12 @@ public final class UploadStore {
 
     /** The uploads of a space. */
     public Usage usage(String spaceName) throws IOException {
-        return locked(spaceName, space -> {
+        return withLock(spaceName, space -> {
             List<Stored> uploads = new ArrayList<>();
-            Set<Content> counted = new HashSet<>();
+            Set<Content> distinctContents = new HashSet<>();
             for (String id : space.ids()) {
                 UploadManifest manifest = space.manifest(id);
-                manifest.files().forEach(file -> counted.add(Content.of(file)));
+                manifest.files().forEach(file -> distinctContents.add(Content.of(file)));
                 uploads.add(new Stored(
                         new UploadId(spaceName, id),
                         manifest.name(),
@@ -289,7 +289,7 @@ public final class UploadStore {
                         space.isComplete(id),
                         space.lastUse(id)));
             }
-            return new Usage(Content.bytes(counted), uploads);
+            return new Usage(Content.bytes(distinctContents), uploads);
         });
     }
 
@@ -297,7 +297,7 @@ public final class UploadStore {
     public List<UploadId> all() throws IOException {
         List<UploadId> all = new ArrayList<>();
         for (String name : new DirectoryStore(settings.dir()).list("")) {
-            if (name.matches(UploadId.SPACE)) {
+            if (name.matches(UploadId.NAMESPACE_PATTERN)) {
                 space(name).ids().forEach(id -> all.add(new UploadId(name, id)));
             }
         }
@@ -305,7 +305,7 @@ public final class UploadStore {
     }
 
     /** Resets an upload's expiry time. Returns false if this node does not have the complete upload. */
-    public boolean use(UploadId upload) throws IOException {
+    public boolean touch(UploadId upload) throws IOException {
         UploadSpace space = space(upload.space());
         try {
             space.touch(upload.id(), clock.instant());
@@ -334,11 +334,11 @@ public final class UploadStore {
 
     /** @throws UploadRefused if there is no such upload, or this node is receiving it */
     public void remove(UploadId upload) throws IOException {
-        locked(upload.space(), space -> {
+        withLock(upload.space(), space -> {
             if (!Files.exists(space.manifestFile(upload.id()))) {
                 throw unknown(upload.id());
             }
-            if (transfers(space.staging(upload.id())) > 0) {
+            if (activeTransfers(space.staging(upload.id())) > 0) {
                 throw new UploadRefused(
                         Reason.CONFLICT, "upload " + upload.id() + " is being received", "Stop that transfer first");
             }
@@ -350,13 +350,13 @@ public final class UploadStore {
     /** Removes an upload if its last use is longer ago than {@code steel.uploads.expire-after}; true if it did. */
     boolean expire(UploadId upload) throws IOException {
         String id = upload.id();
-        Instant oldest = clock.instant().minus(settings.expireAfter());
-        return locked(upload.space(), space -> {
-            if (transfers(space.staging(id)) > 0) {
+        Instant cutoff = clock.instant().minus(settings.expireAfter());
+        return withLock(upload.space(), space -> {
+            if (activeTransfers(space.staging(id)) > 0) {
                 space.touch(id, clock.instant());
             }
             boolean expired =
-                    Files.exists(space.manifestFile(id)) && space.lastUse(id).isBefore(oldest);
+                    Files.exists(space.manifestFile(id)) && space.lastUse(id).isBefore(cutoff);
             if (expired) {
                 space.remove(id);
             }

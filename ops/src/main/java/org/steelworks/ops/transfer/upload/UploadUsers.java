@@ -42,7 +42,7 @@ public record UploadUsers(ActorSystem<?> system, ActorRef<JobScheduler.Command> 
      * @throws IOException if the result would be incomplete
      */
     public Map<UploadId, List<JobId>> find() throws IOException {
-        Map<UploadId, List<JobId>> users = new HashMap<>();
+        Map<UploadId, List<JobId>> jobsByUpload = new HashMap<>();
         Optional<JobId> next = Optional.empty();
         do {
             JobId after = next.orElse(null);
@@ -51,41 +51,41 @@ public record UploadUsers(ActorSystem<?> system, ActorRef<JobScheduler.Command> 
                 throw unavailable();
             }
             for (JobView job : page.jobs()) {
-                Set<UploadId> needed = job.state() == JobState.SUCCEEDED ? uncopiedStart(job) : namedBy(job);
-                needed.forEach(upload -> users.computeIfAbsent(upload, first -> new ArrayList<>())
+                Set<UploadId> needed = job.state() == JobState.SUCCEEDED ? initialWeightUploads(job) : referencedBy(job);
+                needed.forEach(upload -> jobsByUpload.computeIfAbsent(upload, first -> new ArrayList<>())
                         .add(job.id()));
             }
             next = Optional.ofNullable(page.next()).map(JobId::new);
         } while (next.isPresent());
-        return users;
+        return jobsByUpload;
     }
 
     /** A finished run of an earlier release has no copy of its starting weights, so it still needs their upload. */
-    private static Set<UploadId> uncopiedStart(JobView job) throws IOException {
+    private static Set<UploadId> initialWeightUploads(JobView job) throws IOException {
         Path run = Path.of(job.dir());
-        if (!job.trains() || Files.exists(run.resolve(KeptInputs.START))) {
+        if (!job.trains() || Files.exists(run.resolve(KeptInputs.INITIAL_MODEL_FOLDER))) {
             return Set.of();
         }
-        return UploadId.in(FolderRecipe.recorded(run)
+        return UploadId.findAll(FolderRecipe.recorded(run)
                 .lines()
                 .filter(line -> line.startsWith("  init: "))
                 .findFirst()
                 .orElse(""));
     }
 
-    private Set<UploadId> namedBy(JobView job) throws IOException {
-        Set<UploadId> named = new HashSet<>();
+    private Set<UploadId> referencedBy(JobView job) throws IOException {
+        Set<UploadId> referenced = new HashSet<>();
         JobAnswer answer = ask(replyTo -> new JobScheduler.GetRecipe(job.id(), replyTo));
         if (answer instanceof JobAnswer.RecipeText recipe) {
-            named.addAll(UploadId.in(recipe.text()));
+            referenced.addAll(UploadId.findAll(recipe.text()));
         } else if (!(answer instanceof JobAnswer.Refused refused && refused.cause() == JobAnswer.Cause.NOT_FOUND)) {
             throw unavailable();
         }
         Path added = Path.of(job.dir(), RunDataFile.FILE);
         if (Files.isRegularFile(added)) {
-            named.addAll(UploadId.in(new String(Files.readAllBytes(added), StandardCharsets.UTF_8)));
+            referenced.addAll(UploadId.findAll(new String(Files.readAllBytes(added), StandardCharsets.UTF_8)));
         }
-        return named;
+        return referenced;
     }
 
     private JobAnswer ask(Function<ActorRef<JobAnswer>, JobScheduler.Command> requestFactory) throws UploadRefused {

@@ -11,14 +11,14 @@ import org.slf4j.LoggerFactory;
 import org.steelworks.ops.run.files.UploadId;
 
 /** The uploads of a control node: its store, the jobs that need them, and the copies on other control nodes. */
-public record Uploads(UploadStore store, UploadUsers users, UploadCopies copies) {
+public record Uploads(UploadStore store, UploadUsers references, UploadCopies replicator) {
     private static final Logger LOG = LoggerFactory.getLogger(Uploads.class);
     private static final Duration INITIAL_DELAY = Duration.ofSeconds(10);
     private static final Duration SWEEP_INTERVAL = Duration.ofSeconds(30);
 
     /** Repeats the sweep until the actor system ends. */
     public void sweepRegularly() {
-        ActorSystem<?> system = users.system();
+        ActorSystem<?> system = references.system();
         system.scheduler()
                 .scheduleWithFixedDelay(
                         INITIAL_DELAY,
@@ -34,13 +34,13 @@ public record Uploads(UploadStore store, UploadUsers users, UploadCopies copies)
     public void sweep() {
         try {
             List<UploadId> stored = store.all();
-            if (stored.isEmpty() && copies.equals(UploadCopies.NONE)) {
+            if (stored.isEmpty() && replicator.equals(UploadCopies.NONE)) {
                 return;
             }
-            Set<UploadId> needed = users.find().keySet();
+            Set<UploadId> needed = references.find().keySet();
             for (UploadId upload : needed) {
-                if (!store.use(upload)) {
-                    copies.fetch(upload);
+                if (!store.touch(upload)) {
+                    replicator.fetch(upload);
                 }
             }
             for (UploadId upload : stored) {

@@ -55,7 +55,7 @@ class ControlProbeTest {
     }
 
     private ControlProbeResult reach(ServerSocket server) throws IOException {
-        return probe(keys(authority, LOOPBACK).context()).reach(LOOPBACK, server.getLocalPort());
+        return probe(keys(authority, LOOPBACK).context()).probe(LOOPBACK, server.getLocalPort());
     }
 
     /** Starts a server that requires a client certificate, as nodes do, and then only reads. */
@@ -96,10 +96,10 @@ class ControlProbeTest {
     void shouldDistinguishAWrongAuthorityFromAWrongHost() throws IOException {
         Authority other = Authority.create(dir.resolve("other"));
         try (ServerSocket server = startTlsServer(keys(other, LOOPBACK))) {
-            assertThat(reach(server).reach()).isEqualTo(Reach.OTHER_AUTHORITY);
+            assertThat(reach(server).outcome()).isEqualTo(Reach.OTHER_AUTHORITY);
         }
         try (ServerSocket server = startTlsServer(keys(authority, "192.0.2.7"))) {
-            assertThat(reach(server).reach()).isEqualTo(Reach.OTHER_HOST);
+            assertThat(reach(server).outcome()).isEqualTo(Reach.OTHER_HOST);
         }
     }
 
@@ -126,8 +126,8 @@ class ControlProbeTest {
         // Repeat, because the server may close before or after the client has sent the end of the handshake.
         for (int attempt = 0; attempt < 40; attempt++) {
             try (ServerSocket server = startTlsServer(nodeKeys)) {
-                ControlProbeResult result = probe(untrustedContext).reach(LOOPBACK, server.getLocalPort());
-                assertThat(result.reach()).as(result.detail()).isEqualTo(Reach.NOT_LET_IN);
+                ControlProbeResult result = probe(untrustedContext).probe(LOOPBACK, server.getLocalPort());
+                assertThat(result.outcome()).as(result.detail()).isEqualTo(Reach.NOT_LET_IN);
             }
         }
     }
@@ -137,7 +137,7 @@ class ControlProbeTest {
         try (ServerSocket silent = new ServerSocket(0, 5, InetAddress.getByName(LOOPBACK))) {
             serve(silent);
 
-            assertThat(reach(silent).reach()).isEqualTo(Reach.NO_TLS);
+            assertThat(reach(silent).outcome()).isEqualTo(Reach.NO_TLS);
         }
     }
 
@@ -148,8 +148,8 @@ class ControlProbeTest {
         int port = closed.getLocalPort();
 
         assertThat(probe(keys(authority, LOOPBACK).context())
-                        .reach(LOOPBACK, port)
-                        .reach())
+                        .probe(LOOPBACK, port)
+                        .outcome())
                 .isEqualTo(Reach.NOTHING_LISTENS);
     }
 }

@@ -82,17 +82,17 @@ class JoinRuleTest {
                         "MTU",
                         "stream memory",
                         "UDP buffers");
-        assertThat(findings()).extracting(Finding::found).contains("7701 free", "7710 to 7711 free");
+        assertThat(findings()).extracting(Finding::description).contains("7701 free", "7710 to 7711 free");
     }
 
     @Test
     void shouldNameTheAddressThatTheFileIsFor() {
         location = new HostLocation(true, false, false, List.of("10.0.0.3", "10.1.0.3"));
-        assertThat(fault().found())
+        assertThat(fault().description())
                 .isEqualTo("the file is for the machine at 10.0.0.2, and this one has 10.0.0.3, 10.1.0.3");
 
         location = new HostLocation(false, false, false, List.of());
-        assertThat(fault().found()).contains("a name that cannot be resolved here");
+        assertThat(fault().description()).contains("a name that cannot be resolved here");
     }
 
     @Test
@@ -108,7 +108,7 @@ class JoinRuleTest {
     void shouldReportAWrongClock() {
         now = ISSUED.minusSeconds(300);
         assertThat(fault().state()).isEqualTo(State.WARNING);
-        assertThat(fault().found())
+        assertThat(fault().description())
                 .isEqualTo("it is 2026-03-01T11:55:00Z here, and the file was made at 2026-03-01T12:00:00Z: one of the"
                         + " two clocks is wrong by 5 min or more");
 
@@ -119,7 +119,7 @@ class JoinRuleTest {
         now = ISSUED.minus(Duration.ofDays(2));
         assertThat(findings())
                 .filteredOn(finding -> finding.state() == State.MISSING)
-                .extracting(Finding::found)
+                .extracting(Finding::description)
                 .containsExactly("it is valid from 2026-02-28T12:00:00Z, and the clock here says 2026-02-27T12:00:00Z");
     }
 
@@ -128,34 +128,34 @@ class JoinRuleTest {
         ports = List.of(FREE.get(0), FREE.get(1), new JoinFacts.Port(true, 7711, "Address already in use"));
 
         assertThat(fault().item()).isEqualTo("UDP ports");
-        assertThat(fault().found()).isEqualTo("7711 cannot be bound: Address already in use");
+        assertThat(fault().description()).isEqualTo("7711 cannot be bound: Address already in use");
     }
 
     @Test
     void shouldReportSourceDestinationAndPort() {
         controls = List.of(probeResult(Reach.SILENT, "waited 5 s"));
-        assertThat(fault().found()).isEqualTo("no answer from 10.0.0.2 to 10.0.0.1, TCP port 7701: waited 5 s");
+        assertThat(fault().description()).isEqualTo("no answer from 10.0.0.2 to 10.0.0.1, TCP port 7701: waited 5 s");
         assertThat(fault().advice())
                 .contains("allow TCP port 7701 through every firewall between 10.0.0.2 and 10.0.0.1");
 
         controls = List.of(probeResult(Reach.NOTHING_LISTENS, ""));
-        assertThat(fault().found()).contains("from 10.0.0.2 to 10.0.0.1, TCP port 7701", "closed port");
+        assertThat(fault().description()).contains("from 10.0.0.2 to 10.0.0.1, TCP port 7701", "closed port");
 
         controls = List.of(probeResult(Reach.NO_WAY, "Network is unreachable"));
-        assertThat(fault().found()).contains("from 10.0.0.2 to 10.0.0.1", "Network is unreachable");
+        assertThat(fault().description()).contains("from 10.0.0.2 to 10.0.0.1", "Network is unreachable");
     }
 
     @Test
     void shouldExplainTlsFailures() {
         controls = List.of(probeResult(Reach.OTHER_AUTHORITY, "path validation"));
         assertThat(fault().item()).isEqualTo("TLS");
-        assertThat(fault().found()).contains("10.0.0.1:7701 belongs to another cluster");
+        assertThat(fault().description()).contains("10.0.0.1:7701 belongs to another cluster");
 
         controls = List.of(probeResult(Reach.OUT_OF_TIME, ""));
-        assertThat(fault().found()).contains("is not valid at 2026-03-01T12:10:00Z, the time here");
+        assertThat(fault().description()).contains("is not valid at 2026-03-01T12:10:00Z, the time here");
 
         controls = List.of(probeResult(Reach.NOT_LET_IN, "bad_certificate"));
-        assertThat(fault().found()).contains("refuses this machine's certificate: bad_certificate");
+        assertThat(fault().description()).contains("refuses this machine's certificate: bad_certificate");
     }
 
     @Test
@@ -171,11 +171,11 @@ class JoinRuleTest {
     @Test
     void shouldCheckDataPlaneRequirements() {
         mtu = 1435;
-        assertThat(fault().found()).contains("packets of 1435 bytes", "makes packets of 1436");
+        assertThat(fault().description()).contains("packets of 1435 bytes", "makes packets of 1436");
         mtu = 1436;
 
         sharedFree = 39L << 20;
-        assertThat(fault().found()).isEqualTo("/dev/shm has 39.0 MiB free, and the node's streams need 40.0 MiB");
+        assertThat(fault().description()).isEqualTo("/dev/shm has 39.0 MiB free, and the node's streams need 40.0 MiB");
         sharedFree = 40L << 20;
 
         socketBuffer = 212_992;

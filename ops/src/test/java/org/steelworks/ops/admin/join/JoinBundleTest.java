@@ -104,8 +104,8 @@ class JoinBundleTest {
                 .contains("steel cert node gpu-2 --host 127.0.0.1");
         assertThat(issue("gpu-3", "192.0.2.7").refusal(now, "")).startsWith("it is for the machine at 192.0.2.7");
         assertThat(issue("gpu-3", "192.0.2.7").refusal(now, "0.0.0.0")).isEmpty();
-        assertThat(BindAddress.refusal("192.0.2.7")).startsWith("'192.0.2.7' is not an address of this machine");
-        assertThat(BindAddress.refusal("::")).contains("nodes use IPv4 only");
+        assertThat(BindAddress.validationError("192.0.2.7")).startsWith("'192.0.2.7' is not an address of this machine");
+        assertThat(BindAddress.validationError("::")).contains("nodes use IPv4 only");
         assertThat(issue("gpu-4", "::1").refusal(now, "")).contains("nodes use IPv4 only");
     }
 
@@ -134,7 +134,7 @@ class JoinBundleTest {
 
     @Test
     void shouldRefuseALoopbackNameWhenTheControlNodeIsElsewhere() throws IOException {
-        assertThat(issue("gpu-2", "localhost").loopback()).isEmpty();
+        assertThat(issue("gpu-2", "localhost").loopbackProblem()).isEmpty();
 
         JoinBundle bundle = JoinBundle.issue(
                 Authority.open(dir.resolve("authority")),

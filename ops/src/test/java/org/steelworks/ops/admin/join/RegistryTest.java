@@ -75,8 +75,8 @@ class RegistryTest {
 
     private Registrar serve(int port) throws Exception {
         JoinKeys keys = JoinKeys.of(control);
-        Registrar registrar = new Registrar(control, keys.root(), new RegistryDatabase(database()), Map::of);
-        registrar.fetchOwn(0);
+        Registrar registrar = new Registrar(control, keys.caCertificate(), new RegistryDatabase(database()), Map::of);
+        registrar.fetchLocal(0);
         servers.add(new RegistryServer(new InetSocketAddress(HOST, port + 100), keys.context(), registrar));
         return registrar;
     }
@@ -100,7 +100,7 @@ class RegistryTest {
     }
 
     private JoinBundle enrol(Invitation invitation, String name, String folder, String host) throws IOException {
-        return new Enrolment(invitation, new Applicant(name, host, 0, 0, dir.resolve(folder), "")).complete();
+        return new Enrolment(invitation, new Applicant(name, host, 0, 0, dir.resolve(folder), "")).enrolIfNeeded();
     }
 
     private JoinBundle enrol(Invitation invitation, String name) throws IOException {
@@ -148,13 +148,13 @@ class RegistryTest {
                 JoinJson.JSON.writeValueAsBytes(
                         Map.of("publicKey", key, "privateKey", pair.getPrivate().getEncoded())));
         RegistryClient client = new RegistryClient(JoinKeys.anonymous(invitation.root()), invitation.control());
-        byte[] proof = Certificates.sign(pair.getPrivate(), Enrol.claim("a", HOST));
-        client.ask(new Enrol(invitation, "a", HOST, key, proof), Enrolled.class);
+        byte[] proof = Certificates.sign(pair.getPrivate(), Enrol.signedPayload("a", HOST));
+        client.send(new Enrol(invitation, "a", HOST, key, proof), Enrolled.class);
 
-        assertThat(JoinKeys.of(enrol(invitation, "a")).pair().getPublic()).isEqualTo(pair.getPublic());
+        assertThat(JoinKeys.of(enrol(invitation, "a")).keyPair().getPublic()).isEqualTo(pair.getPublic());
         assertThat(dir.resolve("a/enrolment.key")).doesNotExist();
-        byte[] untrusted = Certificates.sign(Certificates.generateKeyPair().getPrivate(), Enrol.claim("a", HOST));
-        assertThatThrownBy(() -> client.ask(new Enrol(invitation, "a", HOST, key, untrusted), Enrolled.class))
+        byte[] untrusted = Certificates.sign(Certificates.generateKeyPair().getPrivate(), Enrol.signedPayload("a", HOST));
+        assertThatThrownBy(() -> client.send(new Enrol(invitation, "a", HOST, key, untrusted), Enrolled.class))
                 .hasMessageContaining("not signed with its key");
     }
 
@@ -193,7 +193,7 @@ class RegistryTest {
         cluster(dir.resolve("other"), control.port());
         Invitation untrusted = Invitation.issue(dir.resolve("other"), 1, Duration.ofHours(1), GPU);
         enrol(invitation, "a");
-        RegistryService.revocation(
+        RegistryService.revocationReason(
                 JoinBundle.issue(Authority.open(certificates), "later", HOST, 0, 0, GPU, control.control(), null));
 
         assertRefused(expired, "b", null, "expired at");
@@ -230,12 +230,12 @@ class RegistryTest {
                         "host must be", new Check(invitation, "a", "*.example"),
                         "address of a control node", new Check(invitation, "a", HOST),
                         "needs a certificate", new Fetch(0))
-                .forEach((cause, request) -> assertThat(registrar.answer(request, Optional.empty(), elsewhere))
+                .forEach((cause, request) -> assertThat(registrar.handle(request, Optional.empty(), elsewhere))
                         .isInstanceOfSatisfying(Refused.class, refused -> assertThat(refused.reason())
                                 .contains(cause)));
         for (JoinBundle machine : List.of(enrol(invitation, "a"), control)) {
             RegistryClient client = new RegistryClient(JoinKeys.of(machine).context(), control.control());
-            assertThatThrownBy(() -> client.ask(new Survey(), Progress.class))
+            assertThatThrownBy(() -> client.send(new Survey(), Progress.class))
                     .hasMessageContaining("needs the cluster's authority");
         }
     }
@@ -258,10 +258,10 @@ class RegistryTest {
 
         String key = Files.readString(certificates.resolve("data.key"));
         Current current = new RegistryClient(JoinKeys.of(remaining).context(), control.control())
-                .ask(new Fetch(0), Current.class);
+                .send(new Fetch(0), Current.class);
         assertThat(current.dataKeys()).containsExactly(key).doesNotContain(revoked.dataKey());
         assertThat(current.revoked().times().get("a")).isAfter(before);
-        assertThat(RegistryService.revocation(revoked)).contains("the certificate of a was revoked");
+        assertThat(RegistryService.revocationReason(revoked)).contains("the certificate of a was revoked");
         assertThatThrownBy(() -> enrol(invitation, "a")).hasMessageContaining("a was revoked");
 
         Path folder = dir.resolve("b");
@@ -274,8 +274,8 @@ class RegistryTest {
         assertThat(folder.resolve("revoked.txt")).content().startsWith("a ");
 
         JoinBundle reenrolled = enrol(invite(1), "a");
-        assertThat(RegistryService.revocation(reenrolled)).isEmpty();
+        assertThat(RegistryService.revocationReason(reenrolled)).isEmpty();
         assertThat(reenrolled.dataKey()).isEqualTo(key);
-        assertThat(RegistryService.revocation(revoked)).isNotEmpty();
+        assertThat(RegistryService.revocationReason(revoked)).isNotEmpty();
     }
 }

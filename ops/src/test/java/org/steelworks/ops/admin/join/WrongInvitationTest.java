@@ -60,7 +60,7 @@ class WrongInvitationTest implements Fuzzed {
                         List.of(request.toByteArray()),
                         IOException.class,
                         MAX_MEMORY,
-                        input -> registrar.answer(
+                        input -> registrar.handle(
                                 RegistryProtocol.read(
                                         new ByteArrayInputStream(input), RegistryProtocol.Request.class, 1 << 20),
                                 Optional.empty(),

@@ -15,7 +15,7 @@ class FittedLineTest {
     private static FittedLine line() {
         return new FittedLine()
                 .add("step 5/9")
-                .curve(FLAT, 2)
+                .addSparkline(FLAT, 2)
                 .add("lr 0.1", 3)
                 .add("9 tok/s", 1)
                 .add("left 0:05");

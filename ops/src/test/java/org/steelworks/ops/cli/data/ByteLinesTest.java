@@ -20,10 +20,10 @@ class ByteLinesTest {
         assertThat(lines.next()).asString().isEqualTo("a");
         assertThat(lines.next()).isEmpty();
         assertThat(lines.next()).asString().isEqualTo("b\r");
-        assertThat(lines.number()).isEqualTo(3);
+        assertThat(lines.lineNumber()).isEqualTo(3);
         assertThat(lines.next()).asString().isEqualTo("c");
         assertThat(lines.next()).isNull();
-        assertThat(lines.number()).isEqualTo(4);
+        assertThat(lines.lineNumber()).isEqualTo(4);
         assertThat(lines("", 10).next()).isNull();
         assertThat(lines("\n", 10).next()).isEmpty();
     }

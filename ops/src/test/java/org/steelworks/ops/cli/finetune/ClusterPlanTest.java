@@ -96,8 +96,8 @@ class ClusterPlanTest {
         node("a", 89, 24, 0);
         OutputSize size = new OutputSize(plan(10, FinetuneRule.Method.AUTO));
 
-        size.require(16 * GIB);
-        assertThatThrownBy(() -> size.require(14 * GIB)).hasMessageContaining("14.00 GiB free");
+        size.requireFreeSpace(16 * GIB);
+        assertThatThrownBy(() -> size.requireFreeSpace(14 * GIB)).hasMessageContaining("14.00 GiB free");
     }
 
     private void node(String name, int capability, int gib, int usedGib) {

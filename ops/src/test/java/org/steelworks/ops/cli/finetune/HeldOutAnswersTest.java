@@ -33,7 +33,7 @@ class HeldOutAnswersTest {
                 .toList();
 
         HeldOutAnswers answers =
-                HeldOutAnswers.before(model, run, ModelDevice.cpu(1), questions, Double.POSITIVE_INFINITY);
+                HeldOutAnswers.generateBeforeTraining(model, run, ModelDevice.cpu(1), questions, Double.POSITIVE_INFINITY);
 
         assertThat(answers.scored()).isTrue();
         assertThat(answers.exactMatches(questions)).isEqualTo(2);

@@ -93,12 +93,12 @@ class ChatCommandTest {
     void questionsAndAnswersAreDroppedTogether() throws IOException {
         Conversation conversation = new Conversation("s");
         for (int i = 0; i < 3; i++) {
-            conversation.user("q" + i);
-            conversation.assistant("a" + i, false);
+            conversation.addUserMessage("q" + i);
+            conversation.addAssistantMessage("a" + i, false);
         }
-        conversation.user("q3");
+        conversation.addUserMessage("q3");
 
-        assertThat(conversation.fit(List::size, 5)).isEqualTo(4);
+        assertThat(conversation.truncateToFit(List::size, 5)).isEqualTo(4);
 
         assertThat(conversation.messages()).extracting(ChatMessage::content).containsExactly("s", "q2", "a2", "q3");
     }

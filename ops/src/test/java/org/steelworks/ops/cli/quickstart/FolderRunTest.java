@@ -24,11 +24,11 @@ class FolderRunTest {
         Path corpus = Files.createDirectories(dir.resolve("corpus"));
         FolderRun run = new FolderRun(dir, 1, CONSOLE, new Stages(dir, CONSOLE));
 
-        run.begin(false, "node");
-        run.begin(true, "corpus", "node");
+        run.createFolder(false, "node");
+        run.createFolder(true, "corpus", "node");
 
         assertThat(corpus).isDirectory();
-        assertThatThrownBy(() -> run.begin(false, "corpus", "node"))
+        assertThatThrownBy(() -> run.createFolder(false, "corpus", "node"))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("add --resume to continue it");
     }

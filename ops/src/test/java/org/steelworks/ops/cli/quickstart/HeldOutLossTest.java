@@ -18,12 +18,12 @@ class HeldOutLossTest {
                 HeldOutLoss.lowest(LOSSES, List.of(10L, 20L, 25L, 30L)).orElseThrow();
 
         assertThat(loss.step()).isEqualTo(20);
-        assertThat(loss.sentence()).contains("7.00 -> 4.00 at step 20", "raised it to 5.00");
+        assertThat(loss.describe()).contains("7.00 -> 4.00 at step 20", "raised it to 5.00");
     }
 
     @Test
     void shouldChooseOnlyAStepThatHasACheckpointAndALoss() {
-        assertThat(HeldOutLoss.lowest(LOSSES, List.of(30L)).orElseThrow().sentence())
+        assertThat(HeldOutLoss.lowest(LOSSES, List.of(30L)).orElseThrow().describe())
                 .contains("7.00 -> 5.00 at step 30")
                 .doesNotContain("raised");
         assertThat(HeldOutLoss.lowest(LOSSES, List.of(25L))).isEmpty();

@@ -43,7 +43,7 @@ class ModelChoiceTest {
         ModelChoice choice = choose(16_384, 300);
 
         assertThat(tokens(choice)).isEqualTo(16 * 16_384);
-        assertThat(choice.reasons(500_000))
+        assertThat(choice.explanation(500_000))
                 .anySatisfy(reason -> assertThat(reason).contains("16 times", "ends early"));
     }
 
@@ -58,8 +58,8 @@ class ModelChoiceTest {
     @Test
     void shouldHaveWidthsThatHeadsDivideEvenly() {
         assertThat(ModelChoice.SIZES).allSatisfy(size -> {
-            assertThat(size.width() % size.heads()).isZero();
-            assertThat(size.width() / size.heads() % 2).isZero();
+            assertThat(size.hiddenSize() % size.heads()).isZero();
+            assertThat(size.hiddenSize() / size.heads() % 2).isZero();
         });
     }
 }

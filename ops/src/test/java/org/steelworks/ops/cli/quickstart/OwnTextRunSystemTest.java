@@ -132,7 +132,7 @@ class OwnTextRunSystemTest {
                 new OwnTextSpec(List.of(in), TextFiles.DEFAULT, runDir, Duration.ofMinutes(1), 1, true, 0, 5L);
         assertThatThrownBy(() -> new OwnTextRun(spec, new EndsAfterThePlan()).run())
                 .isInstanceOf(CancellationException.class);
-        OwnTextRecipe.revise(runDir, 150, 150);
+        OwnTextRecipe.updateSteps(runDir, 150, 150);
 
         long startNs = System.nanoTime();
         List<String> output = new ArrayList<>();

@@ -32,7 +32,7 @@ class RunRecordTest {
         assertThat(record.firstLoss()).isEqualTo(8.5);
         assertThat(record.lastLoss()).isEqualTo(7.5);
         assertThat(record.kills()).isEqualTo(1);
-        assertThat(record.recoveries()).containsExactly(2.5, 1.5);
+        assertThat(record.recoverySeconds()).containsExactly(2.5, 1.5);
     }
 
     @Test

@@ -64,7 +64,7 @@ class TrainingStageTest {
     void shouldPlotEarlierLossesAfterAResumeWithoutRepeatingOutput() throws Exception {
         TrainingStage stage = stage();
         for (int i = 1; i <= 4; i++) {
-            stage.earlier(step(i));
+            stage.replayHistory(step(i));
         }
         assertThat(progress).isEmpty();
         stage.event(event("joined", "node-1/w0"));

@@ -65,7 +65,7 @@ class RecipeWarningsTest {
         "GRPO, 1e-2, 135000000, false"
     })
     void shouldWarnOfARateFarAboveTheUsualRange(RunKind kind, double lr, long parameters, boolean warns) {
-        assertThat(SettingsRule.rate(kind, lr, parameters).isPresent()).isEqualTo(warns);
+        assertThat(SettingsRule.checkLearningRate(kind, lr, parameters).isPresent()).isEqualTo(warns);
     }
 
     @ParameterizedTest
@@ -104,7 +104,7 @@ class RecipeWarningsTest {
                 read("data.packing=apart", "train.schedule.warmup_steps=10").training();
         Path run = Files.createDirectories(folder.resolve("run"));
 
-        assertThat(TuningRun.examples(TuningRun.prepared(spec, run), run))
+        assertThat(TuningRun.examples(TuningRun.prepare(spec, run), run))
                 .contains("warning: train.schedule.warmup_steps");
     }
 

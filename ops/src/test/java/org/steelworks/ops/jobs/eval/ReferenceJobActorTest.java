@@ -50,7 +50,7 @@ class ReferenceJobActorTest {
         Path run = Files.createDirectory(temp.resolve("run"));
         Path inProcessRun = Files.createDirectory(temp.resolve("alone"));
         RunSpec.Training gpu = recipe("cuda").training();
-        ReferencePass.Pairs pairs = assertThrows(ReferencePass.ScoresMissing.class, () -> TuningRun.prepared(gpu, run))
+        ReferencePass.Pairs pairs = assertThrows(ReferencePass.ScoresMissing.class, () -> TuningRun.prepare(gpu, run))
                 .pairs();
 
         ActorTestKit kit = ActorTestKit.create();
@@ -69,8 +69,8 @@ class ReferenceJobActorTest {
             CompletableFuture<ReferencePass.Scored> scored = new CompletableFuture<>();
             kit.spawn(EvalHost.create(1, temp.resolve("node")), DispatcherSelector.blocking());
             kit.spawn(ReferenceJob.launch(request, pairs, news -> {}, Clock.systemUTC(), scored));
-            TuningRun.prepared(recipe("cpu").training(), inProcessRun);
-            TuningRun.prepared(gpu, run, RowsProgress.NONE, scored.get());
+            TuningRun.prepare(recipe("cpu").training(), inProcessRun);
+            TuningRun.prepare(gpu, run, RowsProgress.NONE, scored.get());
         } finally {
             kit.shutdownTestKit();
         }

@@ -44,12 +44,12 @@ class SampleTrackerTest {
         assertThat(tracker.assign("a")).contains(new Slice("arts", 0, 4));
         assertThat(tracker.assign("b")).contains(new Slice("arts", 4, 6));
         assertThat(tracker.assign("a")).as("it has one").isEmpty();
-        assertThat(tracker.answered("a", 0)).contains("arts");
-        assertThat(tracker.answered("a", 0)).as("told twice").isEmpty();
-        assertThat(tracker.answered("a", 3)).as("one before it was lost").isEmpty();
+        assertThat(tracker.recordAnswer("a", 0)).contains("arts");
+        assertThat(tracker.recordAnswer("a", 0)).as("told twice").isEmpty();
+        assertThat(tracker.recordAnswer("a", 3)).as("one before it was lost").isEmpty();
         assertThat(tracker.outstanding("a")).contains(new Slice("arts", 1, 4));
-        assertThat(tracker.answered("b", 4)).contains("arts");
-        assertThat(tracker.answered("b", 5)).contains("arts");
+        assertThat(tracker.recordAnswer("b", 4)).contains("arts");
+        assertThat(tracker.recordAnswer("b", 5)).contains("arts");
         assertThat(tracker.assign("b")).contains(new Slice("law", 0, 1));
         assertThat(tracker.done()).isEqualTo(3);
         assertThat(tracker.total()).isEqualTo(7);
@@ -59,10 +59,10 @@ class SampleTrackerTest {
     void shouldReassignTheSamplesOfALostProcess() {
         SampleTracker tracker = new SampleTracker(samples(), Map.of(), 2, (task, sample) -> false);
         tracker.assign("a");
-        tracker.answered("a", 0);
-        tracker.lost("a");
+        tracker.recordAnswer("a", 0);
+        tracker.requeue("a");
 
-        assertThat(tracker.answered("a", 1)).as("it is not expected any more").isEmpty();
+        assertThat(tracker.recordAnswer("a", 1)).as("it is not expected any more").isEmpty();
         assertThat(tracker.assign("b")).contains(new Slice("arts", 1, 4));
     }
 

@@ -18,18 +18,18 @@ class PrepareEtaTest {
     void shouldMeasureFromTheFirstProgressOn() {
         PrepareEta pace = new PrepareEta();
 
-        assertThat(pace.at(progress(4_000_000), 7 * SECOND).secondsLeft()).isNull();
-        assertThat(pace.at(progress(4_000_000), 9 * SECOND).secondsLeft()).isNull();
+        assertThat(pace.estimate(progress(4_000_000), 7 * SECOND).secondsLeft()).isNull();
+        assertThat(pace.estimate(progress(4_000_000), 9 * SECOND).secondsLeft()).isNull();
         // 1 MB in 4 s leaves 5 MB for 20 s
-        assertThat(pace.at(progress(5_000_000), 11 * SECOND).secondsLeft()).isEqualTo(20.0);
-        assertThat(pace.at(progress(10_000_000), 31 * SECOND).secondsLeft()).isEqualTo(0.0);
+        assertThat(pace.estimate(progress(5_000_000), 11 * SECOND).secondsLeft()).isEqualTo(20.0);
+        assertThat(pace.estimate(progress(10_000_000), 31 * SECOND).secondsLeft()).isEqualTo(0.0);
     }
 
     @Test
     void shouldFormatTheProgress() {
-        assertThat(PrepareEta.sentence(new JobView.Cleaning(1_250_000, 10_000_000, 1234, 1000, 3, 61.0)))
+        assertThat(PrepareEta.progressMessage(new JobView.Cleaning(1_250_000, 10_000_000, 1234, 1000, 3, 61.0)))
                 .hasToString("1.3 of 10.0 MB, 1,234 documents, 1,000 kept, 3 data nodes, 1:01 left");
-        assertThat(PrepareEta.sentence(new JobView.Cleaning(0, 10_000_000, 0, 0, 1, null)))
+        assertThat(PrepareEta.progressMessage(new JobView.Cleaning(0, 10_000_000, 0, 0, 1, null)))
                 .hasToString("0.0 of 10.0 MB, 0 documents, 0 kept, 1 data node, time left not known yet");
     }
 }

@@ -28,8 +28,8 @@ class TrainBenchSystemTest {
         assertThat(sample.losses()).hasSize(4).allSatisfy(loss -> assertThat(loss)
                 .isBetween(3.5, 5.0));
         assertThat(sample.tokensPerSecond()).isPositive();
-        assertThat(sample.workerPeak()).isGreaterThan(50L << 20);
-        assertThat(sample.allPeak()).isGreaterThan(2 * sample.workerPeak());
+        assertThat(sample.workerPeakBytes()).isGreaterThan(50L << 20);
+        assertThat(sample.totalPeakBytes()).isGreaterThan(2 * sample.workerPeakBytes());
     }
 
     @Test

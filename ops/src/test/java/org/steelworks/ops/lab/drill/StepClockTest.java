@@ -26,7 +26,7 @@ class StepClockTest {
     void shouldRecordWhenStepsAppear() throws IOException {
         StepClock clock = new StepClock(run);
         clock.poll(0);
-        assertThat(clock.last()).isZero();
+        assertThat(clock.lastStep()).isZero();
         for (int i = 1; i <= 5; i++) {
             step(i, 2, 1);
             clock.poll(i);
@@ -39,15 +39,15 @@ class StepClockTest {
             clock.poll(12 + 2.0 * (i - 6));
         }
 
-        assertThat(clock.firstAfter(5)).isEqualTo(12);
-        assertThat(clock.firstAfter(20)).isNaN();
-        assertThat(clock.newestOf(1)).isEqualTo(20);
-        assertThat(clock.newestOf(2)).isEqualTo(5);
-        assertThat(clock.newestOf(3)).isNaN();
-        assertThat(clock.last()).isEqualTo(10);
+        assertThat(clock.firstStepTimeAfter(5)).isEqualTo(12);
+        assertThat(clock.firstStepTimeAfter(20)).isNaN();
+        assertThat(clock.lastStepTimeOf(1)).isEqualTo(20);
+        assertThat(clock.lastStepTimeOf(2)).isEqualTo(5);
+        assertThat(clock.lastStepTimeOf(3)).isNaN();
+        assertThat(clock.lastStep()).isEqualTo(10);
         assertThat(clock.generation()).isEqualTo(1);
-        assertThat(clock.steadyAfter(7, 1)).isEqualTo(3);
-        assertThat(clock.steadyAfter(0, 2)).isZero();
+        assertThat(clock.countSteadyStepsAfter(7, 1)).isEqualTo(3);
+        assertThat(clock.countSteadyStepsAfter(0, 2)).isZero();
     }
 
     @Test

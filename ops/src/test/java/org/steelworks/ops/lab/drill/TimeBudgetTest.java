@@ -33,7 +33,7 @@ class TimeBudgetTest {
         TimeBudget budget = TimeBudget.of(steps, 0, 0, 20, List.of(fault(5, "")));
 
         assertThat(budget).isEqualTo(new TimeBudget(15, 1, 4));
-        assertThat(budget.effective()).isEqualTo(0.75);
+        assertThat(budget.goodput()).isEqualTo(0.75);
     }
 
     @Test
@@ -45,7 +45,7 @@ class TimeBudgetTest {
             steps(1, 1, 2, 3);
         }
 
-        assertThat(TimeBudget.of(steps, 0, 0, now, List.of(fault(2, "skipped"))).effective())
+        assertThat(TimeBudget.of(steps, 0, 0, now, List.of(fault(2, "skipped"))).goodput())
                 .isEqualTo(1);
     }
 

@@ -73,7 +73,7 @@ class JobInputsTest {
                     "s3://corpus/open2",
                     "s3://corpus",
                     "s3://other/open",
-                    S3Cache.ofProcess().local(url))) {
+                    S3Cache.fromEnvironment().toLocalPath(url))) {
                 assertThatThrownBy(() -> submit(recipe.replace(url, other)))
                         .hasMessageContaining("may not read " + other);
             }

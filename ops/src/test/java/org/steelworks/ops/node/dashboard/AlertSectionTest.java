@@ -37,7 +37,7 @@ class AlertSectionTest {
             String page = OverviewPage.render(language, cluster(alert), PageRequest.EMPTY);
 
             String sentence =
-                    new Html().text(language.attention().sentence(alert)).toString();
+                    new Html().text(language.alertMessages().description(alert)).toString();
             assertThat(page.indexOf(sentence, page.indexOf("<main")))
                     .isPositive()
                     .isLessThan(page.indexOf("class=\"tiles\""));

@@ -44,7 +44,7 @@ class EvaluationPageTest {
     @ParameterizedTest
     @EnumSource
     void shouldShowHowManyQuestionsAreAnsweredAndTheScores(Language language) {
-        String page = RunPage.evaluation(
+        String page = RunPage.renderEvaluation(
                 language,
                 job("eval-0001"),
                 EMPTY_CLUSTER,
@@ -59,7 +59,7 @@ class EvaluationPageTest {
     @EnumSource
     void shouldShowThePartsThatAreVerifiedAndWhatDiffers(Language language) {
         String difference = "step 12 does not repeat the ledger: gradient digest was ab, now cd";
-        String page = RunPage.verification(
+        String page = RunPage.renderVerification(
                 language,
                 job("verify-0001"),
                 EMPTY_CLUSTER,

@@ -58,7 +58,7 @@ class JobListSectionTest {
         assertThat(ids(all, Map.of("state", "failed"))).containsExactly("failed");
         assertThat(ids(all, Map.of("q", " WAITS-5", "state", "queued"))).hasSize(11);
         assertThat(JobListSection.of(all, JobListSection.Options.of(new PageRequest(Map.of("q", "nothing"))))
-                        .pages())
+                        .pageCount())
                 .isEqualTo(1);
     }
 }

@@ -16,7 +16,7 @@ import org.steelworks.ops.run.files.ReasonJson;
 class ReasonsTest {
     private static final Reason GENERATION = ReasonCode.WORKER_LOST
             .of("node-1/w1", ReasonCode.NO_HEARTBEAT.of(4))
-            .with(ReasonCode.LEAF_RANGES.of(4, 8, 2));
+            .withDetail(ReasonCode.LEAF_RANGES.of(4, 8, 2));
 
     @Test
     void shouldHaveEveryCodeInChineseWithAllItsArguments() {

@@ -225,13 +225,13 @@ class ApiRoutesTest {
         assertThat(writes).hasSizeGreaterThan(10);
         for (Role role : Role.values()) {
             String token = server.tokens
-                    .create(new JobOwner("t-" + role.word(), 0, 0), role, null, "test")
+                    .create(new JobOwner("t-" + role.key(), 0, 0), role, null, "test")
                     .token();
             assertThat(status("GET", "/api/v1/status", token)).isEqualTo(200);
             for (Endpoint write : writes) {
                 String path = write.template().replace("{worker}", "none/w0").replaceAll("\\{[a-z]+}", "none");
                 int status = status(write.method(), path, token);
-                if (role.covers(write.role())) {
+                if (role.includes(write.role())) {
                     assertThat(status).as(role + " " + write.template()).isIn(400, 404);
                 } else {
                     assertThat(status).as(role + " " + write.template()).isEqualTo(403);
@@ -518,7 +518,7 @@ class ApiRoutesTest {
                     .orElseThrow();
             assertThat(operation.path("x-role").asText(null))
                     .as("role of " + route)
-                    .isEqualTo(endpoint.role() == null ? null : endpoint.role().word());
+                    .isEqualTo(endpoint.role() == null ? null : endpoint.role().key());
         }
     }
 

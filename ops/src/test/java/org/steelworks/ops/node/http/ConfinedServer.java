@@ -51,7 +51,7 @@ final class ConfinedServer implements AutoCloseable {
                 new HubSettings(
                         Map.of("HF_HOME", root.resolve("hf").toString(), "HF_HUB_OFFLINE", "1"), Duration.ZERO));
         for (Role role : Role.values()) {
-            tokens.put(role, token(role.word() + "-1", role));
+            tokens.put(role, token(role.key() + "-1", role));
         }
         write(root.resolve("model/config.json"), "{}");
     }

@@ -279,7 +279,7 @@ class ConfinementTest {
             while (!run.job().value().equals(id)) {
                 run = cluster.server.nextRun();
             }
-            assertThat(run.confined()).as(role.word()).isEqualTo(role != Role.ADMIN);
+            assertThat(run.confined()).as(role.key()).isEqualTo(role != Role.ADMIN);
         }
     }
 

@@ -179,7 +179,7 @@ class RoleTableTest {
             // pages redirect to the login form
             assertThat(status(route.getKey(), null)).as(route.getKey()).isIn(401, 303);
             for (Role role : Role.values()) {
-                boolean allowed = order.indexOf(role.word()) >= order.indexOf(route.getValue());
+                boolean allowed = order.indexOf(role.key()) >= order.indexOf(route.getValue());
                 assertThat(status(route.getKey(), cluster.token(role)))
                         .as(role + " " + route.getKey())
                         .isIn(allowed ? List.of(200, 400, 404) : List.of(403));

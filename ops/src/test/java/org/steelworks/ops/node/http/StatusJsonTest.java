@@ -28,7 +28,7 @@ import org.steelworks.ops.platform.machine.Processors;
 
 /** Pins the API's field names, their order, nulls and number formats. */
 class StatusJsonTest {
-    private static final Reason KILLED = ReasonCode.KILLED_ON_REQUEST.of().with(Reason.plain("by ada"));
+    private static final Reason KILLED = ReasonCode.KILLED_ON_REQUEST.of().withDetail(Reason.plain("by ada"));
     private static final JobView FULL = new JobView(
             new JobId("sft-0001"),
             "tea",

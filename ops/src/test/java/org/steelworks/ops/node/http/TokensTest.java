@@ -68,7 +68,7 @@ class TokensTest {
 
     @Test
     @Faults(61)
-    void shouldKnowATokenAgainOnceAClockThatJumpedIsPutRight() throws Exception {
+    void shouldAcceptATokenAgainAfterAClockJumpIsCorrected() throws Exception {
         Tokens.Issued bob = open(0).create(new JobOwner("bob", 0, 0), Role.OPERATOR, Duration.ofMinutes(30), "admin");
 
         Tokens ahead = open(Duration.ofHours(1).toMillis());

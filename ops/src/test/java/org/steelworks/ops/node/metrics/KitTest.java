@@ -47,9 +47,9 @@ class KitTest {
     /** Returns the labels of each metric that a node exports after recording sample data. */
     private static Map<String, Set<String>> exported() {
         Meters meters = new Meters();
-        meters.step(JOB, new StepMetrics(7, 2.5, 1, 1e-3, 4096, 28672, 0.5, 8192, 0.25, 2, 3, null, null, 0));
-        meters.recovery(0.75);
-        meters.checkpoint(1.5);
+        meters.onStep(JOB, new StepMetrics(7, 2.5, 1, 1e-3, 4096, 28672, 0.5, 8192, 0.25, 2, 3, null, null, 0));
+        meters.recordRecovery(0.75);
+        meters.recordCheckpoint(1.5);
         JobView job = new JobView(
                 new JobId(JOB),
                 JOB,

@@ -22,11 +22,11 @@ class MetersTest {
     @Test
     void shouldGiveTheNamesAndValuesThatOperatorsScrape() {
         Meters meters = new Meters();
-        meters.step(
+        meters.onStep(
                 "pretrain-0001",
                 new StepMetrics(7, 2.5, 1, 1e-3, 4096, 28672, 0.5, 8192, 0.25, 2, 3, null, null, 0.125));
-        meters.recovery(0.75);
-        meters.checkpoint(1.5);
+        meters.recordRecovery(0.75);
+        meters.recordCheckpoint(1.5);
         meters.staleFrames(4);
         meters.deadLetter();
         meters.documents("text_length_filter", "dropped", 9);
@@ -102,11 +102,11 @@ class MetersTest {
     @Test
     void shouldForgetEndedRuns() {
         Meters meters = new Meters();
-        meters.step(
+        meters.onStep(
                 "pretrain-0001", new StepMetrics(7, 2.5, 1, 1e-3, 4096, 28672, 0.5, 8192, null, 2, 3, null, null, 0));
         assertThat(meters.scrape(EMPTY)).contains("pretrain-0001");
 
-        meters.ended("pretrain-0001");
+        meters.onEnded("pretrain-0001");
 
         assertThat(meters.scrape(EMPTY)).doesNotContain("pretrain-0001");
     }

@@ -96,10 +96,10 @@ class MetricsReferenceTest {
 
     private static String scrapeOfNode() throws ReflectiveOperationException {
         Meters meters = new Meters();
-        meters.step(NAME, (StepMetrics) sample(StepMetrics.class));
-        meters.recovery(1);
-        meters.checkpoint(1);
-        meters.queued(1);
+        meters.onStep(NAME, (StepMetrics) sample(StepMetrics.class));
+        meters.recordRecovery(1);
+        meters.recordCheckpoint(1);
+        meters.recordQueueTime(1);
         meters.remoteMessage("in", 1, 1);
         meters.documents("read", "kept", 1);
         ActorTestKit kit = ActorTestKit.create(ConfigFactory.parseString(ONE_NODE));

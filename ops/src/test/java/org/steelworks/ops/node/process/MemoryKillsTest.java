@@ -14,9 +14,9 @@ class MemoryKillsTest {
     void shouldKeepAWorkerOutOfARunThatItWasKilledInTwice() {
         MemoryKills kills = new MemoryKills();
 
-        assertThat(kills.refusal(RUN, 20_000).english()).isEmpty();
-        assertThat(kills.refusal(RUN, 20_000).english()).contains("killed the worker 2 times because memory ran out");
-        assertThat(kills.refusal(new RunId("pretrain-0002"), 20_000).english())
+        assertThat(kills.recordKill(RUN, 20_000).english()).isEmpty();
+        assertThat(kills.recordKill(RUN, 20_000).english()).contains("killed the worker 2 times because memory ran out");
+        assertThat(kills.recordKill(new RunId("pretrain-0002"), 20_000).english())
                 .as("another run may need less")
                 .isEmpty();
     }
@@ -25,8 +25,8 @@ class MemoryKillsTest {
     void shouldNotRefuseAfterALongUptimeOrAKillOutsideARun() {
         MemoryKills kills = new MemoryKills();
 
-        assertThat(kills.refusal(RUN, 20_000).english()).isEmpty();
-        assertThat(kills.refusal(null, 20_000).english()).isEmpty();
-        assertThat(kills.refusal(RUN, 3_600_000).english()).isEmpty();
+        assertThat(kills.recordKill(RUN, 20_000).english()).isEmpty();
+        assertThat(kills.recordKill(null, 20_000).english()).isEmpty();
+        assertThat(kills.recordKill(RUN, 3_600_000).english()).isEmpty();
     }
 }

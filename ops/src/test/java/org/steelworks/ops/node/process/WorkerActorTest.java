@@ -435,7 +435,7 @@ class WorkerActorTest {
 
     @Test
     @Faults(22)
-    void shouldStartAProcessAgainWhoseHeapIsFull() {
+    void shouldRestartAProcessThatRunsOutOfHeap() {
         supervise("-Dfill=1");
 
         assertThat(awaitFailure("ended with code 3").lastFailure().english()).contains("OutOfMemoryError");
@@ -501,10 +501,10 @@ class WorkerActorTest {
 
         assertThat(claim.decide(other, 0)).isEqualTo(SlotClaim.Decision.BUSY);
         claim.coordinatorGone(coordinator.getRef(), 1_000);
-        assertThat(claim.decide(other, SlotClaim.ORPHAN_NS)).isEqualTo(SlotClaim.Decision.BUSY);
-        assertThat(claim.decide(firstClaim, SlotClaim.ORPHAN_NS + 1_000)).isEqualTo(SlotClaim.Decision.TAKE);
-        assertThat(claim.decide(other, SlotClaim.ORPHAN_NS + 1_000)).isEqualTo(SlotClaim.Decision.TAKE_OVER);
+        assertThat(claim.decide(other, SlotClaim.ORPHAN_TIMEOUT_NS)).isEqualTo(SlotClaim.Decision.BUSY);
+        assertThat(claim.decide(firstClaim, SlotClaim.ORPHAN_TIMEOUT_NS + 1_000)).isEqualTo(SlotClaim.Decision.TAKE);
+        assertThat(claim.decide(other, SlotClaim.ORPHAN_TIMEOUT_NS + 1_000)).isEqualTo(SlotClaim.Decision.TAKE_OVER);
         claim.take(firstClaim);
-        assertThat(claim.decide(other, SlotClaim.ORPHAN_NS + 1_000)).isEqualTo(SlotClaim.Decision.BUSY);
+        assertThat(claim.decide(other, SlotClaim.ORPHAN_TIMEOUT_NS + 1_000)).isEqualTo(SlotClaim.Decision.BUSY);
     }
 }

@@ -249,7 +249,7 @@ class AlertRuleTest {
 
         Alert alert = alertsAt(60 * MINUTE + 30 * SECOND).get(0);
         assertThat(alert.kind()).isEqualTo(Kind.JOB_TOO_LARGE);
-        assertThat(AlertMessages.ENGLISH.sentence(alert))
+        assertThat(AlertMessages.ENGLISH.description(alert))
                 .isEqualTo("Job pretrain-0001 needs 8 workers, the cluster has 4: it will not start");
     }
 
@@ -330,7 +330,7 @@ class AlertRuleTest {
         Alert alert = alertsAt(4 * SECOND).get(0);
         assertThat(alert.kind()).isEqualTo(Kind.CHECKPOINTS_FAIL);
         assertThat(alert.sinceMs()).isEqualTo(START + 2 * SECOND);
-        assertThat(alert.words()).as("steps since 200").contains("230");
+        assertThat(alert.arguments()).as("steps since 200").contains("230");
 
         event(5 * SECOND, "checkpoint", 500L, "");
         event(5 * SECOND, "checkpoint", 600L, "");
@@ -357,7 +357,7 @@ class AlertRuleTest {
         job(3 * SECOND, JobState.RUNNING, "", 402);
         event(3 * SECOND, "checkpoint_failed", 400L, "No space left on device");
 
-        assertThat(alertsAt(4 * SECOND).get(0).words()).containsExactly("pretrain-0001", "small", "40");
+        assertThat(alertsAt(4 * SECOND).get(0).arguments()).containsExactly("pretrain-0001", "small", "40");
     }
 
     @Test
@@ -368,7 +368,7 @@ class AlertRuleTest {
         assertThat(kinds(alertsAt(0))).containsExactly(Kind.DISK_LOW);
         disk(false, 100 * GIGABYTE, GIGABYTE / 2);
         assertThat(kinds(alertsAt(0))).containsExactly(Kind.DISK_FULL);
-        assertThat(AlertMessages.ENGLISH.sentence(alertsAt(0).get(0)))
+        assertThat(AlertMessages.ENGLISH.description(alertsAt(0).get(0)))
                 .isEqualTo("The disk of node-1 is full: 476.8 MiB left at /data");
         disk(true, GIGABYTE, GIGABYTE / 100);
         assertThat(kinds(alertsAt(0))).containsExactly(Kind.SHARED_MEMORY_FULL);
@@ -385,7 +385,7 @@ class AlertRuleTest {
                 new Alert(Kind.DISK_FULL, "node-2", START + SECOND, List.of("node-2", "/data", "7 MB"), Reason.NONE);
 
         assertThat(AlertRule.withOriginalStartTimes(List.of(first), List.of(next, other)))
-                .extracting(Alert::sinceMs, alert -> alert.words().get(2))
+                .extracting(Alert::sinceMs, alert -> alert.arguments().get(2))
                 .containsExactly(tuple(START, "8 MB"), tuple(START + SECOND, "7 MB"));
         assertThat(AlertRule.withOriginalStartTimes(List.of(next), List.of(first)))
                 .containsExactly(first);
@@ -433,7 +433,7 @@ class AlertRuleTest {
 
         Alert missing = alertsAt(0).get(0);
 
-        assertThat(AlertMessages.ENGLISH.sentence(missing)).isEqualTo("1 of 3 control nodes are up");
+        assertThat(AlertMessages.ENGLISH.description(missing)).isEqualTo("1 of 3 control nodes are up");
     }
 
     @Test
@@ -444,7 +444,7 @@ class AlertRuleTest {
         nodes.add(clock("node-2", -5 * MINUTE));
 
         assertThat(kinds(alertsAt(0))).containsExactly(Kind.CLOCK_WRONG);
-        assertThat(AlertMessages.ENGLISH.sentence(alertsAt(0).get(0)))
+        assertThat(AlertMessages.ENGLISH.description(alertsAt(0).get(0)))
                 .isEqualTo("The clock of node-2 differs by 5 min from that of the control node");
     }
 
@@ -493,11 +493,11 @@ class AlertRuleTest {
         assertThat(chinese.keys()).isEqualTo(AlertMessages.ENGLISH.keys()).hasSize(2 * Kind.values().length);
         for (Kind kind : Kind.values()) {
             Alert alert = new Alert(kind, "a", 0, List.of("W0", "W1", "W2", "W3"), Reason.NONE);
-            String english = AlertMessages.ENGLISH.sentence(alert);
-            String other = chinese.sentence(alert);
+            String english = AlertMessages.ENGLISH.description(alert);
+            String other = chinese.description(alert);
             assertThat(AlertMessages.ENGLISH.advice(alert)).doesNotContain("{");
             assertThat(chinese.advice(alert)).containsPattern("\\p{IsHan}");
-            for (String word : alert.words()) {
+            for (String word : alert.arguments()) {
                 assertThat(other.contains(word)).as(kind + " " + word).isEqualTo(english.contains(word));
             }
         }

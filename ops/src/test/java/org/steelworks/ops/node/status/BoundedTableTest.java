@@ -19,7 +19,7 @@ class BoundedTableTest {
         table.put("e", "done");
         assertThat(table.get("a")).isNull();
         assertThat(table.get("e")).isEqualTo("done");
-        assertThat(table.dropped()).isEqualTo(2);
+        assertThat(table.evictionCount()).isEqualTo(2);
     }
 
     @Test

@@ -99,7 +99,7 @@ class HubJobsTest {
         assertThat(read(reader, SFT).resolvedYaml()).contains(SECOND);
         server.seen.clear();
         assertThat(read(reader, recipe.resolvedYaml()).training()).isEqualTo(recipe.training());
-        assertThat(read(reader.resuming(recipe.resolvedYaml(), folder), SFT).training())
+        assertThat(read(reader.forResume(recipe.resolvedYaml(), folder), SFT).training())
                 .isEqualTo(recipe.training());
         assertThat(server.seen).isEmpty();
     }

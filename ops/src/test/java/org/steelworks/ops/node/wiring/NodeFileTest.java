@@ -32,7 +32,7 @@ class NodeFileTest {
 
         assertThat(file.isControl()).isFalse();
         assertThat(file.config().getInt("steel.data.threads")).isEqualTo(4);
-        assertThat(NodeFeed.copies(file.config()).localPath(Path.of("/corpus/s.bin")))
+        assertThat(NodeFeed.shardCopies(file.config()).localPath(Path.of("/corpus/s.bin")))
                 .isEqualTo(Path.of("/ssd/corpus/s.bin"));
         assertThat(file.config().getString("steel.node.dir"))
                 .isEqualTo(folder.resolve("files").toString());

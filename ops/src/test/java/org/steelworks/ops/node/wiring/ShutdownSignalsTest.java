@@ -12,13 +12,13 @@ class ShutdownSignalsTest {
     @Test
     void shouldThrowWithTheExitCodeAfterASignal() {
         try (ShutdownSignals signals = ShutdownSignals.install()) {
-            assertThatCode(signals::check).doesNotThrowAnyException();
+            assertThatCode(signals::throwIfSignalled).doesNotThrowAnyException();
 
             Signal.raise(new Signal("TERM"));
 
             ShutdownSignals.ShutdownRequested shutdown = Awaitility.await()
                     .until(
-                            () -> catchThrowableOfType(ShutdownSignals.ShutdownRequested.class, signals::check),
+                            () -> catchThrowableOfType(ShutdownSignals.ShutdownRequested.class, signals::throwIfSignalled),
                             found -> found != null);
             assertThat(shutdown.exitCode()).isEqualTo(143);
         }

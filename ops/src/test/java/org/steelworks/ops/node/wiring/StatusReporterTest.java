@@ -28,7 +28,7 @@ class StatusReporterTest {
         StatusReporter reporter = new StatusReporter(updates::add, job -> {}, new Meters(), Clock.systemUTC());
         WorkerId worker = WorkerId.parse("n/w0");
 
-        reporter.slot(new SlotStatus(
+        reporter.onSlotStatus(new SlotStatus(
                 worker,
                 SlotStatus.State.IN_RUN,
                 1,
@@ -42,7 +42,7 @@ class StatusReporterTest {
                 0,
                 0,
                 TrainSpec.Device.CPU));
-        reporter.slot(new SlotStatus(
+        reporter.onSlotStatus(new SlotStatus(
                 worker,
                 SlotStatus.State.IN_RUN,
                 1,
@@ -110,7 +110,7 @@ class StatusReporterTest {
         WorkerId worker = new WorkerId("node-1", 0);
 
         for (long[] counted : new long[][] {{1, 3, 10}, {1, 5, 12}, {2, 1, 7}}) {
-            reporter.slot(new SlotStatus(
+            reporter.onSlotStatus(new SlotStatus(
                     worker,
                     SlotStatus.State.IN_RUN,
                     1,

@@ -89,7 +89,7 @@ class ChildTasksTest {
     @Test
     void shouldRunTasksInAProcessThatWasStartedBeforehand() throws IOException {
         ChildTasks ready = ChildTasks.of(Map.of(ChildTask.Kind.REQUEST, new TaskSettings("ready", 512, 1)));
-        ready.keepReady(ChildTask.Kind.REQUEST);
+        ready.keepWarm(ChildTask.Kind.REQUEST);
         assertThat(childPids()).contains((Long) ready.run(new Echo(Action.PID)));
 
         assertThatThrownBy(() -> ready.run(new Echo(Action.CRASH))).isInstanceOf(TaskAborted.class);

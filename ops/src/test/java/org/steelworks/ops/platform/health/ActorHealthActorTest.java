@@ -47,7 +47,7 @@ class ActorHealthActorTest {
             return message.equals("end") ? Behaviors.stopped() : Behaviors.same();
         });
         actor = kit.spawn(
-                Behaviors.supervise(health.watched(String.class, "smelter", plain))
+                Behaviors.supervise(health.monitored(String.class, "smelter", plain))
                         .onFailure(SupervisorStrategy.restart()),
                 "smelter",
                 ActorHealth.props());

@@ -15,8 +15,8 @@ class MachineTextTest {
 
         assertThat(before).isEqualTo(new MachineText.Ticks(1000, 850));
         // 150 ticks, of which 60 idle and 10 waiting for a disk
-        assertThat(after.busySince(before)).isEqualTo(1 - 70.0 / 150);
-        assertThat(after.busySince(after)).isNull();
+        assertThat(after.utilizationSince(before)).isEqualTo(1 - 70.0 / 150);
+        assertThat(after.utilizationSince(after)).isNull();
     }
 
     @Test

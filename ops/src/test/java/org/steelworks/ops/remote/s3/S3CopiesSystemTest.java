@@ -88,7 +88,7 @@ class S3CopiesSystemTest {
             assertThatThrownBy(() -> copies.fetch(List.of(new S3Input(folder, Part.ALL))))
                     .hasMessageContaining(folder + ": there is no such");
             assertThatThrownBy(() -> copies.requireSpace(List.of(new S3Object(folder, 1L << 56, "a", Instant.EPOCH))))
-                    .hasMessageContainingAll("needs 65536.0 TiB", S3Cache.VARIABLE);
+                    .hasMessageContainingAll("needs 65536.0 TiB", S3Cache.ENV_VARIABLE);
         }
     }
 

@@ -86,7 +86,7 @@ public final class S3Server {
                             !server.isAlive() || storage.put(newBucket().resolve("ready"), new byte[4096]) != null);
         }
         if (!server.isAlive()) {
-            throw new IOException("SeaweedFS has ended: " + server.tail());
+            throw new IOException("SeaweedFS has ended: " + server.stderrTail());
         }
     }
 
@@ -95,7 +95,7 @@ public final class S3Server {
                 ChildProcess.start(new ProcessBuilder(System.getProperty("steel.home") + "/.ci/s3-tools"))) {
             String folder = new String(tools.stdout().readAllBytes(), StandardCharsets.UTF_8).strip();
             if (tools.waitFor() != 0) {
-                throw new IOException(tools.tail());
+                throw new IOException(tools.stderrTail());
             }
             return folder + "/weed";
         }

@@ -77,14 +77,14 @@ class MetricsFilesTest {
         Path eventFile = Disk.list(board).get(0);
         byte[] bytes = Files.readAllBytes(eventFile);
         Files.write(eventFile, Arrays.copyOf(Arrays.copyOf(bytes, bytes.length - 30), bytes.length + 20_000));
-        assertThat(TensorBoardSteps.last(board)).isEqualTo(900);
+        assertThat(TensorBoardSteps.lastStep(board)).isEqualTo(900);
 
         List<StepMetrics> read = new ArrayList<>();
         MetricsTail tail = new MetricsTail(file);
         tail.skipTowards(900);
         tail.read(() -> {}, read::add);
         assertThat(read).contains(step(901), step(1000)).hasSizeLessThan(210);
-        assertThat(tail.unreadable()).isZero();
+        assertThat(tail.unreadableLines()).isZero();
     }
 
     @Test
@@ -148,11 +148,11 @@ class MetricsFilesTest {
     void shouldWriteTheBytesThatTensorBoardReads() throws Exception {
         Clock clock = Clock.fixed(Instant.ofEpochMilli(1_700_000_000_500L), ZoneOffset.UTC);
         try (TensorBoardFile events = TensorBoardFile.create(folder.resolve("tb"), "host", clock)) {
-            events.scalars(300, Map.of("loss", 2.5));
+            events.writeScalars(300, Map.of("loss", 2.5));
         }
 
         Path eventFile = folder.resolve("tb/events.out.tfevents.1700000000.host.0");
-        assertThat(TensorBoardSteps.last(folder.resolve("tb"))).isEqualTo(300);
+        assertThat(TensorBoardSteps.lastStep(folder.resolve("tb"))).isEqualTo(300);
         // Made by an independent Python encoder of the record and protobuf formats with a bitwise CRC32C.
         assertThat(HexFormat.of().formatHex(Files.readAllBytes(eventFile)))
                 .isEqualTo(

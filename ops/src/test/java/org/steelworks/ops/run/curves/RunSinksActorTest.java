@@ -56,7 +56,7 @@ class RunSinksActorTest {
     }
 
     private long lastEvent() throws IOException {
-        return TensorBoardSteps.last(folder.resolve("tensorboard"));
+        return TensorBoardSteps.lastStep(folder.resolve("tensorboard"));
     }
 
     @Test

@@ -259,7 +259,7 @@ final class GrowingRun implements AutoCloseable {
     private void startGeneration(Base base, boolean dataWait, DataPlace place) throws Exception {
         generation++;
         if (dataWait) {
-            get(files.placeData(place));
+            get(files.scheduleDataChanges(place));
         }
         Member member = new Member(new WorkerId("node", 0), 1);
         List<int[]> holders = new ArrayList<>();
@@ -267,7 +267,7 @@ final class GrowingRun implements AutoCloseable {
             holders.add(new int[] {0});
         }
         Generation next = new Generation(generation, List.of(member), List.of(new LeafRange(0, batch)), holders);
-        files.generation(
+        files.onNewGeneration(
                 new GenerationPlan(
                         next,
                         base,
@@ -376,12 +376,12 @@ final class GrowingRun implements AutoCloseable {
 
     private void addWhileRunning() throws Exception {
         int set = random.nextInt(sets);
-        AddedShards added = AddedShards.open(baseRecipe.training(), data.record(), List.of(newShards(set)), named(set));
+        AddedShards added = AddedShards.open(baseRecipe.training(), data.dataFile(), List.of(newShards(set)), named(set));
         data.adopt(added);
         get(files.addData(added.addition()));
         countEvent("added while it was running");
         if (sets > 1 && random.nextInt(3) == 0) {
-            mix(files::mixData);
+            mix(files::changeMixture);
             countEvent("added and mixed at once");
         }
         applyPendingChanges();
@@ -442,7 +442,7 @@ final class GrowingRun implements AutoCloseable {
                     .hasMessageContaining("one shard set");
             return;
         }
-        mix(files::mixData);
+        mix(files::changeMixture);
         countEvent("mixed while it was running");
         applyPendingChanges();
     }
@@ -475,7 +475,7 @@ final class GrowingRun implements AutoCloseable {
         Files.createDirectories(copy.getParent());
         Files.write(copy, Files.readAllBytes(shard));
         assertThatThrownBy(() -> AddedShards.open(
-                        baseRecipe.training(), data.record(), List.of(copy), Integer.toString(random.nextInt(sets))))
+                        baseRecipe.training(), data.dataFile(), List.of(copy), Integer.toString(random.nextInt(sets))))
                 .hasMessageContaining("copies/" + copy.getFileName() + " has the same content");
         countEvent("refused what it had");
     }
@@ -639,13 +639,13 @@ final class GrowingRun implements AutoCloseable {
         }
 
         @Override
-        public void stored(long step) {}
+        public void onCheckpointStored(long step) {}
 
         @Override
         public void published(long step) {}
 
         @Override
-        public void waiting(Reason reason) {}
+        public void onStorageBlocked(Reason reason) {}
 
         @Override
         public void publishFailed(long step, Reason why) {}

@@ -191,8 +191,8 @@ class RunDataTest {
         try (RunData data = RunData.open(spec, dir.resolve("run"))) {
             digest = data.recipeDigest();
             Files.createDirectories(dir.resolve("run"));
-            data.record()
-                    .mixStopped(
+            data.dataFile()
+                    .changeMixtureOfStopped(
                             RequestedWeights.of(spec, Map.of(dir.resolve("a").toString(), 0.0, "1", 7.0)));
         }
         try (RunData data = RunData.open(spec, dir.resolve("run"))) {
@@ -269,7 +269,7 @@ class RunDataTest {
         RunSpec.Training spec = recipe("{path: a}", "permuted");
         try (RunData data = RunData.open(spec, dir.resolve("run"))) {
             Files.createDirectories(dir.resolve("run"));
-            data.record().addToStopped(shardsAdded(spec, "b"));
+            data.dataFile().addToStopped(shardsAdded(spec, "b"));
         }
         shards("a/late", 4, 200);
         assertThatThrownBy(() -> add(spec, null, "a/late"))
@@ -304,15 +304,15 @@ class RunDataTest {
     private Addition add(RunSpec.Training spec, String set, String path) throws IOException {
         Files.createDirectories(dir.resolve("run"));
         try (RunData data = RunData.open(spec, dir.resolve("run"));
-                AddedShards added = AddedShards.open(spec, data.record(), List.of(dir.resolve(path)), set)) {
-            data.record().addToStopped(added.addition());
+                AddedShards added = AddedShards.open(spec, data.dataFile(), List.of(dir.resolve(path)), set)) {
+            data.dataFile().addToStopped(added.addition());
             return added.addition();
         }
     }
 
     private Addition shardsAdded(RunSpec.Training spec, String path) throws IOException {
         try (RunData data = RunData.open(spec, dir.resolve("run"));
-                AddedShards added = AddedShards.open(spec, data.record(), List.of(dir.resolve(path)), null)) {
+                AddedShards added = AddedShards.open(spec, data.dataFile(), List.of(dir.resolve(path)), null)) {
             return added.addition();
         }
     }

@@ -136,7 +136,7 @@ class ExportLicenceTest {
         Recipe recipe = RunRecipes.reader().read(file, Overrides.none());
         Path dir = Files.createDirectories(folder.resolve(name));
         RunOrigin.prepare(recipe, dir, true, null);
-        Path start = Path.of(TuningRun.prepared(recipe.training(), dir).model().init());
+        Path start = Path.of(TuningRun.prepare(recipe.training(), dir).model().init());
         Files.writeString(dir.resolve(RunFolder.RECIPE), recipe.resolvedYaml());
         Disk.delete(dir.resolve(RunTokenizer.FOLDER));
         return TinyLora.writeRun(dir, start, 1);

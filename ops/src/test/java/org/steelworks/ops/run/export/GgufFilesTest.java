@@ -85,7 +85,7 @@ class GgufFilesTest {
         ModelSpec spec = ModelImport.readSpec(TinyModel.golden("raw_raw")).toBuilder()
                 .tokenIds(-1, -1)
                 .build();
-        String template = TemplateRule.trained("qwen", "Say \"{{é\u00a0", Optional.empty())
+        String template = TemplateRule.forTraining("qwen", "Say \"{{é\u00a0", Optional.empty())
                 .orElseThrow()
                 .text();
         ObjectNode generation = JsonNodeFactory.instance.objectNode();
@@ -96,7 +96,7 @@ class GgufFilesTest {
 
         GgufVocabulary vocabulary = tokenizer.vocabulary();
         assertThat(vocabulary.chatTemplate()).isEqualTo(template);
-        assertThat(vocabulary.ends()).containsExactly(261, 7, 259);
+        assertThat(vocabulary.eosTokenIds()).containsExactly(261, 7, 259);
         assertThat(vocabulary.addBos()).isFalse();
         assertThat(vocabulary.tokens()).hasSize(512);
         assertThat(vocabulary.tokens().get('a')).isEqualTo(new Token("a", Kind.NORMAL));

@@ -21,14 +21,14 @@ class CheckpointScrubTest {
         flip(run.resolve("checkpoints/step-00000020"));
         CheckpointScrub scrub = new CheckpointScrub(run.resolve("checkpoints"));
 
-        assertThat(scrub.next()).as("step 30").isEmpty();
-        assertThat(scrub.next()).hasValueSatisfying(fault -> {
+        assertThat(scrub.checkNext()).as("step 30").isEmpty();
+        assertThat(scrub.checkNext()).hasValueSatisfying(fault -> {
             assertThat(fault.step()).isEqualTo(20);
             assertThat(fault.reason()).startsWith("the checkpoint of step 20 is damaged and will be skipped: ");
         });
-        assertThat(scrub.next()).as("step 10").isEmpty();
-        assertThat(scrub.next()).as("step 30 again").isEmpty();
-        assertThat(scrub.next()).isPresent();
+        assertThat(scrub.checkNext()).as("step 10").isEmpty();
+        assertThat(scrub.checkNext()).as("step 30 again").isEmpty();
+        assertThat(scrub.checkNext()).isPresent();
     }
 
     private static void flip(Path checkpoint) throws IOException {

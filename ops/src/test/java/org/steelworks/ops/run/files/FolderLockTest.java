@@ -22,8 +22,8 @@ class FolderLockTest {
     @Test
     void shouldKeepTheSystemsLockWhileItIsCheckedAndOthersAreRefused() throws IOException {
         FolderLock lock = FolderLock.acquire(dir, 3, 0);
-        lock.check();
-        assertThatThrownBy(() -> FolderLock.borrow(dir)).hasMessageContaining("has a run that is active");
+        lock.checkNotFenced();
+        assertThatThrownBy(() -> FolderLock.acquireUnfenced(dir)).hasMessageContaining("has a run that is active");
         assertThatThrownBy(() -> FolderLock.acquire(dir, 4, 0)).hasMessageContaining("is locked");
         assertThat(isLocked()).isTrue();
 

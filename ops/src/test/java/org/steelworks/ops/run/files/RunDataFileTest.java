@@ -34,7 +34,7 @@ class RunDataFileTest {
         RunDataFile reopened = DataFiles.open(dir, RunDataFile.read(dir));
         reopened.begin();
         assertThat(reopened.record().hasPending()).isTrue();
-        DataEffect effect = reopened.place(new DataPlace(2, 7), 0);
+        DataEffect effect = reopened.schedulePending(new DataPlace(2, 7), 0);
 
         assertThat(effect)
                 .isEqualTo(new DataEffect(
@@ -45,7 +45,7 @@ class RunDataFileTest {
         assertThat(third.ledger()).isEqualTo(reopened.ledger());
         assertThat(third.record().place()).isEqualTo(new DataPlace(2, 7));
         assertThat(third.record().hasPending()).isFalse();
-        assertThat(third.firstLedger().blocks()).isEqualTo(20);
+        assertThat(third.initialLedger().blocks()).isEqualTo(20);
     }
 
     @Test
@@ -55,16 +55,16 @@ class RunDataFileTest {
         data.add(addition('b', 4));
         data.add(addition('c', 6));
 
-        data.place(new DataPlace(1, 3), 5);
+        data.schedulePending(new DataPlace(1, 3), 5);
 
         assertThat(data.record().place()).isEqualTo(new DataPlace(5, 3));
         assertThat(data.ledger().sets().get(0).segments())
                 .extracting(Segment::firstSample)
                 .containsExactly(0L, 40L, 40L);
         data.add(addition('d', 1));
-        data.place(new DataPlace(2, 4), 2);
+        data.schedulePending(new DataPlace(2, 4), 2);
         assertThat(data.record().place()).as("never before the last ones").isEqualTo(new DataPlace(5, 4));
-        assertThat(data.place(new DataPlace(9, 5), 9)).isEqualTo(new DataEffect("", ""));
+        assertThat(data.schedulePending(new DataPlace(9, 5), 9)).isEqualTo(new DataEffect("", ""));
     }
 
     @Test
@@ -88,7 +88,7 @@ class RunDataFileTest {
         RunDataFile data = DataFiles.mixture(dir);
         data.begin();
         String initialLedger = data.ledger().toCanonicalJson();
-        assertThat(data.mix(Map.of(1, 2.0)).weights())
+        assertThat(data.changeMixture(Map.of(1, 2.0)).weights())
                 .as("set 0 keeps the weight of the recipe")
                 .containsExactly(1.0, 2.0);
         assertThat(data.ledger().toCanonicalJson())
@@ -97,11 +97,11 @@ class RunDataFileTest {
 
         RunDataFile reopened = DataFiles.open(dir, RunDataFile.read(dir));
         reopened.begin();
-        assertThat(reopened.mix(Map.of(0, 0.0)).weights())
+        assertThat(reopened.changeMixture(Map.of(0, 0.0)).weights())
                 .as("set 1 keeps the weight that waits")
                 .containsExactly(0.0, 2.0);
         reopened.add(new Addition(1, List.of("/shards/c"), List.of(DataFiles.shard('c', 4)), null));
-        DataEffect effect = reopened.place(new DataPlace(3, 7), 2);
+        DataEffect effect = reopened.schedulePending(new DataPlace(3, 7), 2);
 
         assertThat(effect)
                 .isEqualTo(new DataEffect(
@@ -123,7 +123,7 @@ class RunDataFileTest {
         data.begin();
 
         assertRejected(data, Map.of(0, 2.0, 1, 1.0), "draws its sets as 2 : 1 already");
-        data.mix(Map.of(0, 2.0));
+        data.changeMixture(Map.of(0, 2.0));
         assertRejected(data, Map.of(0, 4.0, 1, 1.0), "draws its sets as 4 : 1 already");
         assertRejected(data, Map.of(0, -1.0), "-1.0 is not a finite number of at least 0");
         assertRejected(data, Map.of(0, Double.NaN), "NaN is not a finite number");
@@ -136,7 +136,7 @@ class RunDataFileTest {
     }
 
     private static void assertRejected(RunDataFile data, Map<Integer, Double> weights, String message) {
-        assertThatThrownBy(() -> data.mix(weights))
+        assertThatThrownBy(() -> data.changeMixture(weights))
                 .isInstanceOf(InvalidMixture.class)
                 .hasMessageContaining(message);
     }
@@ -144,16 +144,16 @@ class RunDataFileTest {
     @Test
     void shouldChangeTheWeightsOfAStoppedRun() throws IOException {
         DataFiles.mixture(dir).begin();
-        DataFiles.mixture(dir).mixStopped(Map.of(1, 3.0));
+        DataFiles.mixture(dir).changeMixtureOfStopped(Map.of(1, 3.0));
         DataFiles.mixture(dir).addToStopped(addition('d', 4));
-        assertThat(DataFiles.mixture(dir).mixStopped(Map.of(0, 0.0)).weights())
+        assertThat(DataFiles.mixture(dir).changeMixtureOfStopped(Map.of(0, 0.0)).weights())
                 .as("from what others wrote meanwhile")
                 .containsExactly(0.0, 3.0);
         assertThat(RunDataFile.read(dir).changes())
                 .extracting(change -> change.getClass().getSimpleName())
                 .containsExactly("MixtureChange", "Addition", "MixtureChange");
         try (FolderLock lock = FolderLock.acquire(dir, 1, 0)) {
-            assertThatThrownBy(() -> DataFiles.mixture(dir).mixStopped(Map.of(0, 9.0)))
+            assertThatThrownBy(() -> DataFiles.mixture(dir).changeMixtureOfStopped(Map.of(0, 9.0)))
                     .hasMessageContaining("steel data mix ID");
         }
     }

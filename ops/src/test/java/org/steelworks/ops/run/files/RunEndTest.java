@@ -61,7 +61,7 @@ class RunEndTest {
         assertThat(RunEnd.reason(run, nextDay)).isEmpty();
         coordinator.close();
         assertThat(RunEnd.reason(run, nextDay)).isPresent();
-        FolderLock.borrow(run).close();
+        FolderLock.acquireUnfenced(run).close();
     }
 
     private void event(String type, String reason) throws IOException {

@@ -175,7 +175,7 @@ class RunFilesTest {
             }
 
             @Override
-            public void stored(long step) {}
+            public void onCheckpointStored(long step) {}
 
             @Override
             public void published(long step) {
@@ -183,7 +183,7 @@ class RunFilesTest {
             }
 
             @Override
-            public void waiting(Reason reason) {
+            public void onStorageBlocked(Reason reason) {
                 checkpoints.add("waits: " + reason);
             }
 
@@ -192,7 +192,7 @@ class RunFilesTest {
                 checkpoints.add("failed " + step + ": " + reason);
             }
         });
-        files.generation(plan, FINGERPRINT, 1e9);
+        files.onNewGeneration(plan, FINGERPRINT, 1e9);
     }
 
     private static GenerationPlan plan(long number, Base base) {
@@ -352,7 +352,7 @@ class RunFilesTest {
         AtomicBoolean copied = new AtomicBoolean();
         copies = new Copies() {
             @Override
-            public long changed() {
+            public long markChanged() {
                 return 1;
             }
 
@@ -446,7 +446,7 @@ class RunFilesTest {
         return new BucketGroupWriter(new DirectoryStore(folder.resolve("D/checkpoints")))
                 .write(step, member.worker().toString(), buckets, (bucket, use) -> {
                     ByteBuffer zeros = ByteBuffer.allocateDirect(4 * bucket.length());
-                    use.with(zeros, zeros.duplicate(), zeros.duplicate());
+                    use.accept(zeros, zeros.duplicate(), zeros.duplicate());
                 });
     }
 
@@ -501,7 +501,7 @@ class RunFilesTest {
         assertThat(get(files.findBase(second)).base())
                 .as("the checkpoint of other workers counts as the chapter's own")
                 .isEqualTo(Base.checkpoint(2, 2, opening));
-        files.generation(plan(2, Base.checkpoint(2, 2, opening)), other, 1e9);
+        files.onNewGeneration(plan(2, Base.checkpoint(2, 2, opening)), other, 1e9);
         assertThat(get(files.record(List.of(withDuration(1, divergentDecision(3))))))
                 .isInstanceOf(RunPorts.Durable.class);
         get(files.close());
@@ -543,7 +543,7 @@ class RunFilesTest {
 
     private static void pass(RunFiles files, int count) throws Exception {
         for (int i = 0; i < count; i++) {
-            get(files.withShards(shards -> shards.passed(shards.next())));
+            get(files.withShards(shards -> shards.markVerified(shards.nextCheck())));
         }
     }
 
@@ -567,7 +567,7 @@ class RunFilesTest {
     void shouldContinueTheShardCheckAfterARestart() throws Exception {
         RunFiles files = openWithTwoShards();
         pass(files, 2);
-        assertThat(get(reopenAnHourLater(files).withShards(ShardTrust::next)).sha256())
+        assertThat(get(reopenAnHourLater(files).withShards(ShardTrust::nextCheck)).sha256())
                 .isEqualTo("b".repeat(64));
     }
 
@@ -594,7 +594,7 @@ class RunFilesTest {
         train(files, 0, 2);
         pass(files, 3);
         train(files, 2, 8);
-        Reason reason = get(files.withShards(shards -> shards.damaged("node-1", damage("b"))));
+        Reason reason = get(files.withShards(shards -> shards.recordDamage("node-1", damage("b"))));
         assertThat(reason.english()).contains("/b.bin on node-1", "before step 7");
         train(files, 8, 10);
         files.event(RunNotice.of(RunNotice.Type.FAILED, 1, "", 10, reason));
@@ -618,7 +618,7 @@ class RunFilesTest {
         train(files, 0, 2);
         pass(files, 3);
         train(files, 2, 4);
-        assertThat(get(files.withShards(shards -> shards.damaged("node-1", damage("f"))))
+        assertThat(get(files.withShards(shards -> shards.recordDamage("node-1", damage("f"))))
                         .english())
                 .contains("/f.bin")
                 .doesNotContain("before step");
@@ -693,9 +693,9 @@ class RunFilesTest {
         RunFiles files = open(1);
         get(files.record(List.of(step(1), step(2))));
         get(files.addData(DataFiles.addition('b', 4)));
-        get(files.placeData(new DataPlace(2, 2)));
+        get(files.scheduleDataChanges(new DataPlace(2, 2)));
         publish(files, 2);
-        files.generation(plan(2, new Base(2, 2, Base.Source.MEMBERS, "")), FINGERPRINT, 1e9);
+        files.onNewGeneration(plan(2, new Base(2, 2, Base.Source.MEMBERS, "")), FINGERPRINT, 1e9);
         get(files.record(List.of(step(3))));
         publish(files, 3);
         get(files.close());
@@ -752,7 +752,7 @@ class RunFilesTest {
         get(files.record(List.of(step(1))));
         files.part(saved(A, 1, write(0, 1, A)), false);
 
-        files.generation(plan(2, new Base(1, 1, Base.Source.MEMBERS, "")), FINGERPRINT, 1e9);
+        files.onNewGeneration(plan(2, new Base(1, 1, Base.Source.MEMBERS, "")), FINGERPRINT, 1e9);
 
         await().atMost(Duration.ofSeconds(20))
                 .until(() -> Files.notExists(folder.resolve("D/checkpoints/step-00000001.tmp")));

@@ -59,7 +59,7 @@ class RunLogTest {
 
     @Test
     @Faults(61)
-    void aClockThatWasPutBackSilencesNoSteps() throws Exception {
+    void stepsAreStillLoggedAfterTheClockIsSetBack() throws Exception {
         ManualClock now = new ManualClock(TimeUnit.DAYS.toNanos(20_000));
         RunLog log = new RunLog(dir, new Clock() {
             @Override

@@ -39,7 +39,7 @@ class AnswerJudgeTest {
         try (Tokenizer tokenizer = Tokenizer.open(TinyModel.tokenizer());
                 AnswerJudge judge = new AnswerJudge(settings, TinyModel.tokenizer())) {
             int[] ids = tokenizer.encode(ended ? answer + "<|im_end|>" : answer);
-            return judge.judge(
+            return judge.score(
                             tokenizer.encode(prompt),
                             row,
                             List.of(new RewardFunction.Answer(ids, ended)),
@@ -117,8 +117,8 @@ class AnswerJudgeTest {
     void shouldAcceptEquivalentSpellingsOfANumber(String key, String generated) throws IOException {
         ObjectiveSpec.Grpo settings = settings("gsm8k", List.of(), false);
         ObjectNode row = JsonNodeFactory.instance.objectNode().put("answer", key);
-        assertThat(RewardKeys.of(settings).problem(row)).isEmpty();
-        String stored = RewardKeys.of(settings).stored(row).toString();
+        assertThat(RewardKeys.of(settings).validationError(row)).isEmpty();
+        String stored = RewardKeys.of(settings).toStoredForm(row).toString();
 
         assertThat(judged(settings, "q", stored, "#### " + generated, true).verdict())
                 .isEqualTo(Verdict.RIGHT);
@@ -137,8 +137,8 @@ class AnswerJudgeTest {
     void shouldSayWhichKeysTheRuleCannotRead() {
         AnswerKeyRule rule = RewardKeys.of(new ObjectiveSpec(0, settings("gsm8k", List.of(), false)));
         ObjectNode row = JsonNodeFactory.instance.objectNode();
-        assertThat(rule.problem(row)).contains("no field 'answer'");
-        assertThat(rule.problem(row.put("answer", "three"))).contains("'three' is not a number");
-        assertThat(rule.problem(row.put("answer", "3"))).isEmpty();
+        assertThat(rule.validationError(row)).contains("no field 'answer'");
+        assertThat(rule.validationError(row.put("answer", "three"))).contains("'three' is not a number");
+        assertThat(rule.validationError(row.put("answer", "3"))).isEmpty();
     }
 }

@@ -29,19 +29,19 @@ class VerifyTrackerTest {
         assertThat(tracker.assign("p", ONE)).isEmpty();
         assertThat(tracker.assign("q", ONE)).contains(B);
         tracker.computed("p", 4);
-        assertThat(tracker.done()).isEqualTo(4);
-        tracker.lost("p");
-        assertThat(tracker.done()).isZero();
+        assertThat(tracker.completedSteps()).isEqualTo(4);
+        tracker.onProcessLost("p");
+        assertThat(tracker.completedSteps()).isZero();
         assertThat(tracker.verified("p", verdict(A, null)))
                 .as("it is not the dead one's")
                 .isFalse();
         assertThat(tracker.verified("q", verdict(B, null))).isTrue();
-        assertThat(tracker.decided()).isFalse();
+        assertThat(tracker.isComplete()).isFalse();
         assertThat(tracker.assign("q", ONE)).contains(A);
         assertThat(tracker.verified("q", verdict(A, null))).isTrue();
 
-        assertThat(tracker.decided()).isTrue();
-        assertThat(tracker.done()).isEqualTo(tracker.total()).isEqualTo(20);
+        assertThat(tracker.isComplete()).isTrue();
+        assertThat(tracker.completedSteps()).isEqualTo(tracker.totalSteps()).isEqualTo(20);
         assertThat(tracker.verdicts()).extracting(VerifiedPart::from).containsExactly(1L, 11L);
     }
 
@@ -62,9 +62,9 @@ class VerifyTrackerTest {
         tracker.verified("q", verdict(B, "step 12"));
 
         assertThat(tracker.assign("q", ONE)).as("what is behind it").isEmpty();
-        assertThat(tracker.decided()).as("an earlier step may differ").isFalse();
+        assertThat(tracker.isComplete()).as("an earlier step may differ").isFalse();
         tracker.verified("p", verdict(A, "step 3"));
-        assertThat(tracker.decided()).isTrue();
+        assertThat(tracker.isComplete()).isTrue();
         assertThat(tracker.firstDifference()).map(VerifiedPart::difference).contains("step 3");
     }
 
@@ -83,7 +83,7 @@ class VerifyTrackerTest {
 
         tracker.skipUnmatchedChapters("nobody computes them");
 
-        assertThat(tracker.decided()).isTrue();
+        assertThat(tracker.isComplete()).isTrue();
         assertThat(tracker.verdicts().get(0).base()).isNull();
         assertThat(tracker.verdicts().get(0).notes()).singleElement().asString().contains("chapter 1", "nobody");
     }
@@ -96,7 +96,7 @@ class VerifyTrackerTest {
 
         tracker.skipUnmatchedChapters("the other machine computes other bits");
 
-        assertThat(tracker.decided()).isFalse();
+        assertThat(tracker.isComplete()).isFalse();
         assertThat(tracker.assign("again", ONE)).contains(B);
     }
 
@@ -104,7 +104,7 @@ class VerifyTrackerTest {
     void shouldKeepVerifiedPartsButRecheckMismatches() {
         VerifyTracker tracker = new VerifyTracker(List.of(A, B), List.of(verdict(A, null), verdict(B, "step 12")));
 
-        assertThat(tracker.done()).isEqualTo(10);
+        assertThat(tracker.completedSteps()).isEqualTo(10);
         assertThat(tracker.assign("p", ONE)).contains(B);
     }
 }

@@ -86,7 +86,7 @@ class RunCopiesTest {
             RunCopies copies = copies(machine);
             fetch(copies, plan, machine);
             assertState(copies, plan.generation().heldBy(machine), 1);
-            moved += copies.fetched();
+            moved += copies.fetchedBytes();
         }
 
         assertThat(moved).isEqualTo(2 * stateBytes + 8 * manifestBytes);
@@ -101,7 +101,7 @@ class RunCopiesTest {
         fetch(copies, plan(1, 8, base), 0);
         fetch(copies, plan(2, 1, base), 0);
         assertState(copies, all, 1);
-        assertThat(copies.fetched()).isEqualTo(stateBytes + 2 * manifestBytes);
+        assertThat(copies.fetchedBytes()).isEqualTo(stateBytes + 2 * manifestBytes);
 
         publish(2);
         fetch(copies, plan(3, 1, base), 0);
@@ -115,7 +115,7 @@ class RunCopiesTest {
         fetch(copies, plan(1, 8, Base.initial()), 0);
 
         for (Path file : Disk.list(Path.of(setup.init()))) {
-            assertThat(Path.of(copies.local(setup).init()).resolve(file.getFileName()))
+            assertThat(Path.of(copies.withLocalPaths(setup).init()).resolve(file.getFileName()))
                     .hasSameBinaryContentAs(file);
         }
     }
@@ -133,7 +133,7 @@ class RunCopiesTest {
                     copies.fetch(setup, plan, "m" + machine)
                             .toCompletableFuture()
                             .get();
-                    return copies.has(setup, plan);
+                    return copies.hasFilesFor(setup, plan);
                 });
     }
 
@@ -170,7 +170,7 @@ class RunCopiesTest {
                         1,
                         "node/w0",
                         buckets,
-                        (bucket, use) -> use.with(part(seed, bucket, 0), part(seed, bucket, 1), part(seed, bucket, 2)));
+                        (bucket, use) -> use.accept(part(seed, bucket, 0), part(seed, bucket, 1), part(seed, bucket, 2)));
         CheckpointFacts facts = new CheckpointFacts(
                 "recipe", new Fingerprint(Map.of("threads", "1")), 1, 1, "{}", 8, setup.model(), null);
         new CheckpointPublisher(store, 1, step -> false).publish(facts, List.of(group));
@@ -184,7 +184,7 @@ class RunCopiesTest {
     }
 
     private void assertState(RunCopies copies, BitSet held, int seed) throws IOException {
-        DirectoryStore store = new DirectoryStore(Path.of(copies.local(setup).checkpoints()));
+        DirectoryStore store = new DirectoryStore(Path.of(copies.withLocalPaths(setup).checkpoints()));
         try (BucketGroupReader reader = CheckpointFolder.open(store, FOLDER).reader()) {
             for (Bucket bucket : held.stream().mapToObj(buckets::get).toList()) {
                 List<ByteBuffer> parts = IntStream.range(0, 3)

@@ -19,7 +19,7 @@ class OpenArchivesTest {
     private Archive archive(String name) throws IOException {
         Contents contents = new Contents();
         contents.add("job", ExportFile.of(name, new byte[1]), "");
-        contents.hold(() -> closed.add(name));
+        contents.keepOpen(() -> closed.add(name));
         return new TarArchive(contents);
     }
 
@@ -29,7 +29,7 @@ class OpenArchivesTest {
         archives.add(JOB, used);
         archives.add(JOB, archive("abandoned"));
         nowNs += OpenArchives.RETENTION.toNanos() - 1;
-        archives.use(used.facts().version());
+        archives.getAndTouch(used.metadata().version());
         nowNs++;
         archives.expire();
         assertThat(closed).containsExactly("abandoned");
@@ -50,8 +50,8 @@ class OpenArchivesTest {
     void shouldNotGiveAnArchiveToAnotherJobThatNamesItsVersion() throws IOException {
         Archive archive = archive("model");
         archives.add(JOB, archive);
-        assertThat(archives.use(new JobId("sft-0002"), archive.facts().version()))
+        assertThat(archives.getAndTouch(new JobId("sft-0002"), archive.metadata().version()))
                 .isNull();
-        assertThat(archives.use(JOB, archive.facts().version())).isSameAs(archive);
+        assertThat(archives.getAndTouch(JOB, archive.metadata().version())).isSameAs(archive);
     }
 }

@@ -70,7 +70,7 @@ class MirrorRulesTest {
 
     @Test
     void retentionKeepsPermanentCheckpointsThatTheFolderLacks() {
-        assertThat(MirrorRetentionRule.kept(
+        assertThat(MirrorRetentionRule.checkpointsToKeep(
                         checkpoints(10, 20, 30, 40, 45, 50, 51, 52),
                         Map.of(10L, "m", 52L, "m"),
                         step -> false,
@@ -83,14 +83,14 @@ class MirrorRulesTest {
 
     @Test
     void aStandbyWithAnIncompleteCopyDeletesNeitherAChaptersStartNorTheStartingWeights() {
-        assertThat(MirrorRetentionRule.kept(
+        assertThat(MirrorRetentionRule.checkpointsToKeep(
                         checkpoints(10, 20, 30), Map.of(30L, "m"), step -> false, List.of(10L), 1, 0))
                 .extracting(StoredCheckpoint::step)
                 .containsExactly(10L, 30L);
 
         List<StoredFile> stored =
                 List.of(file("start/a", 1), file("start/b", 1), file("start/lost", 1), file("shard-checks.json", 1));
-        assertThat(MirrorRetentionRule.keptFiles(stored, List.of(file("start/a", 2)), Set.of("start/lost")))
+        assertThat(MirrorRetentionRule.filesToKeep(stored, List.of(file("start/a", 2)), Set.of("start/lost")))
                 .containsExactly(file("start/a", 2), file("start/b", 1));
     }
 
@@ -100,7 +100,7 @@ class MirrorRulesTest {
 
     @Test
     void aChapterWithdrawsLaterCheckpointsExceptItsOwn() {
-        assertThat(MirrorRetentionRule.kept(
+        assertThat(MirrorRetentionRule.checkpointsToKeep(
                         checkpoints(10, 20, 30, 40),
                         Map.of(20L, "other", 30L, "m"),
                         step -> step > 10,

@@ -111,7 +111,7 @@ class MirrorStorageTest {
 
     private long catchUp(Path folder) throws IOException {
         try (MirrorWriter writer = writer(folder)) {
-            long newest = writer.catchUp(step -> {});
+            long newest = writer.sync(step -> {});
             writer.release();
             return newest;
         }
@@ -172,11 +172,11 @@ class MirrorStorageTest {
         // the last line spans two blocks, and its first part is rewritten
         Files.writeString(metrics, history + "{\"loss\":null            }\n");
         try (MirrorWriter writer = writer(run)) {
-            writer.catchUp(step -> {});
+            writer.sync(step -> {});
             Files.writeString(metrics, history + "{\"loss\":1.25            }\n{\"torn");
             save(run, 110);
             proxy.reset();
-            writer.catchUp(step -> {});
+            writer.sync(step -> {});
         }
 
         assertThat(proxy.requests())
@@ -272,7 +272,7 @@ class MirrorStorageTest {
     @Test
     void aWriterThatIsReplacedJustBeforeItsCommitChangesNothing() throws IOException {
         try (MirrorWriter old = writer(run)) {
-            old.catchUp(step -> {});
+            old.sync(step -> {});
             restore("second");
             Path second = dir.resolve("second");
             save(second, 120);
@@ -281,7 +281,7 @@ class MirrorStorageTest {
             old.release();
             save(run, 130);
             before("mirror.json", () -> catchUp(second));
-            assertThatThrownBy(() -> old.catchUp(step -> {})).isInstanceOf(MirrorConflict.class);
+            assertThatThrownBy(() -> old.sync(step -> {})).isInstanceOf(MirrorConflict.class);
         }
         assertThat(restore("third")).startsWith("step 120 was restored");
     }
@@ -348,7 +348,7 @@ class MirrorStorageTest {
             public void report(Reason progress) {}
 
             @Override
-            public void part(Object part) {}
+            public void sendPartialResult(Object part) {}
         };
         String same = recipeWithUpload("/new", "b", "c");
         InputCheck confined = new Access(

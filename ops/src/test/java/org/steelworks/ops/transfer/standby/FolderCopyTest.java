@@ -72,26 +72,26 @@ class FolderCopyTest {
     }
 
     private void copyAll() throws IOException {
-        copy.copyRecords(RUN);
+        copy.copyTopLevelFiles(RUN);
         copy.copySubfolders(RUN);
     }
 
     @Test
     void shouldRepairOnlyTheEndOfALongLog() throws IOException {
-        byte[] shared = bytes(JobsFolder.PIECE_BYTES, 1);
+        byte[] shared = bytes(JobsFolder.MAX_READ_BYTES, 1);
         Path localFile = Files.createDirectories(ours.resolve(RUN)).resolve("metrics.jsonl");
         Path sameFile = Files.createLink(folder.resolve("link"), Files.write(localFile, shared));
         int round = 0;
-        for (int end : new int[] {0, 900, 900, 300, 0, 500, 2 * JobsFolder.PIECE_BYTES}) {
+        for (int end : new int[] {0, 900, 900, 300, 0, 500, 2 * JobsFolder.MAX_READ_BYTES}) {
             Path file = Files.write(write("metrics.jsonl", shared), bytes(end, ++round), StandardOpenOption.APPEND);
             Files.setLastModifiedTime(file, FileTime.fromMillis(round));
-            copy.copyRecords(RUN);
+            copy.copyTopLevelFiles(RUN);
 
             assertThat(Files.mismatch(localFile, file)).isEqualTo(-1);
             assertThat(Files.isSameFile(localFile, sameFile)).isTrue();
         }
-        Path other = write("metrics.jsonl", bytes(3 * JobsFolder.PIECE_BYTES, 99));
-        copy.copyRecords(RUN);
+        Path other = write("metrics.jsonl", bytes(3 * JobsFolder.MAX_READ_BYTES, 99));
+        copy.copyTopLevelFiles(RUN);
         assertThat(Files.mismatch(localFile, other)).isEqualTo(-1);
     }
 
@@ -101,7 +101,7 @@ class FolderCopyTest {
         for (int round = 0; round < 60; round++) {
             String name = "file-" + random.nextInt(4) + (random.nextBoolean() ? ".jsonl" : "/part.bin");
             Path file = remoteDir.resolve(RUN).resolve(name);
-            int length = random.nextInt(4) == 0 ? random.nextInt(2 * JobsFolder.PIECE_BYTES) : random.nextInt(200);
+            int length = random.nextInt(4) == 0 ? random.nextInt(2 * JobsFolder.MAX_READ_BYTES) : random.nextInt(200);
             if (Files.exists(file) && random.nextBoolean()) {
                 Files.write(file, bytes(length, round), StandardOpenOption.APPEND);
             } else {
@@ -122,7 +122,7 @@ class FolderCopyTest {
         Files.createDirectories(ours.resolve(RUN));
         Files.writeString(ours.resolve(RUN).resolve("metrics.jsonl"), "{\"step\":1}\n{\"step\":2,\"seconds\":0.7}\n");
 
-        copy.copyRecords(RUN);
+        copy.copyTopLevelFiles(RUN);
 
         assertThat(files(ours)).isEqualTo(files(remoteDir));
     }
@@ -130,7 +130,7 @@ class FolderCopyTest {
     @Test
     void shouldCopyCompleteCheckpointsAndReplicateDeletions() throws IOException {
         write("checkpoints/step-00000010/manifest.json", bytes(50, 1));
-        write("checkpoints/step-00000010/part-0.safetensors", bytes(JobsFolder.PIECE_BYTES + 9, 2));
+        write("checkpoints/step-00000010/part-0.safetensors", bytes(JobsFolder.MAX_READ_BYTES + 9, 2));
         write("checkpoints/step-00000020.tmp/part-0.safetensors", bytes(9, 3));
         write("plots/loss.svg.next", bytes(9, 4));
         copyAll();
@@ -199,8 +199,8 @@ class FolderCopyTest {
     void shouldNotModifyALockedFolder() throws IOException {
         write("ledger.jsonl", bytes(50, 1));
         Files.createDirectories(ours.resolve(RUN));
-        try (FolderLock lock = FolderLock.borrow(ours.resolve(RUN))) {
-            assertThatThrownBy(() -> copy.copyRecords(RUN)).isInstanceOf(IOException.class);
+        try (FolderLock lock = FolderLock.acquireUnfenced(ours.resolve(RUN))) {
+            assertThatThrownBy(() -> copy.copyTopLevelFiles(RUN)).isInstanceOf(IOException.class);
             assertThat(files(ours)).isEmpty();
         }
     }
@@ -218,35 +218,35 @@ class FolderCopyTest {
         assertThat(source.files("pipeline-0003", true, ""))
                 .as("a run of its own")
                 .isEmpty();
-        assertThat(source.active()).isEmpty();
-        try (FolderLock lock = FolderLock.borrow(remoteDir.resolve(RUN))) {
-            assertThat(source.active()).containsExactly(new Change(RUN, 0));
+        assertThat(source.activeRuns()).isEmpty();
+        try (FolderLock lock = FolderLock.acquireUnfenced(remoteDir.resolve(RUN))) {
+            assertThat(source.activeRuns()).containsExactly(new Change(RUN, 0));
         }
-        assertThat(source.active()).as("its last lines are to be copied").hasSize(1);
+        assertThat(source.activeRuns()).as("its last lines are to be copied").hasSize(1);
         nowNs.addAndGet(600_000_000_000L);
-        assertThat(source.active()).isEmpty();
+        assertThat(source.activeRuns()).isEmpty();
     }
 
     @Test
     void shouldWaitOnlyForInSyncStandbys() {
         Copies run = tracker.of(remoteDir.resolve(RUN));
-        long first = run.changed();
+        long first = run.markChanged();
         assertThat(run.have(first, true)).as("nobody copies").isTrue();
 
-        tracker.copied(new Copied("node-2", RUN, first, false));
-        long second = run.changed();
+        tracker.onAck(new Copied("node-2", RUN, first, false));
+        long second = run.markChanged();
         assertThat(run.have(first, true)).isTrue();
         assertThat(run.have(second, false)).isFalse();
-        tracker.copied(new Copied("node-2", RUN, second, false));
-        tracker.copied(new Copied("node-2", RUN, first, true));
+        tracker.onAck(new Copied("node-2", RUN, second, false));
+        tracker.onAck(new Copied("node-2", RUN, first, true));
         assertThat(run.have(second, false)).isTrue();
         assertThat(run.have(second, true))
                 .as("its checkpoints are on their way")
                 .isFalse();
 
-        tracker.copied(new Copied("node-2", RUN, -1, true));
+        tracker.onAck(new Copied("node-2", RUN, -1, true));
         assertThat(run.have(second, true)).as("it cannot take them").isTrue();
-        tracker.copied(new Copied("node-2", RUN, first, false));
+        tracker.onAck(new Copied("node-2", RUN, first, false));
         nowNs.addAndGet(StandbyTracker.ACK_TIMEOUT_NS + 1);
         assertThat(run.have(second, false)).as("it is silent").isTrue();
         assertThat(tracker.of(folder.resolve("elsewhere")).have(9, true)).isTrue();

@@ -27,7 +27,7 @@ class UploadStoreTest {
     private static final String ABC = "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad";
 
     private static final String EMPTY = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
-    private static final String ADA = UploadId.spaceOf("ada");
+    private static final String ADA = UploadId.namespaceOf("ada");
 
     @TempDir
     Path dir;
@@ -116,7 +116,7 @@ class UploadStoreTest {
                         first.path().resolve("b.txt"), renamed.path().resolve("c.txt")))
                 .isTrue();
         assertThat(store.usage(ADA).bytes()).isEqualTo(3);
-        UploadState other = store.declare(UploadId.spaceOf("eve"), abc("c.txt"), 3);
+        UploadState other = store.declare(UploadId.namespaceOf("eve"), abc("c.txt"), 3);
         assertThat(other.missing()).extracting(UploadState.Missing::offset).containsExactly(0L);
         assertThat(other.path()).doesNotExist();
 
@@ -174,7 +174,7 @@ class UploadStoreTest {
         UploadId complete = upload(abc("a")).upload();
         UploadId partial = store.declare(ADA, UploadManifest.of(List.of(new Entry("b", 1, EMPTY))), 4)
                 .upload();
-        assertThat(store(0, Duration.ofDays(6)).use(complete)).isTrue();
+        assertThat(store(0, Duration.ofDays(6)).touch(complete)).isTrue();
 
         assertThat(store(0, Duration.ofDays(8)).expire(complete)).isFalse();
         assertThat(store(0, Duration.ofDays(8)).expire(partial)).isTrue();

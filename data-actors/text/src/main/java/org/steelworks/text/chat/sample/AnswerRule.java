@@ -19,17 +19,17 @@ import org.steelworks.text.chat.template.value.MarkedText;
  * is removed. Has no side effects.
  */
 final class AnswerRule {
-    private static final String OPEN = Reasoning.OPEN;
-    private static final String CLOSE = Reasoning.CLOSE;
+    private static final String THINK_OPEN = Reasoning.OPEN;
+    private static final String THINK_CLOSE = Reasoning.CLOSE;
 
     /**
      * Matches the opening think tag, the closing tag, or both at the end of a generation prompt. Otherwise it matches
      * the empty string at the end.
      */
-    private static final Pattern PROMPT_BLOCK = Pattern.compile("(?:" + OPEN + "\\s*+)?(?:" + CLOSE + "\\s*+)?\\z");
+    private static final Pattern THINK_PREFILL = Pattern.compile("(?:" + THINK_OPEN + "\\s*+)?(?:" + THINK_CLOSE + "\\s*+)?\\z");
 
-    private static final Pattern EMPTY_BLOCK = Pattern.compile("\\s*+(?:" + OPEN + "\\s*+)?" + CLOSE + "\\s*+");
-    private static final Pattern OPENING = Pattern.compile("\\s*+" + OPEN + "\\s*+");
+    private static final Pattern EMPTY_THINK_BLOCK = Pattern.compile("\\s*+(?:" + THINK_OPEN + "\\s*+)?" + THINK_CLOSE + "\\s*+");
+    private static final Pattern LEADING_THINK_OPEN = Pattern.compile("\\s*+" + THINK_OPEN + "\\s*+");
 
     private final ChatRenderer renderer;
 
@@ -71,12 +71,12 @@ final class AnswerRule {
         return start.lookingAt() ? text.from(start.end()) : text;
     }
 
-    private static int skipBlanks(MarkedText text, int from) {
-        int at = from;
-        while (at < text.length() && Character.isWhitespace(text.toString().charAt(at))) {
-            at++;
+    private static int skipWhitespace(MarkedText text, int from) {
+        int offset = from;
+        while (offset < text.length() && Character.isWhitespace(text.toString().charAt(offset))) {
+            offset++;
         }
-        return at;
+        return offset;
     }
 
     private final class Derivation {
@@ -86,58 +86,58 @@ final class AnswerRule {
 
         /**
          * The template text that follows the last message content in the prompt. It consists of the assistant header
-         * ({@link #header}) and any prefilled think tags ({@link #block}).
+         * ({@link #assistantHeader}) and any prefilled think tags ({@link #thinkPrefill}).
          */
-        private final MarkedText tail;
+        private final MarkedText promptSuffix;
 
-        private final String header;
-        private final String block;
+        private final String assistantHeader;
+        private final String thinkPrefill;
 
         Derivation(ChatRequest request, int index) {
             this.request = request;
             this.index = index;
             this.prompt = render(request.messages().subList(0, index), true);
-            this.tail = prompt.from(prompt.endOfMessages());
-            Matcher found = PROMPT_BLOCK.matcher(tail.toString());
-            int start = tail.toString().contains("think>") && found.find() ? found.start() : tail.length();
-            this.header = tail.toString().substring(0, start);
-            this.block = tail.toString().substring(start);
+            this.promptSuffix = prompt.from(prompt.endOfMessages());
+            Matcher prefillMatcher = THINK_PREFILL.matcher(promptSuffix.toString());
+            int start = promptSuffix.toString().contains("think>") && prefillMatcher.find() ? prefillMatcher.start() : promptSuffix.length();
+            this.assistantHeader = promptSuffix.toString().substring(0, start);
+            this.thinkPrefill = promptSuffix.toString().substring(start);
         }
 
         Answer answer() {
             ChatMessage message = request.messages().get(index);
-            MarkedText rest = block.contains(CLOSE) ? afterClosedBlock(message) : afterOpening(withReasoning(message));
-            int end = end(rest);
-            return new Answer(prompt, rest.substring(0, end), rest.from(end));
+            MarkedText continuation = thinkPrefill.contains(THINK_CLOSE) ? renderWithoutReasoning(message) : continueThinkBlock(renderWithReasoning(message));
+            int end = end(continuation);
+            return new Answer(prompt, continuation.substring(0, end), continuation.from(end));
         }
 
-        private MarkedText render(List<ChatMessage> messages, boolean isPrompt) {
-            return renderer.forTraining(new ChatRequest(messages, request.tools(), request.options()), isPrompt);
+        private MarkedText render(List<ChatMessage> messages, boolean addGenerationPrompt) {
+            return renderer.renderForTraining(new ChatRequest(messages, request.tools(), request.options()), addGenerationPrompt);
         }
 
         /** Renders a message as the last turn, and returns the text after the assistant header. */
         private MarkedText turn(ChatMessage message) {
             List<ChatMessage> messages = new ArrayList<>(request.messages().subList(0, index));
             messages.add(message);
-            MarkedText all = render(messages, false);
-            int start = prompt.length() - block.length();
-            if (all.toString().regionMatches(0, prompt.toString(), 0, start)) {
-                return all.from(start);
+            MarkedText rendered = render(messages, false);
+            int start = prompt.length() - thinkPrefill.length();
+            if (rendered.toString().regionMatches(0, prompt.toString(), 0, start)) {
+                return rendered.from(start);
             }
             // The template renders earlier messages differently once the answer follows them.
-            MarkedText rest = all.from(endOfContext(all));
-            if (!rest.toString().startsWith(header)) {
-                throw new UnlearnableAnswer("the answer does not continue its prompt", tail, rest);
+            MarkedText continuation = rendered.from(endOfContext(rendered));
+            if (!continuation.toString().startsWith(assistantHeader)) {
+                throw new UnlearnableAnswer("the answer does not continue its prompt", promptSuffix, continuation);
             }
-            return rest.from(header.length());
+            return continuation.from(assistantHeader.length());
         }
 
-        private int endOfContext(MarkedText all) {
+        private int endOfContext(MarkedText rendered) {
             int end = 0;
-            for (int at = 0;
-                    at < all.length() && MessagePart.message(all.marks().charAt(at)) != index;
-                    at++) {
-                end = all.marks().charAt(at) == MarkedText.TEMPLATE ? end : at + 1;
+            for (int offset = 0;
+                    offset < rendered.length() && MessagePart.message(rendered.marks().charAt(offset)) != index;
+                    offset++) {
+                end = rendered.marks().charAt(offset) == MarkedText.TEMPLATE ? end : offset + 1;
             }
             return end;
         }
@@ -146,43 +146,43 @@ final class AnswerRule {
          * Renders the turn without reasoning. The prompt has already closed the think block, so the model cannot
          * generate any.
          */
-        private MarkedText afterClosedBlock(ChatMessage message) {
+        private MarkedText renderWithoutReasoning(ChatMessage message) {
             String content = message.content();
             MarkedText turn = turn(message.withReasoning("")
                     .withContent(
-                            content.contains(CLOSE)
+                            content.contains(THINK_CLOSE)
                                     ? Reasoning.split(content, true).answer()
                                     : content));
-            return turn.toString().startsWith(block) ? turn.from(block.length()) : withoutLeading(EMPTY_BLOCK, turn);
+            return turn.toString().startsWith(thinkPrefill) ? turn.from(thinkPrefill.length()) : withoutLeading(EMPTY_THINK_BLOCK, turn);
         }
 
         /**
          * Renders the turn with its reasoning. Tries the message as given, then with the reasoning inlined in its
          * content. If the template drops the reasoning in both cases, the think block is reinserted.
          */
-        private MarkedText withReasoning(ChatMessage message) {
+        private MarkedText renderWithReasoning(ChatMessage message) {
             MarkedText turn = turn(message);
             if (has(turn, MessagePart.REASONING)) {
                 return turn;
             }
             if (!message.reasoning().isEmpty()) {
-                return withReasoning(message.withInlineReasoning());
+                return renderWithReasoning(message.withInlineReasoning());
             }
-            int close = message.content().indexOf(CLOSE);
-            if (close < 0
-                    || (turn.toString().contains(CLOSE)
+            int closeOffset = message.content().indexOf(THINK_CLOSE);
+            if (closeOffset < 0
+                    || (turn.toString().contains(THINK_CLOSE)
                             && Reasoning.split(message.content(), true).text().isEmpty())) {
                 return turn;
             }
             MarkedText content = MessagePart.content(message, index);
-            int end = close + CLOSE.length();
+            int end = closeOffset + THINK_CLOSE.length();
             int start = startOfText(turn);
-            MarkedText answer = withoutLeading(EMPTY_BLOCK, turn.from(start));
-            return MarkedText.joined(List.of(
+            MarkedText answer = withoutLeading(EMPTY_THINK_BLOCK, turn.from(start));
+            return MarkedText.concat(List.of(
                     turn.substring(0, start),
                     content.substring(0, end),
-                    MarkedText.of(message.content().substring(end, skipBlanks(content, end))),
-                    answer.from(skipBlanks(answer, 0))));
+                    MarkedText.of(message.content().substring(end, skipWhitespace(content, end))),
+                    answer.from(skipWhitespace(answer, 0))));
         }
 
         /**
@@ -190,13 +190,13 @@ final class AnswerRule {
          * the prompt lacks.
          */
         private int startOfText(MarkedText turn) {
-            if (!block.isEmpty()) {
+            if (!thinkPrefill.isEmpty()) {
                 return 0;
             }
-            MarkedText plain = turn(new ChatMessage("assistant", "."));
+            MarkedText probeTurn = turn(new ChatMessage("assistant", "."));
             String prefix =
-                    plain.toString().substring(0, Math.max(0, plain.marks().indexOf(MessagePart.CONTENT.mark(index))));
-            return turn.toString().startsWith(prefix) && !prefix.contains(CLOSE) ? prefix.length() : 0;
+                    probeTurn.toString().substring(0, Math.max(0, probeTurn.marks().indexOf(MessagePart.CONTENT.mark(index))));
+            return turn.toString().startsWith(prefix) && !prefix.contains(THINK_CLOSE) ? prefix.length() : 0;
         }
 
         private boolean has(MarkedText turn, MessagePart part) {
@@ -207,54 +207,54 @@ final class AnswerRule {
          * Removes the opening think tag from the turn if the prompt already has it. The target must then close the
          * block, even if the example has no reasoning.
          */
-        private MarkedText afterOpening(MarkedText turn) {
-            if (block.isEmpty()) {
+        private MarkedText continueThinkBlock(MarkedText turn) {
+            if (thinkPrefill.isEmpty()) {
                 return turn;
             }
-            MarkedText rest =
-                    turn.toString().startsWith(block) ? turn.from(block.length()) : withoutLeading(OPENING, turn);
-            int close = rest.toString().indexOf(CLOSE);
-            if (close >= 0) {
-                return rest.substring(0, close).plus(MarkedText.of(CLOSE)).plus(rest.from(close + CLOSE.length()));
+            MarkedText continuation =
+                    turn.toString().startsWith(thinkPrefill) ? turn.from(thinkPrefill.length()) : withoutLeading(LEADING_THINK_OPEN, turn);
+            int closeOffset = continuation.toString().indexOf(THINK_CLOSE);
+            if (closeOffset >= 0) {
+                return continuation.substring(0, closeOffset).plus(MarkedText.of(THINK_CLOSE)).plus(continuation.from(closeOffset + THINK_CLOSE.length()));
             }
-            return rest.length() < turn.length()
-                    ? rest
-                    : MarkedText.of(block.endsWith("\n") ? "\n" + CLOSE + "\n\n" : CLOSE)
-                            .plus(rest);
+            return continuation.length() < turn.length()
+                    ? continuation
+                    : MarkedText.of(thinkPrefill.endsWith("\n") ? "\n" + THINK_CLOSE + "\n\n" : THINK_CLOSE)
+                            .plus(continuation);
         }
 
         /**
          * Returns the offset after the end token. Some templates end a tool call with a different token than a normal
          * response.
          */
-        private int end(MarkedText rest) {
-            int answerEnd = endOf(rest, index);
-            if (!has(rest, MessagePart.CONTENT) && !has(rest, MessagePart.CALLS) && !isOnlyReasoning()) {
-                throw unlearnable("the template omits the answer", rest);
+        private int end(MarkedText continuation) {
+            int answerEnd = endOf(continuation, index);
+            if (!has(continuation, MessagePart.CONTENT) && !has(continuation, MessagePart.CALLS) && !isOnlyReasoning()) {
+                throw unlearnable("the template omits the answer", continuation);
             }
-            List<MatchResult> tokens = renderer.tokens().ofTemplate(rest, 0, rest.length());
+            List<MatchResult> tokens = renderer.tokens().templateTokensIn(continuation, 0, continuation.length());
             for (MatchResult token : tokens) {
                 if (token.group().equals(renderer.endToken())) {
                     if (token.start() < answerEnd) {
-                        throw unlearnable("generation would stop at " + token.group() + " inside the answer", rest);
+                        throw unlearnable("generation would stop at " + token.group() + " inside the answer", continuation);
                     }
                     return token.end();
                 }
             }
             int end = tokens.isEmpty() ? 0 : tokens.get(tokens.size() - 1).end();
-            if (end == 0 || skipBlanks(rest, end) < rest.length()) {
-                throw unlearnable("the answer has no end token", rest);
+            if (end == 0 || skipWhitespace(continuation, end) < continuation.length()) {
+                throw unlearnable("the answer has no end token", continuation);
             }
             return end;
         }
 
         private boolean isOnlyReasoning() {
             String text = request.messages().get(index).text();
-            return Reasoning.split(text, text.contains(CLOSE)).answer().isBlank();
+            return Reasoning.split(text, text.contains(THINK_CLOSE)).answer().isBlank();
         }
 
-        private UnlearnableAnswer unlearnable(String reason, MarkedText rest) {
-            return new UnlearnableAnswer(reason, tail, tail.plus(rest));
+        private UnlearnableAnswer unlearnable(String reason, MarkedText continuation) {
+            return new UnlearnableAnswer(reason, promptSuffix, promptSuffix.plus(continuation));
         }
     }
 }

@@ -17,7 +17,7 @@ public final class PieceEncoder {
     private static final int INITIAL_LOOKBACK = 64;
 
     private final Function<MarkedText, int[]> encoder;
-    private final SpecialTokenMatcher tokens;
+    private final SpecialTokenMatcher specialTokens;
 
     /**
      * A prefix that absorbs the space that SentencePiece tokenizers prepend. It is a line feed, or empty if not needed.
@@ -32,15 +32,15 @@ public final class PieceEncoder {
      */
     public record Piece(int[] ids, boolean isJoined) {}
 
-    public PieceEncoder(Function<MarkedText, int[]> encoder, SpecialTokenMatcher tokens) {
+    public PieceEncoder(Function<MarkedText, int[]> encoder, SpecialTokenMatcher specialTokens) {
         this.encoder = encoder;
-        this.tokens = tokens;
+        this.specialTokens = specialTokens;
         MarkedText letter = MarkedText.of("a");
-        MarkedText line = MarkedText.of("\n");
-        this.dummyPrefix = encodeAfter(line, letter)
+        MarkedText newline = MarkedText.of("\n");
+        this.dummyPrefix = encodeAfter(newline, letter)
                         .filter(ids -> !Arrays.equals(ids, encoder.apply(letter)))
                         .isPresent()
-                ? line
+                ? newline
                 : MarkedText.of("");
     }
 
@@ -50,33 +50,33 @@ public final class PieceEncoder {
             return new Piece(new int[0], true);
         }
         MarkedText piece = text.substring(from, to);
-        return encodeAfter(text.substring(lastToken(text, from), from), piece)
+        return encodeAfter(text.substring(lastSpecialTokenOffset(text, from), from), piece)
                 .map(ids -> new Piece(ids, true))
                 .orElseGet(
                         () -> new Piece(encodeAfter(dummyPrefix, piece).orElseGet(() -> encoder.apply(piece)), false));
     }
 
-    private int lastToken(MarkedText text, int before) {
+    private int lastSpecialTokenOffset(MarkedText text, int endOffset) {
         for (long lookback = INITIAL_LOOKBACK; ; lookback *= 8) {
-            List<MatchResult> found = tokens.ofTemplate(text, (int) Math.max(0, before - lookback), before);
-            if (!found.isEmpty()) {
-                return found.get(found.size() - 1).start();
+            List<MatchResult> matches = specialTokens.templateTokensIn(text, (int) Math.max(0, endOffset - lookback), endOffset);
+            if (!matches.isEmpty()) {
+                return matches.get(matches.size() - 1).start();
             }
-            if (lookback >= before) {
+            if (lookback >= endOffset) {
                 return 0;
             }
         }
     }
 
-    private Optional<int[]> encodeAfter(MarkedText before, MarkedText piece) {
-        if (before.length() == 0) {
+    private Optional<int[]> encodeAfter(MarkedText prefix, MarkedText piece) {
+        if (prefix.length() == 0) {
             return Optional.of(encoder.apply(piece));
         }
-        int[] prefixIds = encoder.apply(before);
-        int[] all = encoder.apply(before.plus(piece));
-        int shared = Arrays.mismatch(prefixIds, all);
-        return shared < 0 || shared == prefixIds.length
-                ? Optional.of(Arrays.copyOfRange(all, prefixIds.length, all.length))
+        int[] prefixIds = encoder.apply(prefix);
+        int[] combinedIds = encoder.apply(prefix.plus(piece));
+        int commonPrefixLength = Arrays.mismatch(prefixIds, combinedIds);
+        return commonPrefixLength < 0 || commonPrefixLength == prefixIds.length
+                ? Optional.of(Arrays.copyOfRange(combinedIds, prefixIds.length, combinedIds.length))
                 : Optional.empty();
     }
 }

@@ -26,12 +26,12 @@ public final class SampleRule {
     private static final int WINDOW = 12;
 
     private final AnswerRule rule;
-    private final String header;
+    private final String assistantHeader;
     private final String endToken;
 
     public SampleRule(ChatRenderer renderer) {
         this.rule = new AnswerRule(renderer);
-        this.header = renderer.template().beforeAnswer();
+        this.assistantHeader = renderer.template().generationPrompt();
         this.endToken = renderer.endToken();
     }
 
@@ -39,17 +39,17 @@ public final class SampleRule {
      * Builds a sample from the first assistant turn and as many following turns as can share it.
      *
      * @param request the request, adapted to the template
-     * @param answers the message indexes of the assistant turns, ascending
+     * @param answerIndexes the message indexes of the assistant turns, ascending
      * @throws UnlearnableAnswer if a rendered turn cannot be split into prompt and target
      */
-    public TextSample first(ChatRequest request, List<Integer> answers) {
+    public TextSample firstSample(ChatRequest request, List<Integer> answerIndexes) {
         List<Span> targets = new ArrayList<>();
         Answer last = null;
-        for (int index : answers) {
+        for (int index : answerIndexes) {
             if (targets.size() == WINDOW) {
-                Optional<TextSample> whole = inWindows(request, answers, targets, last);
-                if (whole.isPresent()) {
-                    return whole.get();
+                Optional<TextSample> fullSample = buildWithSlidingWindow(request, answerIndexes, targets, last);
+                if (fullSample.isPresent()) {
+                    return fullSample.get();
                 }
             }
             Answer next = rule.derive(request, index);
@@ -66,7 +66,7 @@ public final class SampleRule {
     }
 
     private static TextSample sample(Answer last, List<Span> targets) {
-        return new TextSample(MarkedText.joined(List.of(last.prompt(), last.target(), last.trailer())), targets);
+        return new TextSample(MarkedText.concat(List.of(last.prompt(), last.target(), last.trailer())), targets);
     }
 
     /**
@@ -74,15 +74,15 @@ public final class SampleRule {
      * recent turns as context. Returns empty unless every prompt extends the previous turn and the concatenated text
      * equals the rendering of the full conversation.
      */
-    private Optional<TextSample> inWindows(
-            ChatRequest request, List<Integer> answers, List<Span> known, Answer lastKnown) {
-        List<Span> targets = new ArrayList<>(known);
+    private Optional<TextSample> buildWithSlidingWindow(
+            ChatRequest request, List<Integer> answerIndexes, List<Span> knownTargets, Answer lastKnown) {
+        List<Span> targets = new ArrayList<>(knownTargets);
         StringBuilder text = new StringBuilder(lastKnown.text());
         try {
-            while (targets.size() < answers.size()) {
+            while (targets.size() < answerIndexes.size()) {
                 List<Integer> window =
-                        answers.subList(targets.size() - 1, Math.min(answers.size(), targets.size() + WINDOW));
-                if (!extend(request, answers.get(0), window, text, targets)) {
+                        answerIndexes.subList(targets.size() - 1, Math.min(answerIndexes.size(), targets.size() + WINDOW));
+                if (!appendWindow(request, answerIndexes.get(0), window, text, targets)) {
                     return Optional.empty();
                 }
             }
@@ -90,31 +90,31 @@ public final class SampleRule {
             // Leaving out turns may have caused the failure. The caller retries with the full conversation.
             return Optional.empty();
         }
-        Answer last = rule.derive(request, answers.get(answers.size() - 1));
-        boolean agrees = last.text().contentEquals(text)
+        Answer last = rule.derive(request, answerIndexes.get(answerIndexes.size() - 1));
+        boolean matchesFullRendering = last.text().contentEquals(text)
                 && last.prompt().length() == targets.get(targets.size() - 1).start();
-        return agrees ? Optional.of(sample(last, targets)) : Optional.empty();
+        return matchesFullRendering ? Optional.of(sample(last, targets)) : Optional.empty();
     }
 
     /**
      * Appends the window's turns to {@code text} and their spans to {@code targets}. Skips the first turn, which
      * {@code text} already ends with. Returns false if a prompt does not extend the previous turn.
      */
-    private boolean extend(
-            ChatRequest request, int head, List<Integer> window, StringBuilder text, List<Span> targets) {
-        List<ChatMessage> messages = new ArrayList<>(request.messages().subList(0, head));
+    private boolean appendWindow(
+            ChatRequest request, int firstAnswerIndex, List<Integer> window, StringBuilder text, List<Span> targets) {
+        List<ChatMessage> messages = new ArrayList<>(request.messages().subList(0, firstAnswerIndex));
         messages.addAll(request.messages().subList(window.get(0), window.get(window.size() - 1) + 1));
-        ChatRequest shortened = new ChatRequest(messages, request.tools(), request.options());
-        String before = rule.derive(shortened, head).text();
+        ChatRequest windowRequest = new ChatRequest(messages, request.tools(), request.options());
+        String previousText = rule.derive(windowRequest, firstAnswerIndex).text();
         for (int index : window.subList(1, window.size())) {
-            Answer next = rule.derive(shortened, head + index - window.get(0));
-            if (!next.prompt().toString().startsWith(before)) {
+            Answer next = rule.derive(windowRequest, firstAnswerIndex + index - window.get(0));
+            if (!next.prompt().toString().startsWith(previousText)) {
                 return false;
             }
-            int start = text.append(next.prompt().toString().substring(before.length()))
+            int start = text.append(next.prompt().toString().substring(previousText.length()))
                     .length();
             targets.add(new Span(index, start, text.append(next.target()).length()));
-            before = next.text();
+            previousText = next.text();
         }
         return true;
     }
@@ -125,32 +125,32 @@ public final class SampleRule {
      *
      * @param isAnswer tests whether a message index belongs to an assistant turn
      */
-    public List<Span> context(MarkedText text, int from, int to, IntPredicate isAnswer) {
+    public List<Span> maskedAnswerSpans(MarkedText text, int from, int to, IntPredicate isAnswer) {
         List<Span> spans = new ArrayList<>();
-        String all = text.toString();
-        int gap = from;
-        for (int at = from; at < to; at = Math.max(at + 1, gap)) {
-            int message = MessagePart.message(text.marks().charAt(at));
+        String plainText = text.toString();
+        int searchFrom = from;
+        for (int offset = from; offset < to; offset = Math.max(offset + 1, searchFrom)) {
+            int message = MessagePart.message(text.marks().charAt(offset));
             if (message < 0) {
                 continue;
             }
-            int end = isAnswer.test(message) ? endAfter(text, at) : -1;
+            int end = isAnswer.test(message) ? offsetAfterEndToken(text, offset) : -1;
             if (end < 0 || end > to) {
-                gap = at + 1;
+                searchFrom = offset + 1;
                 continue;
             }
-            int opened = all.substring(gap, at).lastIndexOf(header);
-            spans.add(new Span(message, opened < 0 ? at : gap + opened + header.length(), end));
-            gap = end;
+            int headerOffset = plainText.substring(searchFrom, offset).lastIndexOf(assistantHeader);
+            spans.add(new Span(message, headerOffset < 0 ? offset : searchFrom + headerOffset + assistantHeader.length(), end));
+            searchFrom = end;
         }
         return spans;
     }
 
-    private int endAfter(MarkedText text, int from) {
-        int at = text.toString().indexOf(endToken, from);
-        while (at >= 0 && text.hasMessage(at, at + endToken.length())) {
-            at = text.toString().indexOf(endToken, at + 1);
+    private int offsetAfterEndToken(MarkedText text, int from) {
+        int offset = text.toString().indexOf(endToken, from);
+        while (offset >= 0 && text.containsMessageText(offset, offset + endToken.length())) {
+            offset = text.toString().indexOf(endToken, offset + 1);
         }
-        return at < 0 ? -1 : at + endToken.length();
+        return offset < 0 ? -1 : offset + endToken.length();
     }
 }

@@ -23,7 +23,7 @@ public final class TextCoverage {
      * The most non-whitespace characters of each message part found in any one sample, indexed by
      * {@link MessagePart#mark}.
      */
-    private final int[] rendered;
+    private final int[] renderedChars;
 
     /** A message part that the template dropped fully or partly. For a tool call, the text is the function name. */
     public record Omitted(String role, MessagePart part, String text) {}
@@ -33,27 +33,27 @@ public final class TextCoverage {
      */
     public TextCoverage(ChatRequest request) {
         this.request = request;
-        this.rendered = new int[MessagePart.CONTENT.mark(request.messages().size())];
+        this.renderedChars = new int[MessagePart.CONTENT.mark(request.messages().size())];
     }
 
     /** Adds a sample or a prompt. */
     public void add(MarkedText sample) {
-        int[] counts = new int[rendered.length];
+        int[] counts = new int[renderedChars.length];
         String text = sample.toString();
         String marks = sample.marks();
-        for (int at = 0; at < text.length(); at++) {
-            counts[marks.charAt(at)] += isVisible(text.charAt(at)) ? 1 : 0;
+        for (int offset = 0; offset < text.length(); offset++) {
+            counts[marks.charAt(offset)] += isNonWhitespace(text.charAt(offset)) ? 1 : 0;
         }
-        Arrays.setAll(rendered, mark -> Math.max(rendered[mark], counts[mark]));
+        Arrays.setAll(renderedChars, mark -> Math.max(renderedChars[mark], counts[mark]));
     }
 
     public boolean omitsTools() {
-        return request.tools() != null && rendered[MessagePart.TOOLS] == 0;
+        return request.tools() != null && renderedChars[MessagePart.TOOLS] == 0;
     }
 
     /** Whether a sample has any text of this kind of part. */
     public boolean has(MessagePart part) {
-        return IntStream.range(0, request.messages().size()).anyMatch(index -> rendered[part.mark(index)] > 0);
+        return IntStream.range(0, request.messages().size()).anyMatch(index -> renderedChars[part.mark(index)] > 0);
     }
 
     /** The omitted contents, reasoning and calls. */
@@ -66,17 +66,17 @@ public final class TextCoverage {
                             && message.content().contains(Reasoning.CLOSE)
                     ? Reasoning.split(message.content(), true)
                     : new Reasoning(message.reasoning(), message.content());
-            if (rendered[MessagePart.CONTENT.mark(index)] < visible(parts.answer())) {
+            if (renderedChars[MessagePart.CONTENT.mark(index)] < countNonWhitespace(parts.answer())) {
                 omitted.add(new Omitted(message.role(), MessagePart.CONTENT, message.content()));
             }
-            if (rendered[MessagePart.REASONING.mark(index)] < visible(parts.text())) {
+            if (renderedChars[MessagePart.REASONING.mark(index)] < countNonWhitespace(parts.text())) {
                 omitted.add(new Omitted(message.role(), MessagePart.REASONING, parts.text()));
             }
-            int calls = 0;
+            int toolCallChars = 0;
             for (ToolCall call : message.calls()) {
-                calls += visible(call.name()) + visible(call.arguments());
+                toolCallChars += countNonWhitespace(call.name()) + countNonWhitespace(call.arguments());
             }
-            if (rendered[MessagePart.CALLS.mark(index)] < calls) {
+            if (renderedChars[MessagePart.CALLS.mark(index)] < toolCallChars) {
                 message.calls()
                         .forEach(call -> omitted.add(new Omitted(message.role(), MessagePart.CALLS, call.name())));
             }
@@ -84,27 +84,27 @@ public final class TextCoverage {
         return omitted;
     }
 
-    private static int visible(JsonNode value) {
-        int count = value.isTextual() ? visible(value.textValue()) : 0;
+    private static int countNonWhitespace(JsonNode value) {
+        int count = value.isTextual() ? countNonWhitespace(value.textValue()) : 0;
         for (JsonNode child : value) {
-            count += visible(child);
+            count += countNonWhitespace(child);
         }
         for (Map.Entry<String, JsonNode> field : value.properties()) {
-            count += visible(field.getKey());
+            count += countNonWhitespace(field.getKey());
         }
         return count;
     }
 
-    private static int visible(String text) {
+    private static int countNonWhitespace(String text) {
         int count = 0;
-        for (int at = 0; at < text.length(); at++) {
-            count += isVisible(text.charAt(at)) ? 1 : 0;
+        for (int offset = 0; offset < text.length(); offset++) {
+            count += isNonWhitespace(text.charAt(offset)) ? 1 : 0;
         }
         return count;
     }
 
     /** False for every character that Python's {@code strip} removes. */
-    private static boolean isVisible(char c) {
+    private static boolean isNonWhitespace(char c) {
         return c > ' ' && (c < 0x85 || (c > 0x85 && !Character.isSpaceChar(c)));
     }
 }

@@ -9,8 +9,8 @@ import org.steelworks.text.chat.template.value.MarkedText;
  * @param targets the spans to train on, in order. The text before each is exactly its prompt
  */
 public record TextSample(MarkedText text, List<Span> targets) {
-    /** The character range [{@code start}, {@code end}) of the assistant turn with message index {@code message}. */
-    public record Span(int message, int start, int end) {}
+    /** The character range [{@code start}, {@code end}) of the assistant turn with message index {@code messageIndex}. */
+    public record Span(int messageIndex, int start, int end) {}
 
     public TextSample {
         targets = List.copyOf(targets);

@@ -5,28 +5,28 @@ import org.steelworks.text.chat.template.value.MarkedText;
 
 /** Thrown if a chat template's rendering of an assistant turn cannot be split into a prompt and a training target. */
 public final class UnlearnableAnswer extends RuntimeException {
-    private static final int EXCERPT = 160;
+    private static final int EXCERPT_LENGTH = 160;
 
     /**
      * @param prompt the generation prompt, or a suffix of it
-     * @param answered the rendering that includes the assistant turn, starting at the same offset
+     * @param renderedWithAnswer the rendering that includes the assistant turn, starting at the same offset
      */
-    UnlearnableAnswer(String reason, MarkedText prompt, MarkedText answered) {
+    UnlearnableAnswer(String reason, MarkedText prompt, MarkedText renderedWithAnswer) {
         super(
                 reason + ": the prompt ends with " + quoted(prompt) + ", and with the answer the template writes "
-                        + quoted(answered),
+                        + quoted(renderedWithAnswer),
                 null,
                 false,
                 false);
     }
 
     private static String quoted(MarkedText text) {
-        String all = text.toString();
+        String plainText = text.toString();
         return TextNode.valueOf(
-                        text.size() <= 2 * EXCERPT
-                                ? all
-                                : all.substring(0, text.offsetOf(EXCERPT)) + "…"
-                                        + all.substring(text.offsetOf(text.size() - EXCERPT)))
+                        text.codePointCount() <= 2 * EXCERPT_LENGTH
+                                ? plainText
+                                : plainText.substring(0, text.offsetOf(EXCERPT_LENGTH)) + "…"
+                                        + plainText.substring(text.offsetOf(text.codePointCount() - EXCERPT_LENGTH)))
                 .toString();
     }
 }

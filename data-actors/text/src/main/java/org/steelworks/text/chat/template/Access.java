@@ -15,14 +15,14 @@ final class Access {
     private Access() {}
 
     /** Evaluates {@code value.name}. A method takes precedence over an element. */
-    static Object field(RenderContext run, Object value, String name) {
+    static Object field(RenderContext context, Object value, String name) {
         Callable method = method(value, name);
-        return method != null ? method : element(run, value, MarkedText.of(name));
+        return method != null ? method : element(context, value, MarkedText.of(name));
     }
 
     /** Evaluates {@code value[key]}. An element takes precedence over a method. */
-    static Object item(RenderContext run, Object value, Object key) {
-        Object element = element(run, value, key);
+    static Object item(RenderContext context, Object value, Object key) {
+        Object element = element(context, value, key);
         Callable method =
                 element instanceof Undefined && key instanceof MarkedText ? method(value, key.toString()) : null;
         return method != null ? method : element;
@@ -30,7 +30,7 @@ final class Access {
 
     private static Callable method(Object value, String name) {
         if (value instanceof MarkedText text) {
-            return TextMethods.named(text, name);
+            return TextMethods.lookup(text, name);
         }
         if (value instanceof Map<?, ?> map) {
             return MapMethods.named(map, name);
@@ -38,31 +38,31 @@ final class Access {
         return value instanceof List<?> list ? ListMethods.named(list, name) : null;
     }
 
-    private static Object element(RenderContext run, Object value, Object key) {
-        run.spend(1);
+    private static Object element(RenderContext context, Object value, Object key) {
+        context.charge(1);
         if (value instanceof Undefined missing) {
-            throw run.failure(missing.reason());
+            throw context.failure(missing.reason());
         }
         if (value instanceof LoopContext loop) {
             return loop.field(String.valueOf(key));
         }
         if (value instanceof Namespace namespace) {
-            return element(run, namespace.fields(), key);
+            return element(context, namespace.fields(), key);
         }
         if (value instanceof Map<?, ?> map) {
-            Object mapKey = key(run, key);
+            Object mapKey = key(context, key);
             return map.containsKey(mapKey) ? map.get(mapKey) : missing(value, key);
         }
         if (key instanceof Long || key instanceof Boolean) {
             if (value instanceof List<?> list) {
-                long at = resolveIndex(key, list.size());
-                return at >= 0 ? list.get((int) at) : missing(value, key);
+                long position = resolveIndex(key, list.size());
+                return position >= 0 ? list.get((int) position) : missing(value, key);
             }
             if (value instanceof MarkedText text) {
-                run.spend(text.length());
-                long at = resolveIndex(key, text.size());
-                return at >= 0
-                        ? text.substring(text.offsetOf((int) at), text.offsetOf((int) at + 1))
+                context.charge(text.length());
+                long position = resolveIndex(key, text.codePointCount());
+                return position >= 0
+                        ? text.substring(text.offsetOf((int) position), text.offsetOf((int) position + 1))
                         : missing(value, key);
             }
         }
@@ -70,20 +70,20 @@ final class Access {
     }
 
     private static long resolveIndex(Object key, int size) {
-        long at = Arithmetic.toLong(key);
-        long index = at < 0 ? at + size : at;
+        long position = Arithmetic.toLong(key);
+        long index = position < 0 ? position + size : position;
         return index < size ? index : -1;
     }
 
     private static Undefined missing(Object value, Object key) {
-        return new Undefined(Values.type(value) + " has no '"
+        return new Undefined(Values.typeName(value) + " has no '"
                 + (key instanceof MarkedText || key instanceof Long ? key : "…") + "'");
     }
 
     /** Checks that a value can be a map key, and returns it. */
-    static Object key(RenderContext run, Object key) {
+    static Object key(RenderContext context, Object key) {
         if (key instanceof List<?> || key instanceof Map<?, ?>) {
-            throw run.failure("it looks for " + Values.type(key) + " among the keys of a map");
+            throw context.failure("it looks for " + Values.typeName(key) + " among the keys of a map");
         }
         return key;
     }

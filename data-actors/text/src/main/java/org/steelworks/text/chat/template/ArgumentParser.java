@@ -19,11 +19,11 @@ record ArgumentParser(Cursor cursor, ExpressionParser expressions) {
 
     /** One positional or keyword argument, or a {@code *args} or {@code **kwargs} expansion. */
     private interface Argument {
-        void add(Scope scope, List<Object> positional, Map<String, Object> named);
+        void add(Scope scope, List<Object> positional, Map<String, Object> keywordArgs);
     }
 
     /** Parses a parenthesized argument list. */
-    ArgumentList read() {
+    ArgumentList parse() {
         cursor.expectSymbol("(");
         List<Argument> parsed = new ArrayList<>();
         while (!cursor.acceptSymbol(")")) {
@@ -45,20 +45,20 @@ record ArgumentParser(Cursor cursor, ExpressionParser expressions) {
     private Argument argument() {
         if (cursor.acceptSymbol("*")) {
             Expression list = expressions.expression();
-            return (scope, positional, named) -> positional.addAll(Values.list(scope.run(), list.evaluate(scope)));
+            return (scope, positional, keywordArgs) -> positional.addAll(Values.list(scope.context(), list.evaluate(scope)));
         }
         if (cursor.acceptSymbol("**")) {
             Expression map = expressions.expression();
-            return (scope, positional, named) -> Functions.fields(scope.run(), map.evaluate(scope))
-                    .forEach((name, value) -> named.put(name.toString(), value));
+            return (scope, positional, keywordArgs) -> Functions.fields(scope.context(), map.evaluate(scope))
+                    .forEach((name, value) -> keywordArgs.put(name.toString(), value));
         }
         if (cursor.token().kind() == Kind.NAME && cursor.peekNext().is(Kind.SIGN, "=")) {
             String name = cursor.name();
             cursor.expectSymbol("=");
             Expression value = expressions.expression();
-            return (scope, positional, named) -> named.put(name, value.evaluate(scope));
+            return (scope, positional, keywordArgs) -> keywordArgs.put(name, value.evaluate(scope));
         }
         Expression value = expressions.expression();
-        return (scope, positional, named) -> positional.add(value.evaluate(scope));
+        return (scope, positional, keywordArgs) -> positional.add(value.evaluate(scope));
     }
 }

@@ -11,52 +11,52 @@ import org.steelworks.text.chat.template.value.TextBuilder;
 final class CaseConversion {
     private CaseConversion() {}
 
-    static MarkedText upper(RenderContext run, MarkedText text) {
-        return mapString(run, text, all -> all.toUpperCase(Locale.ROOT));
+    static MarkedText upper(RenderContext context, MarkedText text) {
+        return mapString(context, text, string -> string.toUpperCase(Locale.ROOT));
     }
 
-    static MarkedText lower(RenderContext run, MarkedText text) {
-        return mapString(run, text, all -> all.toLowerCase(Locale.ROOT));
+    static MarkedText lower(RenderContext context, MarkedText text) {
+        return mapString(context, text, string -> string.toLowerCase(Locale.ROOT));
     }
 
     /**
      * Converts the whole string at once, because case mapping can depend on context. Falls back to single code points
      * if the length changes.
      */
-    private static MarkedText mapString(RenderContext run, MarkedText text, UnaryOperator<String> mapping) {
-        run.spend(text.length());
+    private static MarkedText mapString(RenderContext context, MarkedText text, UnaryOperator<String> mapping) {
+        context.charge(text.length());
         String changed = mapping.apply(text.toString());
         return changed.length() == text.length()
                 ? new MarkedText(changed, text.marks())
-                : mapCodePoints(run, text, c -> mapping.apply(Character.toString(c)));
+                : mapCodePoints(context, text, c -> mapping.apply(Character.toString(c)));
     }
 
-    private static MarkedText mapCodePoints(RenderContext run, MarkedText text, IntFunction<String> mapping) {
-        TextBuilder out = new TextBuilder(run);
-        String all = text.toString();
-        for (int at = 0; at < all.length(); ) {
-            int c = all.codePointAt(at);
-            out.add(mapping.apply(c), text, at);
-            at += Character.charCount(c);
+    private static MarkedText mapCodePoints(RenderContext context, MarkedText text, IntFunction<String> mapping) {
+        TextBuilder out = new TextBuilder(context);
+        String string = text.toString();
+        for (int offset = 0; offset < string.length(); ) {
+            int c = string.codePointAt(offset);
+            out.add(mapping.apply(c), text, offset);
+            offset += Character.charCount(c);
         }
         return out.build();
     }
 
-    static MarkedText capitalized(RenderContext run, MarkedText text) {
+    static MarkedText capitalized(RenderContext context, MarkedText text) {
         if (text.length() == 0) {
             return text;
         }
         int second = text.offsetOf(1);
-        return new TextBuilder(run)
-                .add(mapCodePoints(run, text.substring(0, second), c -> Character.toString(Character.toTitleCase(c))))
-                .add(lower(run, text.substring(second, text.length())))
+        return new TextBuilder(context)
+                .add(mapCodePoints(context, text.substring(0, second), c -> Character.toString(Character.toTitleCase(c))))
+                .add(lower(context, text.substring(second, text.length())))
                 .build();
     }
 
     /** Capitalizes each letter that does not follow a cased letter, and lowercases the rest. */
-    static MarkedText title(RenderContext run, MarkedText text) {
+    static MarkedText title(RenderContext context, MarkedText text) {
         boolean[] inWord = {false};
-        return mapCodePoints(run, text, c -> {
+        return mapCodePoints(context, text, c -> {
             int changed = inWord[0] ? Character.toLowerCase(c) : Character.toTitleCase(c);
             inWord[0] = Character.isUpperCase(c) || Character.isLowerCase(c) || Character.isTitleCase(c);
             return Character.toString(changed);

@@ -13,35 +13,35 @@ import org.steelworks.text.chat.template.value.Values;
 
 /** A Jinja test, as in {@code value is defined}. */
 interface Check {
-    boolean of(RenderContext run, Object value, Arguments arguments);
+    boolean of(RenderContext context, Object value, Arguments arguments);
 
     /** Returns the test with this name, or null. */
     static Check named(String name) {
         return switch (name) {
-            case "defined" -> (run, value, args) -> !(value instanceof Undefined);
-            case "undefined" -> (run, value, args) -> value instanceof Undefined;
-            case "none" -> (run, value, args) -> value == null;
-            case "true" -> (run, value, args) -> Boolean.TRUE.equals(value);
-            case "false" -> (run, value, args) -> Boolean.FALSE.equals(value);
-            case "boolean" -> (run, value, args) -> value instanceof Boolean;
-            case "integer" -> (run, value, args) -> value instanceof Long;
-            case "float" -> (run, value, args) -> value instanceof Double;
-            case "number" -> (run, value, args) -> value instanceof Number || value instanceof Boolean;
-            case "string" -> (run, value, args) -> value instanceof MarkedText;
-            case "mapping" -> (run, value, args) -> value instanceof Map<?, ?>;
-            case "callable" -> (run, value, args) -> value instanceof Callable;
+            case "defined" -> (context, value, args) -> !(value instanceof Undefined);
+            case "undefined" -> (context, value, args) -> value instanceof Undefined;
+            case "none" -> (context, value, args) -> value == null;
+            case "true" -> (context, value, args) -> Boolean.TRUE.equals(value);
+            case "false" -> (context, value, args) -> Boolean.FALSE.equals(value);
+            case "boolean" -> (context, value, args) -> value instanceof Boolean;
+            case "integer" -> (context, value, args) -> value instanceof Long;
+            case "float" -> (context, value, args) -> value instanceof Double;
+            case "number" -> (context, value, args) -> value instanceof Number || value instanceof Boolean;
+            case "string" -> (context, value, args) -> value instanceof MarkedText;
+            case "mapping" -> (context, value, args) -> value instanceof Map<?, ?>;
+            case "callable" -> (context, value, args) -> value instanceof Callable;
             case "iterable", "sequence" ->
-                (run, value, args) -> value instanceof List<?>
+                (context, value, args) -> value instanceof List<?>
                         || value instanceof Map<?, ?>
                         || value instanceof MarkedText
                         || value instanceof Undefined;
             case "lower", "upper" ->
-                (run, value, args) -> Values.isTrue(TextMethods.named(PythonFormat.text(run, value), "is" + name)
-                        .call(run, args));
-            case "odd" -> (run, value, args) -> Comparison.equal(run, Arithmetic.of(run, "%", value, 2L), 1L);
-            case "even" -> (run, value, args) -> Comparison.equal(run, Arithmetic.of(run, "%", value, 2L), 0L);
+                (context, value, args) -> Values.isTruthy(TextMethods.lookup(PythonFormat.text(context, value), "is" + name)
+                        .call(context, args));
+            case "odd" -> (context, value, args) -> Comparison.equal(context, Arithmetic.apply(context, "%", value, 2L), 1L);
+            case "even" -> (context, value, args) -> Comparison.equal(context, Arithmetic.apply(context, "%", value, 2L), 0L);
             case "divisibleby" ->
-                (run, value, args) -> Comparison.equal(run, Arithmetic.of(run, "%", value, operand(run, args)), 0L);
+                (context, value, args) -> Comparison.equal(context, Arithmetic.apply(context, "%", value, operand(context, args)), 0L);
             case "==", "eq", "equalto" -> comparison("==");
             case "!=", "ne" -> comparison("!=");
             case "lt", "lessthan" -> comparison("<");
@@ -54,10 +54,10 @@ interface Check {
     }
 
     private static Check comparison(String operator) {
-        return (run, value, args) -> Comparison.evaluate(run, operator, value, operand(run, args));
+        return (context, value, args) -> Comparison.evaluate(context, operator, value, operand(context, args));
     }
 
-    private static Object operand(RenderContext run, Arguments args) {
-        return args.of(run, "the test", "value")[0];
+    private static Object operand(RenderContext context, Arguments args) {
+        return args.of(context, "the test", "value")[0];
     }
 }

@@ -23,7 +23,7 @@ final class ExpressionParser {
     private record Operand(String operator, Expression value) {}
 
     private interface Operation {
-        Object of(RenderContext run, String operator, Object left, Object right);
+        Object apply(RenderContext context, String operator, Object left, Object right);
     }
 
     private final Cursor cursor;
@@ -51,7 +51,7 @@ final class ExpressionParser {
             }
             values.add(expression());
         }
-        return scope -> new Tuple(ValueParser.all(values, scope));
+        return scope -> new Tuple(ValueParser.evaluateAll(values, scope));
     }
 
     Expression expression() {
@@ -70,7 +70,7 @@ final class ExpressionParser {
                     ? expression()
                     : scope ->
                             new Undefined("the expression has no value, for its condition is false and it has no else");
-            value = scope -> (Values.isTrue(condition.evaluate(scope)) ? then : otherwise).evaluate(scope);
+            value = scope -> (Values.isTruthy(condition.evaluate(scope)) ? then : otherwise).evaluate(scope);
         }
         for (int i = 0; i < levels; i++) {
             cursor.leave();
@@ -91,20 +91,20 @@ final class ExpressionParser {
      * Parses a short-circuiting chain. It evaluates to the first operand whose truth value equals {@code stopValue}, or
      * else to the last.
      */
-    private Expression shortCircuit(String keyword, boolean stopValue, Supplier<Expression> part) {
-        Expression first = part.get();
+    private Expression shortCircuit(String keyword, boolean stopValue, Supplier<Expression> operandParser) {
+        Expression first = operandParser.get();
         if (!cursor.isName(keyword)) {
             return first;
         }
         List<Expression> parts = new ArrayList<>(List.of(first));
         while (cursor.acceptName(keyword)) {
-            parts.add(part.get());
+            parts.add(operandParser.get());
         }
         return scope -> {
             Object value = null;
             for (Expression next : parts) {
                 value = next.evaluate(scope);
-                if (Values.isTrue(value) == stopValue) {
+                if (Values.isTruthy(value) == stopValue) {
                     break;
                 }
             }
@@ -114,14 +114,14 @@ final class ExpressionParser {
 
     private Expression not() {
         boolean negates = false;
-        boolean found = false;
+        boolean hasNot = false;
         while (cursor.acceptName("not")) {
             negates = !negates;
-            found = true;
+            hasNot = true;
         }
         Expression value = comparison();
-        boolean wanted = !negates;
-        return found ? scope -> Values.isTrue(value.evaluate(scope)) == wanted : value;
+        boolean expectedTruth = !negates;
+        return hasNot ? scope -> Values.isTruthy(value.evaluate(scope)) == expectedTruth : value;
     }
 
     private Expression comparison() {
@@ -145,7 +145,7 @@ final class ExpressionParser {
             Object left = first.evaluate(scope);
             for (Operand other : others) {
                 Object right = other.value().evaluate(scope);
-                if (!Comparison.evaluate(scope.run(), other.operator(), left, right)) {
+                if (!Comparison.evaluate(scope.context(), other.operator(), left, right)) {
                     return false;
                 }
                 left = right;
@@ -155,30 +155,30 @@ final class ExpressionParser {
     }
 
     private Expression sum() {
-        return chain(Set.of("+", "-"), this::concatenation, Arithmetic::of);
+        return chain(Set.of("+", "-"), this::concatenation, Arithmetic::apply);
     }
 
     private Expression concatenation() {
-        return chain(Set.of("~"), this::product, (run, operator, left, right) -> new TextBuilder(run)
-                .add(PythonFormat.text(run, left))
-                .add(PythonFormat.text(run, right))
+        return chain(Set.of("~"), this::product, (context, operator, left, right) -> new TextBuilder(context)
+                .add(PythonFormat.text(context, left))
+                .add(PythonFormat.text(context, right))
                 .build());
     }
 
     private Expression product() {
-        return chain(Set.of("*", "/", "//", "%"), this::power, Arithmetic::of);
+        return chain(Set.of("*", "/", "//", "%"), this::power, Arithmetic::apply);
     }
 
     private Expression power() {
-        return chain(Set.of("**"), postfix::read, Arithmetic::of);
+        return chain(Set.of("**"), postfix::read, Arithmetic::apply);
     }
 
-    private Expression chain(Set<String> operators, Supplier<Expression> part, Operation operation) {
-        Expression first = part.get();
+    private Expression chain(Set<String> operators, Supplier<Expression> operandParser, Operation operation) {
+        Expression first = operandParser.get();
         List<Operand> others = new ArrayList<>();
         while (cursor.token().kind() == Kind.SIGN
                 && operators.contains(cursor.token().text())) {
-            others.add(new Operand(cursor.take().text(), part.get()));
+            others.add(new Operand(cursor.take().text(), operandParser.get()));
         }
         if (others.isEmpty()) {
             return first;
@@ -186,8 +186,8 @@ final class ExpressionParser {
         return scope -> {
             Object value = first.evaluate(scope);
             for (Operand other : others) {
-                value = operation.of(
-                        scope.run(), other.operator(), value, other.value().evaluate(scope));
+                value = operation.apply(
+                        scope.context(), other.operator(), value, other.value().evaluate(scope));
             }
             return value;
         };

@@ -19,17 +19,17 @@ final class Functions {
     /** The name of the function that formats the current date and time. */
     static final String TIME = "strftime_now";
 
-    private static final Map<String, Callable> ALL = Map.of(
+    private static final Map<String, Callable> GLOBALS = Map.of(
             "raise_exception",
-            (run, args) -> {
+            (context, args) -> {
                 throw new RefusedConversation("the model's chat template refuses this conversation: "
-                        + PythonFormat.text(run, args.of(run, "raise_exception", "message")[0]));
+                        + PythonFormat.text(context, args.of(context, "raise_exception", "message")[0]));
             },
             TIME,
-            (run, args) -> TimeText.of(
-                    run, Values.text(run, args.of(run, TIME, "format")[0]).toString()),
+            (context, args) -> TimeText.of(
+                    context, Values.text(context, args.of(context, TIME, "format")[0]).toString()),
             "namespace",
-            (run, args) -> new Namespace(fields(run, args)),
+            (context, args) -> new Namespace(fields(context, args)),
             "dict",
             Functions::fields,
             "range",
@@ -44,42 +44,42 @@ final class Functions {
     private Functions() {}
 
     private static Callable unsupported(String name) {
-        return (run, args) -> {
-            throw run.unsupported("the function " + name + "()");
+        return (context, args) -> {
+            throw context.unsupported("the function " + name + "()");
         };
     }
 
     static void defineIn(Scope scope) {
-        ALL.forEach(scope::set);
+        GLOBALS.forEach(scope::set);
     }
 
-    private static Map<Object, Object> fields(RenderContext run, Arguments args) {
+    private static Map<Object, Object> fields(RenderContext context, Arguments args) {
         Map<Object, Object> fields = new LinkedHashMap<>();
-        args.positional().forEach(map -> fields.putAll(fields(run, map)));
+        args.positional().forEach(map -> fields.putAll(fields(context, map)));
         args.named().forEach((name, value) -> fields.put(MarkedText.of(name), value));
         return fields;
     }
 
-    static Map<?, ?> fields(RenderContext run, Object value) {
+    static Map<?, ?> fields(RenderContext context, Object value) {
         if (value instanceof Map<?, ?> map) {
-            run.spend(map.size());
+            context.charge(map.size());
             return map;
         }
-        throw run.unsupported("a map that is made of " + Values.type(value));
+        throw context.unsupported("a map that is made of " + Values.typeName(value));
     }
 
-    private static List<Object> range(RenderContext run, Arguments args) {
-        Object[] values = args.of(run, "range", "start", "stop", "step");
+    private static List<Object> range(RenderContext context, Arguments args) {
+        Object[] values = args.of(context, "range", "start", "stop", "step");
         boolean onlyStop = values[1] == Undefined.ARGUMENT;
-        long start = onlyStop ? 0 : Values.toInt(run, values[0]);
-        long stop = Values.toInt(run, values[onlyStop ? 0 : 1]);
-        long step = values[2] == Undefined.ARGUMENT ? 1 : Values.toInt(run, values[2]);
+        long start = onlyStop ? 0 : Values.toInt(context, values[0]);
+        long stop = Values.toInt(context, values[onlyStop ? 0 : 1]);
+        long step = values[2] == Undefined.ARGUMENT ? 1 : Values.toInt(context, values[2]);
         if (step == 0) {
-            throw run.failure("it counts in steps of 0");
+            throw context.failure("it counts in steps of 0");
         }
         List<Object> numbers = new ArrayList<>();
         for (long number = start; step > 0 ? number < stop : number > stop; number += step) {
-            run.spend(1);
+            context.charge(1);
             numbers.add(number);
         }
         return numbers;

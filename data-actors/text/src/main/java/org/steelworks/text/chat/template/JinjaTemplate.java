@@ -52,12 +52,12 @@ public final class JinjaTemplate {
      */
     public MarkedText render(Map<String, ?> values, LocalDateTime now) {
         Object converted = Values.of(values);
-        RenderContext run = new RenderContext(now, nesting, Values.characters(converted));
-        Scope scope = new Scope(run, null);
+        RenderContext context = new RenderContext(now, nesting, Values.totalChars(converted));
+        Scope scope = new Scope(context, null);
         Functions.defineIn(scope);
         values.forEach((name, value) -> scope.set(name, Values.of(value)));
-        TextBuilder out = new TextBuilder(run);
-        root.write(scope.child(), out);
+        TextBuilder out = new TextBuilder(context);
+        root.execute(scope.child(), out);
         return out.build();
     }
 }

@@ -16,7 +16,7 @@ import org.steelworks.text.chat.template.value.Values;
 
 /** Implements the {@code tojson} filter, with the spacing of Python's {@code json.dumps}. */
 final class Json {
-    private final RenderContext run;
+    private final RenderContext context;
     private final TextBuilder out;
     private final boolean ensureAscii;
     private final boolean sortKeys;
@@ -24,34 +24,34 @@ final class Json {
     private final MarkedText comma;
     private final MarkedText colon;
 
-    private Json(RenderContext run, Object ensureAscii, Object indent, Object separators, Object sortKeys) {
-        this.run = run;
-        this.out = new TextBuilder(run);
-        this.ensureAscii = Values.isTrue(ensureAscii);
-        this.sortKeys = Values.isTrue(sortKeys);
+    private Json(RenderContext context, Object ensureAscii, Object indent, Object separators, Object sortKeys) {
+        this.context = context;
+        this.out = new TextBuilder(context);
+        this.ensureAscii = Values.isTruthy(ensureAscii);
+        this.sortKeys = Values.isTruthy(sortKeys);
         boolean isOneLine = indent == null || indent instanceof Undefined;
         this.indent = isOneLine
                 ? null
                 : indent instanceof MarkedText text
                         ? text.toString()
-                        : " ".repeat(Math.max(0, Math.min(PythonFormat.MAX_NESTING, Values.toInt(run, indent))));
+                        : " ".repeat(Math.max(0, Math.min(PythonFormat.MAX_NESTING, Values.toInt(context, indent))));
         boolean hasSeparators = separators instanceof List<?> list && list.size() == 2;
         this.comma =
-                hasSeparators ? Values.text(run, ((List<?>) separators).get(0)) : MarkedText.of(isOneLine ? ", " : ",");
-        this.colon = hasSeparators ? Values.text(run, ((List<?>) separators).get(1)) : MarkedText.of(": ");
+                hasSeparators ? Values.text(context, ((List<?>) separators).get(0)) : MarkedText.of(isOneLine ? ", " : ",");
+        this.colon = hasSeparators ? Values.text(context, ((List<?>) separators).get(1)) : MarkedText.of(": ");
     }
 
-    static MarkedText of(RenderContext run, Object value, Arguments arguments) {
-        Object[] options = arguments.of(run, "tojson", "ensure_ascii", "indent", "separators", "sort_keys");
-        Json json = new Json(run, options[0], options[1], options[2], options[3]);
+    static MarkedText of(RenderContext context, Object value, Arguments arguments) {
+        Object[] options = arguments.of(context, "tojson", "ensure_ascii", "indent", "separators", "sort_keys");
+        Json json = new Json(context, options[0], options[1], options[2], options[3]);
         json.write(value, 0);
         return json.out.build();
     }
 
     private void write(Object value, int depth) {
-        run.spend(1);
+        context.charge(1);
         if (depth > PythonFormat.MAX_NESTING) {
-            throw run.failure("it writes JSON of more than " + PythonFormat.MAX_NESTING + " lists within one another");
+            throw context.failure("it writes JSON of more than " + PythonFormat.MAX_NESTING + " lists within one another");
         }
         if (value == null) {
             out.add("null");
@@ -70,7 +70,7 @@ final class Json {
             }
             end(list.isEmpty(), "[", "]", depth);
         } else {
-            throw run.failure(value instanceof Undefined missing ? missing.reason() : "it writes a function as JSON");
+            throw context.failure(value instanceof Undefined missing ? missing.reason() : "it writes a function as JSON");
         }
     }
 
@@ -101,19 +101,19 @@ final class Json {
         } else {
             out.add(comma);
         }
-        line(depth + 1);
+        newline(depth + 1);
     }
 
     private void end(boolean isEmpty, String open, String close, int depth) {
         if (isEmpty) {
             out.add(open);
         } else {
-            line(depth);
+            newline(depth);
         }
         out.add(close);
     }
 
-    private void line(int depth) {
+    private void newline(int depth) {
         if (indent != null) {
             out.add("\n" + indent.repeat(depth));
         }
@@ -121,9 +121,9 @@ final class Json {
 
     private void quoted(MarkedText text) {
         out.add("\"");
-        String all = text.toString();
-        for (int at = 0; at < all.length(); at++) {
-            out.add(quoted(all.charAt(at)), text, at);
+        String string = text.toString();
+        for (int offset = 0; offset < string.length(); offset++) {
+            out.add(quoted(string.charAt(offset)), text, offset);
         }
         out.add("\"");
     }

@@ -25,17 +25,17 @@ final class Lexer {
     private static final Pattern RAW = Pattern.compile("\\{%[-+]?\\s*raw\\s*(?:(-)%\\}|%\\})");
     private static final Pattern END_RAW = Pattern.compile("\\{%([-+]?)\\s*endraw\\s*([-+]?)%\\}");
 
-    private final String all;
+    private final String source;
     private final List<Token> tokens = new ArrayList<>();
     private int position;
     private int line = 1;
     /** The offset up to which lines have been counted. */
-    private int counted;
+    private int countedOffset;
 
-    private boolean beginsLine = true;
+    private boolean atLineStart = true;
 
     private Lexer(String source) {
-        this.all = source;
+        this.source = source;
     }
 
     static List<Token> tokenize(String template) {
@@ -48,12 +48,12 @@ final class Lexer {
 
     private void run() {
         for (int open = openingIndex(); open >= 0; open = openingIndex()) {
-            Matcher raw = RAW.matcher(all).region(open, all.length());
+            Matcher raw = RAW.matcher(source).region(open, source.length());
             boolean isRaw = raw.lookingAt();
-            char symbol = all.charAt(open + 1);
-            char control = open + 2 < all.length() ? all.charAt(open + 2) : ' ';
-            text(open, control, symbol == '{');
-            position = open + (control == '-' || control == '+' ? 3 : 2);
+            char symbol = source.charAt(open + 1);
+            char whitespaceControl = open + 2 < source.length() ? source.charAt(open + 2) : ' ';
+            text(open, whitespaceControl, symbol == '{');
+            position = open + (whitespaceControl == '-' || whitespaceControl == '+' ? 3 : 2);
             if (isRaw) {
                 position = raw.end();
                 raw(raw.group(1) != null);
@@ -63,13 +63,13 @@ final class Lexer {
                 tag(symbol == '{');
             }
         }
-        add(Kind.TEXT, all.substring(position), position);
-        add(Kind.END, "", all.length());
+        add(Kind.TEXT, source.substring(position), position);
+        add(Kind.END, "", source.length());
     }
 
     private int openingIndex() {
-        for (int open = all.indexOf('{', position); open >= 0; open = all.indexOf('{', open + 1)) {
-            if (open + 1 < all.length() && "{%#".indexOf(all.charAt(open + 1)) >= 0) {
+        for (int open = source.indexOf('{', position); open >= 0; open = source.indexOf('{', open + 1)) {
+            if (open + 1 < source.length() && "{%#".indexOf(source.charAt(open + 1)) >= 0) {
                 return open;
             }
         }
@@ -77,27 +77,27 @@ final class Lexer {
     }
 
     /** Emits the text before a tag, after applying the tag's whitespace control. */
-    private void text(int to, char control, boolean isOutput) {
-        String text = all.substring(position, to);
-        int begin = text.lastIndexOf('\n') + 1;
-        if (control == '-') {
+    private void text(int to, char whitespaceControl, boolean isOutput) {
+        String text = source.substring(position, to);
+        int lineStart = text.lastIndexOf('\n') + 1;
+        if (whitespaceControl == '-') {
             text = PythonText.stripTrailing(text);
-        } else if (control != '+'
+        } else if (whitespaceControl != '+'
                 && !isOutput
-                && (begin > 0 || beginsLine)
-                && PythonText.skipSpace(text, begin) == text.length()) {
-            text = text.substring(0, begin);
+                && (lineStart > 0 || atLineStart)
+                && PythonText.skipSpace(text, lineStart) == text.length()) {
+            text = text.substring(0, lineStart);
         }
         add(Kind.TEXT, text, position);
     }
 
     private void raw(boolean strips) {
-        beginsLine = false;
+        atLineStart = false;
         if (strips) {
-            position = PythonText.skipSpace(all, position);
-            beginsLine = all.charAt(position - 1) == '\n';
+            position = PythonText.skipSpace(source, position);
+            atLineStart = source.charAt(position - 1) == '\n';
         }
-        Matcher end = END_RAW.matcher(all);
+        Matcher end = END_RAW.matcher(source);
         if (!end.find(position)) {
             throw new UnknownConstruct(lineOf(position), "a {% raw %} without end");
         }
@@ -107,77 +107,77 @@ final class Lexer {
     }
 
     private void comment(int open) {
-        int end = all.indexOf("#}", position);
+        int end = source.indexOf("#}", position);
         if (end < 0) {
             throw new UnknownConstruct(lineOf(open), "a comment without end");
         }
-        String control = end > position && "-+".indexOf(all.charAt(end - 1)) >= 0 ? all.substring(end - 1, end) : "";
+        String whitespaceControl = end > position && "-+".indexOf(source.charAt(end - 1)) >= 0 ? source.substring(end - 1, end) : "";
         position = end + 2;
-        trimAfterTag(control, true);
+        trimAfterTag(whitespaceControl, true);
     }
 
     /** Skips the whitespace after a tag, according to its whitespace control. */
-    private void trimAfterTag(String control, boolean trimLineBreak) {
+    private void trimAfterTag(String whitespaceControl, boolean trimLineBreak) {
         int end = position;
-        if (control.equals("-")) {
-            position = PythonText.skipSpace(all, position);
-        } else if (control.isEmpty() && trimLineBreak && all.startsWith("\n", position)) {
+        if (whitespaceControl.equals("-")) {
+            position = PythonText.skipSpace(source, position);
+        } else if (whitespaceControl.isEmpty() && trimLineBreak && source.startsWith("\n", position)) {
             position++;
         }
-        beginsLine = position > end && all.charAt(position - 1) == '\n';
+        atLineStart = position > end && source.charAt(position - 1) == '\n';
     }
 
     private void tag(boolean isOutput) {
-        int begin = lineOf(position);
+        int startLine = lineOf(position);
         add(isOutput ? Kind.OUTPUT : Kind.STATEMENT, "", position);
         String close = isOutput ? "}}" : "%}";
-        Deque<Character> open = new ArrayDeque<>();
-        Matcher word = TOKEN.matcher(all);
+        Deque<Character> expectedClosers = new ArrayDeque<>();
+        Matcher tokenMatcher = TOKEN.matcher(source);
         while (true) {
-            position = PythonText.skipSpace(all, position);
-            if (position >= all.length()) {
-                throw new UnknownConstruct(begin, "a tag without end");
+            position = PythonText.skipSpace(source, position);
+            if (position >= source.length()) {
+                throw new UnknownConstruct(startLine, "a tag without end");
             }
-            String control = all.startsWith("-" + close, position)
+            String whitespaceControl = source.startsWith("-" + close, position)
                     ? "-"
-                    : !isOutput && all.startsWith("+%}", position) ? "+" : "";
-            if (open.isEmpty() && all.startsWith(close, position + control.length())) {
+                    : !isOutput && source.startsWith("+%}", position) ? "+" : "";
+            if (expectedClosers.isEmpty() && source.startsWith(close, position + whitespaceControl.length())) {
                 add(Kind.CLOSE, "", position);
-                position += control.length() + 2;
-                trimAfterTag(control, !isOutput);
+                position += whitespaceControl.length() + 2;
+                trimAfterTag(whitespaceControl, !isOutput);
                 return;
             }
-            if (!word.region(position, all.length()).lookingAt()) {
+            if (!tokenMatcher.region(position, source.length()).lookingAt()) {
                 throw new UnknownConstruct(
-                        lineOf(position), "the sign " + all.substring(position, all.offsetByCodePoints(position, 1)));
+                        lineOf(position), "the sign " + source.substring(position, source.offsetByCodePoints(position, 1)));
             }
-            add(word, open);
-            position = word.end();
+            add(tokenMatcher, expectedClosers);
+            position = tokenMatcher.end();
         }
     }
 
-    private void add(Matcher word, Deque<Character> open) {
-        String text = word.group();
-        if (word.group("string") != null) {
-            add(Kind.STRING, QuotedText.read(text.substring(1, text.length() - 1), lineOf(position)), position);
-        } else if (word.group("name") != null) {
+    private void add(Matcher tokenMatcher, Deque<Character> expectedClosers) {
+        String text = tokenMatcher.group();
+        if (tokenMatcher.group("string") != null) {
+            add(Kind.STRING, QuotedText.unescape(text.substring(1, text.length() - 1), lineOf(position)), position);
+        } else if (tokenMatcher.group("name") != null) {
             add(Kind.NAME, text, position);
-        } else if (word.group("integer") != null) {
+        } else if (tokenMatcher.group("integer") != null) {
             add(Kind.INTEGER, text, position);
-        } else if (word.group("decimal") != null) {
+        } else if (tokenMatcher.group("decimal") != null) {
             add(Kind.DECIMAL, text, position);
         } else {
             add(Kind.SIGN, text, position);
-            balance(text.charAt(0), open);
+            balance(text.charAt(0), expectedClosers);
         }
     }
 
     /** Tracks open brackets, because a closing delimiter inside brackets does not end the tag. */
-    private void balance(char symbol, Deque<Character> open) {
+    private void balance(char symbol, Deque<Character> expectedClosers) {
         int openingIndex = "([{".indexOf(symbol);
         if (openingIndex >= 0) {
-            open.push(")]}".charAt(openingIndex));
-        } else if (")]}".indexOf(symbol) >= 0 && (open.isEmpty() || open.pop() != symbol)) {
+            expectedClosers.push(")]}".charAt(openingIndex));
+        } else if (")]}".indexOf(symbol) >= 0 && (expectedClosers.isEmpty() || expectedClosers.pop() != symbol)) {
             throw new UnknownConstruct(lineOf(position), "a " + symbol + " that closes nothing");
         }
     }
@@ -189,8 +189,8 @@ final class Lexer {
     }
 
     private int lineOf(int offset) {
-        for (; counted < offset; counted++) {
-            line += all.charAt(counted) == '\n' ? 1 : 0;
+        for (; countedOffset < offset; countedOffset++) {
+            line += source.charAt(countedOffset) == '\n' ? 1 : 0;
         }
         return line;
     }

@@ -14,28 +14,28 @@ final class ListMethods {
     /** Returns the bound method, or null if lists have no such method. */
     static Callable named(List<?> list, String name) {
         if (MUTATORS.contains(name)) {
-            return (run, args) -> {
-                throw run.failure("it changes a list with ." + name + "(), which templates may not");
+            return (context, args) -> {
+                throw context.failure("it changes a list with ." + name + "(), which templates may not");
             };
         }
         return switch (name) {
-            case "copy" -> (run, args) -> list;
+            case "copy" -> (context, args) -> list;
             case "count" ->
-                (run, args) -> {
-                    Object value = args.of(run, "count", "value")[0];
+                (context, args) -> {
+                    Object value = args.of(context, "count", "value")[0];
                     return list.stream()
-                            .filter(element -> Comparison.equal(run, element, value))
+                            .filter(element -> Comparison.equal(context, element, value))
                             .count();
                 };
             case "index" ->
-                (run, args) -> {
-                    Object value = args.of(run, "index", "value")[0];
+                (context, args) -> {
+                    Object value = args.of(context, "index", "value")[0];
                     for (int i = 0; i < list.size(); i++) {
-                        if (Comparison.equal(run, list.get(i), value)) {
+                        if (Comparison.equal(context, list.get(i), value)) {
                             return (long) i;
                         }
                     }
-                    throw run.failure("it asks for the index of a value that is not in the list");
+                    throw context.failure("it asks for the index of a value that is not in the list");
                 };
             default -> null;
         };

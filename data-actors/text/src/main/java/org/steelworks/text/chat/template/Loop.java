@@ -15,22 +15,22 @@ record Loop(int line, Target target, Expression values, Expression condition, St
         implements Statement {
 
     @Override
-    public Flow write(Scope scope, TextBuilder out) {
-        scope.run().enterLine(line);
-        List<?> list = Values.list(scope.run(), values.evaluate(scope));
+    public Flow execute(Scope scope, TextBuilder out) {
+        scope.context().enterLine(line);
+        List<?> list = Values.list(scope.context(), values.evaluate(scope));
         if (condition != null) {
             list = filtered(list, scope);
         }
         if (list.isEmpty()) {
-            return elseBody.write(scope.child(), out);
+            return elseBody.execute(scope.child(), out);
         }
         Object[] lastChangedArgs = {null};
         for (int i = 0; i < list.size(); i++) {
-            scope.run().enterLine(line);
+            scope.context().enterLine(line);
             Scope iterationScope = scope.child();
             target.set(iterationScope, list.get(i));
             iterationScope.set("loop", new LoopContext(list, i, lastChangedArgs));
-            if (body.write(iterationScope, out) == Flow.BEHIND_LOOP) {
+            if (body.execute(iterationScope, out) == Flow.BREAK) {
                 break;
             }
         }
@@ -42,7 +42,7 @@ record Loop(int line, Target target, Expression values, Expression condition, St
         for (Object value : list) {
             Scope iterationScope = scope.child();
             target.set(iterationScope, value);
-            if (Values.isTrue(condition.evaluate(iterationScope))) {
+            if (Values.isTruthy(condition.evaluate(iterationScope))) {
                 filtered.add(value);
             }
         }

@@ -43,15 +43,15 @@ final class LoopContext {
         };
     }
 
-    private Object cycle(RenderContext run, Arguments args) {
+    private Object cycle(RenderContext context, Arguments args) {
         if (args.positional().isEmpty()) {
-            throw run.failure("its loop.cycle() is given nothing");
+            throw context.failure("its loop.cycle() is given nothing");
         }
         return args.positional().get(index % args.positional().size());
     }
 
-    private Object changed(RenderContext run, Arguments args) {
-        boolean same = lastChangedArgs[0] != null && Comparison.equal(run, lastChangedArgs[0], args.positional());
+    private Object changed(RenderContext context, Arguments args) {
+        boolean same = lastChangedArgs[0] != null && Comparison.equal(context, lastChangedArgs[0], args.positional());
         lastChangedArgs[0] = args.positional();
         return !same;
     }

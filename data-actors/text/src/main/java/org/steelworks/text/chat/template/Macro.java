@@ -18,14 +18,14 @@ record Macro(String name, List<Parameter> parameters, Statement body) {
     /** Returns a closure over the enclosing scope. */
     Callable bind(Scope enclosing) {
         String[] names = parameters.stream().map(Parameter::name).toArray(String[]::new);
-        return (run, args) -> {
-            Map<String, Object> named = new HashMap<>(args.named());
+        return (context, args) -> {
+            Map<String, Object> keywordArgs = new HashMap<>(args.named());
             Scope scope = enclosing.child();
-            Object caller = named.remove(CALLER);
+            Object caller = keywordArgs.remove(CALLER);
             scope.set(
                     CALLER,
                     caller == null ? new Undefined("nobody calls the macro '" + name + "' with a body") : caller);
-            Object[] values = new Arguments(args.positional(), named).of(run, name, names);
+            Object[] values = new Arguments(args.positional(), keywordArgs).of(context, name, names);
             for (int i = 0; i < names.length; i++) {
                 Expression defaultValue = parameters.get(i).defaultValue();
                 boolean isMissing = values[i] == Undefined.ARGUMENT;
@@ -35,10 +35,10 @@ record Macro(String name, List<Parameter> parameters, Statement body) {
                                 ? values[i]
                                 : defaultValue == null ? missing(names[i]) : defaultValue.evaluate(scope));
             }
-            run.enterCall();
-            TextBuilder out = new TextBuilder(run);
-            body.write(scope, out);
-            run.leaveCall();
+            context.enterCall();
+            TextBuilder out = new TextBuilder(context);
+            body.execute(scope, out);
+            context.leaveCall();
             return out.build();
         };
     }

@@ -18,23 +18,23 @@ final class MapMethods {
     /** Returns the bound method, or null if dicts have no such method. */
     static Callable named(Map<?, ?> map, String name) {
         if (MUTATORS.contains(name)) {
-            return (run, args) -> {
-                throw run.failure("it changes a map with ." + name + "(), which templates may not");
+            return (context, args) -> {
+                throw context.failure("it changes a map with ." + name + "(), which templates may not");
             };
         }
         return switch (name) {
-            case "items" -> (run, args) -> items(run, map);
-            case "keys" -> (run, args) -> Values.list(run, map);
+            case "items" -> (context, args) -> items(context, map);
+            case "keys" -> (context, args) -> Values.list(context, map);
             case "values" ->
-                (run, args) -> {
-                    run.spend(map.size());
+                (context, args) -> {
+                    context.charge(map.size());
                     return new ArrayList<Object>(map.values());
                 };
-            case "copy" -> (run, args) -> map;
+            case "copy" -> (context, args) -> map;
             case "get" ->
-                (run, args) -> {
-                    Object[] values = args.of(run, "get", "key", "default");
-                    Object key = Access.key(run, values[0]);
+                (context, args) -> {
+                    Object[] values = args.of(context, "get", "key", "default");
+                    Object key = Access.key(context, values[0]);
                     return map.containsKey(key)
                             ? map.get(key)
                             : args.positional().size() > 1 ? values[1] : null;
@@ -43,8 +43,8 @@ final class MapMethods {
         };
     }
 
-    static List<Object> items(RenderContext run, Map<?, ?> map) {
-        run.spend(map.size());
+    static List<Object> items(RenderContext context, Map<?, ?> map) {
+        context.charge(map.size());
         List<Object> items = new ArrayList<>();
         map.forEach((key, value) -> items.add(Tuple.of(key, value)));
         return items;

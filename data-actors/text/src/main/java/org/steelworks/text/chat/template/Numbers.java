@@ -10,10 +10,10 @@ import org.steelworks.text.chat.template.value.Undefined;
 final class Numbers {
     private Numbers() {}
 
-    static Object toInt(RenderContext run, Object value, Arguments args) {
-        Object[] values = args.of(run, "int", "default", "base");
+    static Object toInt(RenderContext context, Object value, Arguments args) {
+        Object[] values = args.of(context, "int", "default", "base");
         if (values[1] != Undefined.ARGUMENT) {
-            throw run.unsupported("the filter 'int' with a base");
+            throw context.unsupported("the filter 'int' with a base");
         }
         Object number =
                 value instanceof Long || value instanceof Boolean ? (Object) Arithmetic.toLong(value) : number(value);
@@ -23,8 +23,8 @@ final class Numbers {
         return number instanceof Long ? number : orDefault(values[0], 0L);
     }
 
-    static Object toFloat(RenderContext run, Object value, Arguments args) {
-        Object fallback = args.of(run, "float", "default")[0];
+    static Object toFloat(RenderContext context, Object value, Arguments args) {
+        Object fallback = args.of(context, "float", "default")[0];
         Object number = number(value);
         return number == null ? orDefault(fallback, 0.0) : (Object) Arithmetic.toDouble(number);
     }

@@ -17,11 +17,11 @@ import org.steelworks.text.chat.template.value.Values;
 
 /** Parses a primary expression and its postfix operations: attributes, subscripts, calls, filters and tests. */
 final class PostfixParser {
-    private static final Set<String> NO_ARGUMENTS = Set.of("else", "or", "and");
+    private static final Set<String> NON_ARGUMENT_KEYWORDS = Set.of("else", "or", "and");
 
     /** One postfix operation. */
     private interface Postfix {
-        Object of(Object value, Scope scope);
+        Object apply(Object value, Scope scope);
     }
 
     private final Cursor cursor;
@@ -48,12 +48,12 @@ final class PostfixParser {
         for (; cursor.isSymbol("-") || cursor.isSymbol("+"); signs++) {
             minus += cursor.take().text().equals("-") ? 1 : 0;
         }
-        Expression value = values.read();
+        Expression value = values.parse();
         List<Postfix> operations = new ArrayList<>();
         parsePostfix(operations, false);
         if (signs > 0) {
             String sign = minus % 2 == 1 ? "-" : "+";
-            operations.add((number, scope) -> Arithmetic.of(scope.run(), sign, 0L, number));
+            operations.add((number, scope) -> Arithmetic.apply(scope.context(), sign, 0L, number));
         }
         parsePostfix(operations, true);
         return chain(value, operations);
@@ -65,7 +65,7 @@ final class PostfixParser {
                 : scope -> {
                     Object result = value.evaluate(scope);
                     for (Postfix operation : operations) {
-                        result = operation.of(result, scope);
+                        result = operation.apply(result, scope);
                     }
                     return result;
                 };
@@ -92,10 +92,10 @@ final class PostfixParser {
     private Postfix field() {
         if (cursor.token().kind() == Kind.INTEGER) {
             Long index = cursor.integer();
-            return (value, scope) -> Access.item(scope.run(), value, index);
+            return (value, scope) -> Access.item(scope.context(), value, index);
         }
         String name = cursor.name();
-        return (value, scope) -> Access.field(scope.run(), value, name);
+        return (value, scope) -> Access.field(scope.context(), value, name);
     }
 
     private Postfix subscript() {
@@ -110,26 +110,26 @@ final class PostfixParser {
         }
         if (bounds.size() == 1) {
             return (value, scope) ->
-                    Access.item(scope.run(), value, bounds.get(0).evaluate(scope));
+                    Access.item(scope.context(), value, bounds.get(0).evaluate(scope));
         }
         return (value, scope) -> {
             Object[] values = new Object[3];
             for (int i = 0; i < bounds.size(); i++) {
                 values[i] = bounds.get(i) == null ? null : bounds.get(i).evaluate(scope);
             }
-            return Slice.of(scope.run(), value, values[0], values[1], values[2]);
+            return Slice.of(scope.context(), value, values[0], values[1], values[2]);
         };
     }
 
     private Postfix call() {
-        ArgumentList args = arguments.read();
+        ArgumentList args = arguments.parse();
         return (value, scope) -> call(value, scope, args.evaluate(scope));
     }
 
     /** Parses a function call, and adds one extra keyword argument to it. */
     Expression callWith(String name, Expression extra) {
         Expression function = values.name(cursor.name());
-        ArgumentList args = arguments.read();
+        ArgumentList args = arguments.parse();
         return scope -> {
             Arguments explicitArgs = args.evaluate(scope);
             Map<String, Object> named = new LinkedHashMap<>(explicitArgs.named());
@@ -140,10 +140,10 @@ final class PostfixParser {
 
     private static Object call(Object value, Scope scope, Arguments args) {
         if (value instanceof Callable function) {
-            return function.call(scope.run(), args);
+            return function.call(scope.context(), args);
         }
-        throw scope.run()
-                .failure(value instanceof Undefined missing ? missing.reason() : "it calls " + Values.type(value));
+        throw scope.context()
+                .failure(value instanceof Undefined missing ? missing.reason() : "it calls " + Values.typeName(value));
     }
 
     /** Parses a filter name and its arguments. */
@@ -151,14 +151,14 @@ final class PostfixParser {
         int line = cursor.token().line();
         String name = cursor.name();
         Filter filter = Filter.named(name);
-        ArgumentList args = cursor.isSymbol("(") ? arguments.read() : ArgumentList.EMPTY;
+        ArgumentList args = cursor.isSymbol("(") ? arguments.parse() : ArgumentList.EMPTY;
         if (filter == null) {
             // Jinja also accepts an unknown filter in a branch that is never taken.
             return (value, scope) -> {
                 throw new UnknownConstruct(line, "the filter '" + name + "'");
             };
         }
-        return (value, scope) -> filter.of(scope.run(), value, args.evaluate(scope));
+        return (value, scope) -> filter.apply(scope.context(), value, args.evaluate(scope));
     }
 
     /** Parses a filter chain that applies to a block's output. */
@@ -178,13 +178,13 @@ final class PostfixParser {
         if (check == null) {
             throw new UnknownConstruct(line, "the test 'is " + name + "'");
         }
-        ArgumentList args = cursor.isSymbol("(") ? arguments.read() : beginsValue() ? argument() : ArgumentList.EMPTY;
-        return (value, scope) -> check.of(scope.run(), value, args.evaluate(scope)) != negated;
+        ArgumentList args = cursor.isSymbol("(") ? arguments.parse() : beginsValue() ? argument() : ArgumentList.EMPTY;
+        return (value, scope) -> check.of(scope.context(), value, args.evaluate(scope)) != negated;
     }
 
     /** Parses a test's argument when it has no parentheses. */
     private ArgumentList argument() {
-        Expression value = values.read();
+        Expression value = values.parse();
         List<Postfix> operations = new ArrayList<>();
         parsePostfix(operations, false);
         Expression expression = chain(value, operations);
@@ -194,7 +194,7 @@ final class PostfixParser {
     private boolean beginsValue() {
         return switch (cursor.token().kind()) {
             case STRING, INTEGER, DECIMAL -> true;
-            case NAME -> !NO_ARGUMENTS.contains(cursor.token().text());
+            case NAME -> !NON_ARGUMENT_KEYWORDS.contains(cursor.token().text());
             case SIGN -> cursor.isSymbol("[") || cursor.isSymbol("{");
             default -> false;
         };

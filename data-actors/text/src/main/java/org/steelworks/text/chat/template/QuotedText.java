@@ -10,31 +10,31 @@ final class QuotedText {
     private QuotedText() {}
 
     /** @param inner the text between the quotes */
-    static String read(String inner, int line) {
+    static String unescape(String inner, int line) {
         StringBuilder text = new StringBuilder();
-        int at = 0;
-        while (at < inner.length()) {
-            char c = inner.charAt(at++);
+        int offset = 0;
+        while (offset < inner.length()) {
+            char c = inner.charAt(offset++);
             if (c != '\\') {
                 text.append(c);
                 continue;
             }
-            char escaped = inner.charAt(at++);
+            char escaped = inner.charAt(offset++);
             int escapeIndex = ESCAPE_LETTERS.indexOf(escaped);
             int hexKind = "xuU".indexOf(escaped);
             if (escapeIndex >= 0) {
                 text.append(ESCAPE_VALUES.charAt(escapeIndex));
             } else if (hexKind >= 0) {
-                int end = at + (2 << hexKind);
-                text.appendCodePoint(number(inner, at, end, 16, line));
-                at = end;
+                int end = offset + (2 << hexKind);
+                text.appendCodePoint(number(inner, offset, end, 16, line));
+                offset = end;
             } else if (Character.digit(escaped, 8) >= 0) {
-                int end = at;
-                while (end < inner.length() && end < at + 2 && Character.digit(inner.charAt(end), 8) >= 0) {
+                int end = offset;
+                while (end < inner.length() && end < offset + 2 && Character.digit(inner.charAt(end), 8) >= 0) {
                     end++;
                 }
-                text.appendCodePoint(number(inner, at - 1, end, 8, line));
-                at = end;
+                text.appendCodePoint(number(inner, offset - 1, end, 8, line));
+                offset = end;
             } else if (escaped == 'N') {
                 throw new UnknownConstruct(line, "the escape \\N");
             } else if (escaped != '\n') {

@@ -7,33 +7,33 @@ import org.steelworks.text.chat.template.value.Undefined;
 
 /** A variable scope. Variables set inside a loop or macro are not visible outside it. */
 final class Scope {
-    private final RenderContext run;
+    private final RenderContext context;
     private final Scope parent;
-    private final Map<String, Object> names = new HashMap<>();
+    private final Map<String, Object> variables = new HashMap<>();
 
-    Scope(RenderContext run, Scope parent) {
-        this.run = run;
+    Scope(RenderContext context, Scope parent) {
+        this.context = context;
         this.parent = parent;
     }
 
     Scope child() {
-        return new Scope(run, this);
+        return new Scope(context, this);
     }
 
-    RenderContext run() {
-        return run;
+    RenderContext context() {
+        return context;
     }
 
     Object get(String name) {
         for (Scope scope = this; scope != null; scope = scope.parent) {
-            if (scope.names.containsKey(name)) {
-                return scope.names.get(name);
+            if (scope.variables.containsKey(name)) {
+                return scope.variables.get(name);
             }
         }
         return new Undefined("'" + name + "' is undefined");
     }
 
     void set(String name, Object value) {
-        names.put(name, value);
+        variables.put(name, value);
     }
 }

@@ -14,45 +14,45 @@ final class Slice {
     private Slice() {}
 
     /** Omitted bounds are null. */
-    static Object of(RenderContext run, Object value, Object from, Object to, Object stepValue) {
-        int step = stepValue == null ? 1 : Values.toInt(run, stepValue);
+    static Object of(RenderContext context, Object value, Object from, Object to, Object stepValue) {
+        int step = stepValue == null ? 1 : Values.toInt(context, stepValue);
         if (step == 0) {
-            throw run.failure("it takes a slice in steps of 0");
+            throw context.failure("it takes a slice in steps of 0");
         }
         if (value instanceof MarkedText text && step == 1) {
-            run.spend(text.length());
-            int size = text.size();
-            int begin = bound(run, from, 0, size, step);
-            int end = Math.max(begin, bound(run, to, size, size, step));
+            context.charge(text.length());
+            int size = text.codePointCount();
+            int begin = bound(context, from, 0, size, step);
+            int end = Math.max(begin, bound(context, to, size, size, step));
             return text.substring(text.offsetOf(begin), text.offsetOf(end));
         }
         if (!(value instanceof MarkedText || value instanceof List<?>)) {
-            throw run.failure(
+            throw context.failure(
                     value instanceof Undefined missing
                             ? missing.reason()
-                            : "it takes a slice of " + Values.type(value));
+                            : "it takes a slice of " + Values.typeName(value));
         }
-        List<?> all = Values.list(run, value);
-        int end = bound(run, to, step > 0 ? all.size() : -1, all.size(), step);
-        List<Object> part = new ArrayList<>();
-        for (long at = bound(run, from, step > 0 ? 0 : all.size() - 1, all.size(), step);
-                step > 0 ? at < end : at > end;
-                at += step) {
-            part.add(all.get((int) at));
+        List<?> elements = Values.list(context, value);
+        int end = bound(context, to, step > 0 ? elements.size() : -1, elements.size(), step);
+        List<Object> selected = new ArrayList<>();
+        for (long position = bound(context, from, step > 0 ? 0 : elements.size() - 1, elements.size(), step);
+                step > 0 ? position < end : position > end;
+                position += step) {
+            selected.add(elements.get((int) position));
         }
         if (value instanceof MarkedText) {
-            TextBuilder out = new TextBuilder(run);
-            part.forEach(character -> out.add((MarkedText) character));
+            TextBuilder out = new TextBuilder(context);
+            selected.forEach(character -> out.add((MarkedText) character));
             return out.build();
         }
-        return value instanceof Tuple ? new Tuple(part) : part;
+        return value instanceof Tuple ? new Tuple(selected) : selected;
     }
 
-    private static int bound(RenderContext run, Object at, int defaultIndex, int size, int step) {
-        if (at == null) {
+    private static int bound(RenderContext context, Object position, int defaultIndex, int size, int step) {
+        if (position == null) {
             return defaultIndex;
         }
-        long index = Values.toInt(run, at);
+        long index = Values.toInt(context, position);
         int lowest = step > 0 ? 0 : -1;
         return (int) Math.max(lowest, Math.min(size + lowest, index < 0 ? index + size : index));
     }

@@ -7,20 +7,20 @@ import org.steelworks.text.chat.template.value.TextBuilder;
 interface Statement {
     /**
      * The control flow after a statement. {@code ON} proceeds normally, {@code NEXT_ROUND} is {@code continue}, and
-     * {@code BEHIND_LOOP} is {@code break}.
+     * {@code BREAK} is {@code break}.
      */
     enum Flow {
         ON,
         NEXT_ROUND,
-        BEHIND_LOOP
+        BREAK
     }
 
-    Flow write(Scope scope, TextBuilder out);
+    Flow execute(Scope scope, TextBuilder out);
 
-    static Statement all(List<Statement> parts) {
+    static Statement sequence(List<Statement> statements) {
         return (scope, out) -> {
-            for (Statement part : parts) {
-                Flow flow = part.write(scope, out);
+            for (Statement statement : statements) {
+                Flow flow = statement.execute(scope, out);
                 if (flow != Flow.ON) {
                     return flow;
                 }

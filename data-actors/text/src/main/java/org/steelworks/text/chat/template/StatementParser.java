@@ -20,26 +20,26 @@ record StatementParser(Cursor cursor, ExpressionParser expressions) {
     }
 
     /**
-     * Parses a block up to one of the {@code ends} keywords, and leaves the cursor on that keyword.
+     * Parses a block up to one of the {@code endKeywords} keywords, and leaves the cursor on that keyword.
      *
      * @param keyword the keyword that opened the block, for error messages
      */
-    private Statement body(String keyword, Set<String> ends) {
+    private Statement body(String keyword, Set<String> endKeywords) {
         cursor.enter();
         int line = cursor.token().line();
-        List<Statement> parts = new ArrayList<>();
+        List<Statement> statements = new ArrayList<>();
         while (true) {
             Token token = cursor.take();
-            if (token.kind() == Kind.STATEMENT && ends.contains(cursor.token().text())) {
+            if (token.kind() == Kind.STATEMENT && endKeywords.contains(cursor.token().text())) {
                 break;
             }
             if (token.kind() == Kind.END) {
-                if (ends.isEmpty()) {
+                if (endKeywords.isEmpty()) {
                     break;
                 }
                 throw new UnknownConstruct(line, "a {% " + keyword + " %} without end");
             }
-            parts.add(
+            statements.add(
                     switch (token.kind()) {
                         case TEXT -> text(MarkedText.of(token.text()));
                         case OUTPUT -> output();
@@ -47,7 +47,7 @@ record StatementParser(Cursor cursor, ExpressionParser expressions) {
                     });
         }
         cursor.leave();
-        return parts.size() == 1 ? parts.get(0) : Statement.all(parts);
+        return statements.size() == 1 ? statements.get(0) : Statement.sequence(statements);
     }
 
     /** Parses a block and its end keyword, and leaves the cursor on the end tag's closing delimiter. */
@@ -74,8 +74,8 @@ record StatementParser(Cursor cursor, ExpressionParser expressions) {
 
     private static Statement output(int line, Expression value) {
         return (scope, out) -> {
-            scope.run().enterLine(line);
-            out.add(PythonFormat.text(scope.run(), value.evaluate(scope)));
+            scope.context().enterLine(line);
+            out.add(PythonFormat.text(scope.context(), value.evaluate(scope)));
             return Flow.ON;
         };
     }
@@ -93,18 +93,18 @@ record StatementParser(Cursor cursor, ExpressionParser expressions) {
                     case "with" -> with(line);
                     case "print" -> output(line, expressions.tupleOrExpression());
                     case "filter" -> {
-                        CapturedBlock part = new CapturedBlock();
-                        Expression filtered = expressions.postfix().filtered(part);
-                        part.body = block(keyword);
+                        CapturedBlock captured = new CapturedBlock();
+                        Expression filtered = expressions.postfix().filtered(captured);
+                        captured.body = block(keyword);
                         yield output(line, filtered);
                     }
                     case "generation" -> {
                         // This tag marks assistant text for training in transformers. Here it only renders its body.
-                        CapturedBlock part = new CapturedBlock();
-                        part.body = block(keyword);
-                        yield output(line, part);
+                        CapturedBlock captured = new CapturedBlock();
+                        captured.body = block(keyword);
+                        yield output(line, captured);
                     }
-                    case "break" -> (scope, out) -> Flow.BEHIND_LOOP;
+                    case "break" -> (scope, out) -> Flow.BREAK;
                     case "continue" -> (scope, out) -> Flow.NEXT_ROUND;
                     default -> throw new UnknownConstruct(line, "the statement {% " + keyword + " %}");
                 };
@@ -118,8 +118,8 @@ record StatementParser(Cursor cursor, ExpressionParser expressions) {
 
         @Override
         public Object evaluate(Scope scope) {
-            TextBuilder text = new TextBuilder(scope.run());
-            body.write(scope.child(), text);
+            TextBuilder text = new TextBuilder(scope.context());
+            body.execute(scope.child(), text);
             return text.build();
         }
     }
@@ -130,31 +130,31 @@ record StatementParser(Cursor cursor, ExpressionParser expressions) {
         List<Branch> branches = new ArrayList<>();
         Statement elseBody = NO_OP;
         Expression condition = expressions.tupleOrExpression();
-        int start = line;
+        int branchLine = line;
         while (true) {
             cursor.expectTagEnd();
             Statement body = body("if", condition == null ? Set.of("endif") : Set.of("elif", "else", "endif"));
             if (condition == null) {
                 elseBody = body;
             } else {
-                branches.add(new Branch(start, condition, body));
+                branches.add(new Branch(branchLine, condition, body));
             }
-            start = cursor.token().line();
+            branchLine = cursor.token().line();
             String keyword = cursor.name();
             if (keyword.equals("endif")) {
                 break;
             }
             condition = keyword.equals("elif") ? expressions.tupleOrExpression() : null;
         }
-        Statement last = elseBody;
+        Statement finalElseBody = elseBody;
         return (scope, out) -> {
             for (Branch branch : branches) {
-                scope.run().enterLine(branch.line());
-                if (Values.isTrue(branch.condition().evaluate(scope))) {
-                    return branch.body().write(scope, out);
+                scope.context().enterLine(branch.line());
+                if (Values.isTruthy(branch.condition().evaluate(scope))) {
+                    return branch.body().execute(scope, out);
                 }
             }
-            return last.write(scope, out);
+            return finalElseBody.execute(scope, out);
         };
     }
 
@@ -179,19 +179,19 @@ record StatementParser(Cursor cursor, ExpressionParser expressions) {
 
     private Target targets() {
         List<Target> targets = new ArrayList<>();
-        boolean isList = false;
+        boolean isTuple = false;
         boolean isBracketed = cursor.acceptSymbol("(");
         do {
             if (cursor.token().kind() != Kind.NAME || cursor.isName("in")) {
                 break;
             }
             targets.add(target());
-            isList |= cursor.isSymbol(",");
+            isTuple |= cursor.isSymbol(",");
         } while (cursor.acceptSymbol(","));
         if (isBracketed) {
             cursor.expectSymbol(")");
         }
-        return isList ? Target.all(targets) : targets.isEmpty() ? Target.name(cursor.name()) : targets.get(0);
+        return isTuple ? Target.tuple(targets) : targets.isEmpty() ? Target.name(cursor.name()) : targets.get(0);
     }
 
     private Target target() {
@@ -205,12 +205,12 @@ record StatementParser(Cursor cursor, ExpressionParser expressions) {
         if (cursor.acceptSymbol("=")) {
             value = expressions.tupleOrExpression();
         } else {
-            CapturedBlock part = new CapturedBlock();
-            value = cursor.acceptSymbol("|") ? expressions.postfix().filtered(part) : part;
-            part.body = block("set");
+            CapturedBlock captured = new CapturedBlock();
+            value = cursor.acceptSymbol("|") ? expressions.postfix().filtered(captured) : captured;
+            captured.body = block("set");
         }
         return (scope, out) -> {
-            scope.run().enterLine(line);
+            scope.context().enterLine(line);
             target.set(scope, value.evaluate(scope));
             return Flow.ON;
         };
@@ -229,12 +229,12 @@ record StatementParser(Cursor cursor, ExpressionParser expressions) {
         }
         Statement body = block("with");
         return (scope, out) -> {
-            scope.run().enterLine(line);
+            scope.context().enterLine(line);
             Scope inner = scope.child();
             for (int i = 0; i < values.size(); i++) {
                 targets.get(i).set(inner, values.get(i).evaluate(scope));
             }
-            return body.write(inner, out);
+            return body.execute(inner, out);
         };
     }
 
@@ -243,7 +243,7 @@ record StatementParser(Cursor cursor, ExpressionParser expressions) {
         List<Macro.Parameter> parameters = parameters();
         Macro macro = new Macro(name, parameters, block("macro"));
         return (scope, out) -> {
-            scope.run().enterLine(line);
+            scope.context().enterLine(line);
             scope.set(name, macro.bind(scope));
             return Flow.ON;
         };
@@ -268,10 +268,10 @@ record StatementParser(Cursor cursor, ExpressionParser expressions) {
         Expression call = expressions.postfix().callWith("caller", scope -> scope.get(" caller"));
         Macro caller = new Macro("caller", parameters, block("call"));
         return (scope, out) -> {
-            scope.run().enterLine(line);
+            scope.context().enterLine(line);
             Scope inner = scope.child();
             inner.set(" caller", caller.bind(scope));
-            out.add(PythonFormat.text(scope.run(), call.evaluate(inner)));
+            out.add(PythonFormat.text(scope.context(), call.evaluate(inner)));
             return Flow.ON;
         };
     }

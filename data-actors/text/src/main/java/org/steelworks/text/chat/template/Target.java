@@ -16,18 +16,18 @@ interface Target {
     static Target field(String name, String field) {
         return (scope, value) -> {
             if (!(scope.get(name) instanceof Namespace namespace)) {
-                throw scope.run()
+                throw scope.context()
                         .failure("it sets the field '" + field + "' of '" + name + "', which is not a namespace");
             }
             namespace.fields().put(MarkedText.of(field), value);
         };
     }
 
-    static Target all(List<Target> targets) {
+    static Target tuple(List<Target> targets) {
         return (scope, value) -> {
-            List<?> values = Values.list(scope.run(), value);
+            List<?> values = Values.list(scope.context(), value);
             if (values.size() != targets.size()) {
-                throw scope.run().failure("it takes " + targets.size() + " values from a list of " + values.size());
+                throw scope.context().failure("it takes " + targets.size() + " values from a list of " + values.size());
             }
             for (int i = 0; i < values.size(); i++) {
                 targets.get(i).set(scope, values.get(i));

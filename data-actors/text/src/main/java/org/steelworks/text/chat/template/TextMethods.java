@@ -18,7 +18,7 @@ import org.steelworks.text.chat.template.value.Values;
 /** Python's string methods. */
 final class TextMethods {
     private interface Method {
-        Object of(RenderContext run, MarkedText text, Arguments arguments);
+        Object invoke(RenderContext context, MarkedText text, Arguments arguments);
     }
 
     /** The Python string methods that are not implemented. */
@@ -40,68 +40,68 @@ final class TextMethods {
             "zfill");
 
     private static final Map<String, Method> METHODS = Map.ofEntries(
-            Map.entry("strip", (run, text, args) -> strip(run, text, args, true, true)),
-            Map.entry("lstrip", (run, text, args) -> strip(run, text, args, true, false)),
-            Map.entry("rstrip", (run, text, args) -> strip(run, text, args, false, true)),
-            Map.entry("split", (run, text, args) -> split(run, text, args, false)),
-            Map.entry("rsplit", (run, text, args) -> split(run, text, args, true)),
-            Map.entry("splitlines", (run, text, args) -> {
-                Object[] values = args.of(run, "splitlines", "keepends");
-                return List.copyOf(TextSplitting.lines(text, Values.isTrue(values[0])));
+            Map.entry("strip", (context, text, args) -> strip(context, text, args, true, true)),
+            Map.entry("lstrip", (context, text, args) -> strip(context, text, args, true, false)),
+            Map.entry("rstrip", (context, text, args) -> strip(context, text, args, false, true)),
+            Map.entry("split", (context, text, args) -> split(context, text, args, false)),
+            Map.entry("rsplit", (context, text, args) -> split(context, text, args, true)),
+            Map.entry("splitlines", (context, text, args) -> {
+                Object[] values = args.of(context, "splitlines", "keepends");
+                return List.copyOf(TextSplitting.lines(text, Values.isTruthy(values[0])));
             }),
-            Map.entry("partition", (run, text, args) -> partition(run, text, args, false)),
-            Map.entry("rpartition", (run, text, args) -> partition(run, text, args, true)),
-            Map.entry("startswith", (run, text, args) -> hasAffix(run, text, args, true)),
-            Map.entry("endswith", (run, text, args) -> hasAffix(run, text, args, false)),
-            Map.entry("removeprefix", (run, text, args) -> {
-                String part = singleArg(run, args).toString();
-                return text.toString().startsWith(part) ? text.substring(part.length(), text.length()) : text;
+            Map.entry("partition", (context, text, args) -> partition(context, text, args, false)),
+            Map.entry("rpartition", (context, text, args) -> partition(context, text, args, true)),
+            Map.entry("startswith", (context, text, args) -> hasAffix(context, text, args, true)),
+            Map.entry("endswith", (context, text, args) -> hasAffix(context, text, args, false)),
+            Map.entry("removeprefix", (context, text, args) -> {
+                String substring = singleArg(context, args).toString();
+                return text.toString().startsWith(substring) ? text.substring(substring.length(), text.length()) : text;
             }),
-            Map.entry("removesuffix", (run, text, args) -> {
-                String part = singleArg(run, args).toString();
-                return text.toString().endsWith(part) ? text.substring(0, text.length() - part.length()) : text;
+            Map.entry("removesuffix", (context, text, args) -> {
+                String substring = singleArg(context, args).toString();
+                return text.toString().endsWith(substring) ? text.substring(0, text.length() - substring.length()) : text;
             }),
-            Map.entry("replace", (run, text, args) -> {
-                Object[] values = args.of(run, "replace", "old", "new", "count");
-                return replace(run, text, values);
+            Map.entry("replace", (context, text, args) -> {
+                Object[] values = args.of(context, "replace", "old", "new", "count");
+                return replace(context, text, values);
             }),
-            Map.entry("join", (run, text, args) -> join(run, Values.list(run, args.of(run, "join", "list")[0]), text)),
-            Map.entry("find", (run, text, args) -> find(text, singleArg(run, args), false)),
-            Map.entry("rfind", (run, text, args) -> find(text, singleArg(run, args), true)),
-            Map.entry("index", (run, text, args) -> requireFound(run, find(text, singleArg(run, args), false))),
-            Map.entry("rindex", (run, text, args) -> requireFound(run, find(text, singleArg(run, args), true))),
-            Map.entry("count", (run, text, args) -> {
-                String part = singleArg(run, args).toString();
-                return part.isEmpty()
-                        ? text.size() + 1L
-                        : TextSplitting.split(text, part, Integer.MAX_VALUE).size() - 1L;
+            Map.entry("join", (context, text, args) -> join(context, Values.list(context, args.of(context, "join", "list")[0]), text)),
+            Map.entry("find", (context, text, args) -> find(text, singleArg(context, args), false)),
+            Map.entry("rfind", (context, text, args) -> find(text, singleArg(context, args), true)),
+            Map.entry("index", (context, text, args) -> requireFound(context, find(text, singleArg(context, args), false))),
+            Map.entry("rindex", (context, text, args) -> requireFound(context, find(text, singleArg(context, args), true))),
+            Map.entry("count", (context, text, args) -> {
+                String substring = singleArg(context, args).toString();
+                return substring.isEmpty()
+                        ? text.codePointCount() + 1L
+                        : TextSplitting.split(text, substring, Integer.MAX_VALUE).size() - 1L;
             }),
-            Map.entry("upper", (run, text, args) -> CaseConversion.upper(run, requireNoArgs(run, text, args))),
-            Map.entry("lower", (run, text, args) -> CaseConversion.lower(run, requireNoArgs(run, text, args))),
-            Map.entry("title", (run, text, args) -> CaseConversion.title(run, requireNoArgs(run, text, args))),
+            Map.entry("upper", (context, text, args) -> CaseConversion.upper(context, requireNoArgs(context, text, args))),
+            Map.entry("lower", (context, text, args) -> CaseConversion.lower(context, requireNoArgs(context, text, args))),
+            Map.entry("title", (context, text, args) -> CaseConversion.title(context, requireNoArgs(context, text, args))),
             Map.entry(
-                    "capitalize", (run, text, args) -> CaseConversion.capitalized(run, requireNoArgs(run, text, args))),
-            Map.entry("isupper", (run, text, args) -> {
-                String all = requireNoArgs(run, text, args).toString();
-                return all.codePoints().anyMatch(Character::isUpperCase)
-                        && all.codePoints().noneMatch(Character::isLowerCase);
+                    "capitalize", (context, text, args) -> CaseConversion.capitalized(context, requireNoArgs(context, text, args))),
+            Map.entry("isupper", (context, text, args) -> {
+                String string = requireNoArgs(context, text, args).toString();
+                return string.codePoints().anyMatch(Character::isUpperCase)
+                        && string.codePoints().noneMatch(Character::isLowerCase);
             }),
-            Map.entry("islower", (run, text, args) -> {
-                String all = requireNoArgs(run, text, args).toString();
-                return all.codePoints().anyMatch(Character::isLowerCase)
-                        && all.codePoints().noneMatch(Character::isUpperCase);
+            Map.entry("islower", (context, text, args) -> {
+                String string = requireNoArgs(context, text, args).toString();
+                return string.codePoints().anyMatch(Character::isLowerCase)
+                        && string.codePoints().noneMatch(Character::isUpperCase);
             }),
-            Map.entry("isalpha", (run, text, args) -> allMatch(requireNoArgs(run, text, args), Character::isLetter)),
+            Map.entry("isalpha", (context, text, args) -> allMatch(requireNoArgs(context, text, args), Character::isLetter)),
             Map.entry(
                     "isalnum",
-                    (run, text, args) -> allMatch(requireNoArgs(run, text, args), Character::isLetterOrDigit)),
-            Map.entry("isdigit", (run, text, args) -> allMatch(requireNoArgs(run, text, args), Character::isDigit)),
-            Map.entry("isdecimal", (run, text, args) -> allMatch(requireNoArgs(run, text, args), Character::isDigit)),
-            Map.entry("isnumeric", (run, text, args) -> allMatch(requireNoArgs(run, text, args), Character::isDigit)),
+                    (context, text, args) -> allMatch(requireNoArgs(context, text, args), Character::isLetterOrDigit)),
+            Map.entry("isdigit", (context, text, args) -> allMatch(requireNoArgs(context, text, args), Character::isDigit)),
+            Map.entry("isdecimal", (context, text, args) -> allMatch(requireNoArgs(context, text, args), Character::isDigit)),
+            Map.entry("isnumeric", (context, text, args) -> allMatch(requireNoArgs(context, text, args), Character::isDigit)),
             Map.entry(
                     "isspace",
-                    (run, text, args) -> allMatch(requireNoArgs(run, text, args), PythonCharacters::isSpace)),
-            Map.entry("isascii", (run, text, args) -> requireNoArgs(run, text, args)
+                    (context, text, args) -> allMatch(requireNoArgs(context, text, args), PythonCharacters::isSpace)),
+            Map.entry("isascii", (context, text, args) -> requireNoArgs(context, text, args)
                     .toString()
                     .codePoints()
                     .allMatch(c -> c < 128)));
@@ -109,121 +109,121 @@ final class TextMethods {
     private TextMethods() {}
 
     /** Returns the bound method, or null if strings have no such method. */
-    static Callable named(MarkedText text, String name) {
+    static Callable lookup(MarkedText text, String name) {
         if (UNSUPPORTED.contains(name)) {
-            return (run, args) -> {
-                throw run.unsupported("the method ." + name + "() of a text");
+            return (context, args) -> {
+                throw context.unsupported("the method ." + name + "() of a text");
             };
         }
         Method method = METHODS.get(name);
         return method == null
                 ? null
-                : (run, args) -> {
-                    run.spend(text.length());
-                    return method.of(run, text, args);
+                : (context, args) -> {
+                    context.charge(text.length());
+                    return method.invoke(context, text, args);
                 };
     }
 
-    private static MarkedText requireNoArgs(RenderContext run, MarkedText text, Arguments args) {
-        args.of(run, "the method");
+    private static MarkedText requireNoArgs(RenderContext context, MarkedText text, Arguments args) {
+        args.of(context, "the method");
         return text;
     }
 
-    private static MarkedText singleArg(RenderContext run, Arguments args) {
-        return Values.text(run, args.of(run, "the method", "text")[0]);
+    private static MarkedText singleArg(RenderContext context, Arguments args) {
+        return Values.text(context, args.of(context, "the method", "text")[0]);
     }
 
-    private static boolean allMatch(MarkedText text, IntPredicate kind) {
-        return text.length() > 0 && text.toString().codePoints().allMatch(kind);
+    private static boolean allMatch(MarkedText text, IntPredicate predicate) {
+        return text.length() > 0 && text.toString().codePoints().allMatch(predicate);
     }
 
     private static boolean isGiven(Object value) {
         return value != null && !(value instanceof Undefined);
     }
 
-    static MarkedText strip(RenderContext run, MarkedText text, Arguments args, boolean left, boolean right) {
-        Object characters = args.of(run, "strip", "chars")[0];
+    static MarkedText strip(RenderContext context, MarkedText text, Arguments args, boolean left, boolean right) {
+        Object characters = args.of(context, "strip", "chars")[0];
         return TextSplitting.strip(
-                text, isGiven(characters) ? Values.text(run, characters).toString() : null, left, right);
+                text, isGiven(characters) ? Values.text(context, characters).toString() : null, left, right);
     }
 
-    private static List<Object> split(RenderContext run, MarkedText text, Arguments args, boolean fromRight) {
-        Object[] values = args.of(run, "split", "sep", "maxsplit");
-        int maxCount = isGiven(values[1]) ? Values.toInt(run, values[1]) : -1;
+    private static List<Object> split(RenderContext context, MarkedText text, Arguments args, boolean fromRight) {
+        Object[] values = args.of(context, "split", "sep", "maxsplit");
+        int maxCount = isGiven(values[1]) ? Values.toInt(context, values[1]) : -1;
         int maxSplits = maxCount < 0 ? Integer.MAX_VALUE : maxCount;
         if (!isGiven(values[0])) {
             if (fromRight && maxCount >= 0) {
-                throw run.unsupported("a .rsplit() at white space with a number of cuts");
+                throw context.unsupported("a .rsplit() at white space with a number of cuts");
             }
             return TextSplitting.words(text, maxSplits);
         }
-        String separator = separator(run, values[0]);
+        String separator = separator(context, values[0]);
         return fromRight
                 ? TextSplitting.splitRight(text, separator, maxSplits)
                 : TextSplitting.split(text, separator, maxSplits);
     }
 
-    private static String separator(RenderContext run, Object value) {
-        String separator = Values.text(run, value).toString();
+    private static String separator(RenderContext context, Object value) {
+        String separator = Values.text(context, value).toString();
         if (separator.isEmpty()) {
-            throw run.failure("it splits a string at an empty separator");
+            throw context.failure("it splits a string at an empty separator");
         }
         return separator;
     }
 
-    private static Tuple partition(RenderContext run, MarkedText text, Arguments args, boolean fromRight) {
-        MarkedText middle = singleArg(run, args);
-        String separator = separator(run, middle);
+    private static Tuple partition(RenderContext context, MarkedText text, Arguments args, boolean fromRight) {
+        MarkedText middle = singleArg(context, args);
+        String separator = separator(context, middle);
         List<Object> parts =
                 fromRight ? TextSplitting.splitRight(text, separator, 1) : TextSplitting.split(text, separator, 1);
         MarkedText empty = MarkedText.of("");
         if (parts.size() == 2) {
-            int at = ((MarkedText) parts.get(0)).length();
-            return new Tuple(List.of(parts.get(0), text.substring(at, at + separator.length()), parts.get(1)));
+            int offset = ((MarkedText) parts.get(0)).length();
+            return new Tuple(List.of(parts.get(0), text.substring(offset, offset + separator.length()), parts.get(1)));
         }
         return new Tuple(fromRight ? List.of(empty, empty, text) : List.of(text, empty, empty));
     }
 
-    private static boolean hasAffix(RenderContext run, MarkedText text, Arguments args, boolean atStart) {
-        Object part = args.of(run, "the method", "text")[0];
-        List<?> parts = part instanceof Tuple tuple ? tuple : Collections.singletonList(part);
+    private static boolean hasAffix(RenderContext context, MarkedText text, Arguments args, boolean atStart) {
+        Object substring = args.of(context, "the method", "text")[0];
+        List<?> parts = substring instanceof Tuple tuple ? tuple : Collections.singletonList(substring);
         return parts.stream()
-                .map(affix -> Values.text(run, affix).toString())
+                .map(affix -> Values.text(context, affix).toString())
                 .anyMatch(affix -> atStart
                         ? text.toString().startsWith(affix)
                         : text.toString().endsWith(affix));
     }
 
-    static MarkedText replace(RenderContext run, MarkedText text, Object... values) {
-        String old = Values.text(run, values[0]).toString();
-        MarkedText replacement = Values.text(run, values[1]);
-        int maxCount = isGiven(values[2]) ? Values.toInt(run, values[2]) : -1;
+    static MarkedText replace(RenderContext context, MarkedText text, Object... values) {
+        String old = Values.text(context, values[0]).toString();
+        MarkedText replacement = Values.text(context, values[1]);
+        int maxCount = isGiven(values[2]) ? Values.toInt(context, values[2]) : -1;
         if (old.isEmpty()) {
-            throw run.unsupported("a replacement of an empty text");
+            throw context.unsupported("a replacement of an empty text");
         }
-        return join(run, TextSplitting.split(text, old, maxCount < 0 ? Integer.MAX_VALUE : maxCount), replacement);
+        return join(context, TextSplitting.split(text, old, maxCount < 0 ? Integer.MAX_VALUE : maxCount), replacement);
     }
 
-    static MarkedText join(RenderContext run, List<?> parts, MarkedText delimiter) {
-        TextBuilder out = new TextBuilder(run);
+    static MarkedText join(RenderContext context, List<?> parts, MarkedText delimiter) {
+        TextBuilder out = new TextBuilder(context);
         for (int i = 0; i < parts.size(); i++) {
             if (i > 0) {
                 out.add(delimiter);
             }
-            out.add(Values.text(run, parts.get(i)));
+            out.add(Values.text(context, parts.get(i)));
         }
         return out.build();
     }
 
-    private static long find(MarkedText text, MarkedText part, boolean last) {
-        String all = text.toString();
-        int at = last ? all.lastIndexOf(part.toString()) : all.indexOf(part.toString());
-        return at < 0 ? -1 : all.codePointCount(0, at);
+    private static long find(MarkedText text, MarkedText substring, boolean last) {
+        String string = text.toString();
+        int offset = last ? string.lastIndexOf(substring.toString()) : string.indexOf(substring.toString());
+        return offset < 0 ? -1 : string.codePointCount(0, offset);
     }
 
-    private static long requireFound(RenderContext run, long index) {
+    private static long requireFound(RenderContext context, long index) {
         if (index < 0) {
-            throw run.failure("it asks for the index of a substring that is not in the string");
+            throw context.failure("it asks for the index of a substring that is not in the string");
         }
         return index;
     }

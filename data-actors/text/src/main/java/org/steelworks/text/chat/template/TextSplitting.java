@@ -12,14 +12,14 @@ final class TextSplitting {
 
     /** Strips the given characters, or whitespace if {@code characters} is null. */
     static MarkedText strip(MarkedText text, String characters, boolean left, boolean right) {
-        String all = text.toString();
+        String string = text.toString();
         int from = 0;
-        int to = all.length();
-        while (left && from < to && isStripped(all.codePointAt(from), characters)) {
-            from = all.offsetByCodePoints(from, 1);
+        int to = string.length();
+        while (left && from < to && isStripped(string.codePointAt(from), characters)) {
+            from = string.offsetByCodePoints(from, 1);
         }
-        while (right && to > from && isStripped(all.codePointBefore(to), characters)) {
-            to = all.offsetByCodePoints(to, -1);
+        while (right && to > from && isStripped(string.codePointBefore(to), characters)) {
+            to = string.offsetByCodePoints(to, -1);
         }
         return text.substring(from, to);
     }
@@ -31,25 +31,25 @@ final class TextSplitting {
     /** Splits at a separator at most {@code maxSplits} times, like {@code str.split}. */
     static List<Object> split(MarkedText text, String separator, int maxSplits) {
         List<Object> pieces = new ArrayList<>();
-        String all = text.toString();
+        String string = text.toString();
         int from = 0;
-        for (int at = all.indexOf(separator); at >= 0 && pieces.size() < maxSplits; at = all.indexOf(separator, from)) {
-            pieces.add(text.substring(from, at));
-            from = at + separator.length();
+        for (int offset = string.indexOf(separator); offset >= 0 && pieces.size() < maxSplits; offset = string.indexOf(separator, from)) {
+            pieces.add(text.substring(from, offset));
+            from = offset + separator.length();
         }
-        pieces.add(text.substring(from, all.length()));
+        pieces.add(text.substring(from, string.length()));
         return pieces;
     }
 
     /** Splits from the right, like {@code str.rsplit}. */
     static List<Object> splitRight(MarkedText text, String separator, int maxSplits) {
         List<Object> pieces = new ArrayList<>();
-        String all = text.toString();
-        int to = all.length();
-        for (int at = all.lastIndexOf(separator); at >= 0 && pieces.size() < maxSplits; ) {
-            pieces.add(0, text.substring(at + separator.length(), to));
-            to = at;
-            at = to < separator.length() ? -1 : all.lastIndexOf(separator, to - separator.length());
+        String string = text.toString();
+        int to = string.length();
+        for (int offset = string.lastIndexOf(separator); offset >= 0 && pieces.size() < maxSplits; ) {
+            pieces.add(0, text.substring(offset + separator.length(), to));
+            to = offset;
+            offset = to < separator.length() ? -1 : string.lastIndexOf(separator, to - separator.length());
         }
         pieces.add(0, text.substring(0, to));
         return pieces;
@@ -58,36 +58,36 @@ final class TextSplitting {
     /** Splits at runs of whitespace. */
     static List<Object> words(MarkedText text, int maxSplits) {
         List<Object> words = new ArrayList<>();
-        String all = text.toString();
-        int from = PythonText.skipSpace(all, 0);
-        while (from < all.length() && words.size() < maxSplits) {
+        String string = text.toString();
+        int from = PythonText.skipSpace(string, 0);
+        while (from < string.length() && words.size() < maxSplits) {
             int to = from;
-            while (to < all.length() && !PythonCharacters.isSpace(all.charAt(to))) {
+            while (to < string.length() && !PythonCharacters.isSpace(string.charAt(to))) {
                 to++;
             }
             words.add(text.substring(from, to));
-            from = PythonText.skipSpace(all, to);
+            from = PythonText.skipSpace(string, to);
         }
-        if (from < all.length()) {
-            words.add(text.substring(from, all.length()));
+        if (from < string.length()) {
+            words.add(text.substring(from, string.length()));
         }
         return words;
     }
 
     static List<MarkedText> lines(MarkedText text, boolean keepEnds) {
         List<MarkedText> lines = new ArrayList<>();
-        String all = text.toString();
+        String string = text.toString();
         int from = 0;
-        for (int at = 0; at < all.length(); at++) {
-            if (PythonCharacters.isLineEnd(all.charAt(at))) {
-                int next = at + (all.startsWith("\r\n", at) ? 2 : 1);
-                lines.add(text.substring(from, keepEnds ? next : at));
+        for (int offset = 0; offset < string.length(); offset++) {
+            if (PythonCharacters.isLineEnd(string.charAt(offset))) {
+                int next = offset + (string.startsWith("\r\n", offset) ? 2 : 1);
+                lines.add(text.substring(from, keepEnds ? next : offset));
                 from = next;
-                at = next - 1;
+                offset = next - 1;
             }
         }
-        if (from < all.length()) {
-            lines.add(text.substring(from, all.length()));
+        if (from < string.length()) {
+            lines.add(text.substring(from, string.length()));
         }
         return lines;
     }

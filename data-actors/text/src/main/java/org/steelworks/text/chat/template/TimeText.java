@@ -9,22 +9,22 @@ import org.steelworks.text.chat.template.value.RenderContext;
 final class TimeText {
     private TimeText() {}
 
-    static MarkedText of(RenderContext run, String format) {
+    static MarkedText of(RenderContext context, String format) {
         StringBuilder text = new StringBuilder();
-        for (int at = 0; at < format.length(); at++) {
-            char c = format.charAt(at);
-            if (c != '%' || at + 1 == format.length()) {
+        for (int index = 0; index < format.length(); index++) {
+            char c = format.charAt(index);
+            if (c != '%' || index + 1 == format.length()) {
                 text.append(c);
                 continue;
             }
-            boolean unpadded = format.charAt(at + 1) == '-' && at + 2 < format.length();
-            at += unpadded ? 2 : 1;
-            text.append(directive(run, format.charAt(at), unpadded));
+            boolean unpadded = format.charAt(index + 1) == '-' && index + 2 < format.length();
+            index += unpadded ? 2 : 1;
+            text.append(directive(context, format.charAt(index), unpadded));
         }
         return MarkedText.of(text.toString());
     }
 
-    private static String directive(RenderContext run, char code, boolean unpadded) {
+    private static String directive(RenderContext context, char code, boolean unpadded) {
         String pattern =
                 switch (code) {
                     case 'a' -> "EEE";
@@ -49,9 +49,9 @@ final class TimeText {
                     case '%' -> "'%'";
                     case 'n' -> "'\n'";
                     case 't' -> "'\t'";
-                    default -> throw run.unsupported("the form %" + code + " of a date");
+                    default -> throw context.unsupported("the form %" + code + " of a date");
                 };
-        String text = DateTimeFormatter.ofPattern(pattern, Locale.ENGLISH).format(run.now());
+        String text = DateTimeFormatter.ofPattern(pattern, Locale.ENGLISH).format(context.now());
         return unpadded ? text.replaceFirst("^0+(?=.)", "") : text;
     }
 }

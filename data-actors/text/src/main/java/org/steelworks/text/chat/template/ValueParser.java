@@ -24,7 +24,7 @@ final class ValueParser {
         return usesTime;
     }
 
-    Expression read() {
+    Expression parse() {
         Token token = cursor.token();
         return switch (token.kind()) {
             case STRING -> text();
@@ -37,7 +37,7 @@ final class ValueParser {
                 }
                 if (cursor.acceptSymbol("[")) {
                     List<Expression> values = list("]");
-                    yield scope -> all(values, scope);
+                    yield scope -> evaluateAll(values, scope);
                 }
                 if (cursor.acceptSymbol("{")) {
                     yield map();
@@ -106,15 +106,15 @@ final class ValueParser {
             Map<Object, Object> map = new LinkedHashMap<>();
             for (int i = 0; i < keys.size(); i++) {
                 map.put(
-                        Access.key(scope.run(), keys.get(i).evaluate(scope)),
+                        Access.key(scope.context(), keys.get(i).evaluate(scope)),
                         values.get(i).evaluate(scope));
             }
             return map;
         };
     }
 
-    static List<Object> all(List<Expression> parts, Scope scope) {
-        scope.run().spend(parts.size());
+    static List<Object> evaluateAll(List<Expression> parts, Scope scope) {
+        scope.context().charge(parts.size());
         List<Object> values = new ArrayList<>(parts.size());
         parts.forEach(part -> values.add(part.evaluate(scope)));
         return values;

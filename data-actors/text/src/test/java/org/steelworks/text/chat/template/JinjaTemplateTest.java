@@ -184,7 +184,7 @@ class JinjaTemplateTest {
         assertThat(rendered).hasToString("<\"HE\\\"LB\">");
         StringBuilder marks = new StringBuilder();
         for (int i = 0; i < rendered.toString().length(); i++) {
-            marks.append(rendered.hasMessage(i, i + 1) ? 'm' : '.');
+            marks.append(rendered.containsMessageText(i, i + 1) ? 'm' : '.');
         }
         // The L comes from the template's replacement string, so it is not marked as message text.
         assertThat(marks).hasToString("..mmmm....");

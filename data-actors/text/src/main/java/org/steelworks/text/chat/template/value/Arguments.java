@@ -12,11 +12,11 @@ public record Arguments(List<Object> positional, Map<String, Object> named) {
     public static final Arguments NONE = new Arguments(List.of(), Map.of());
 
     /** Binds the arguments to a function's parameters. Missing ones are {@link Undefined#ARGUMENT}. */
-    public Object[] of(RenderContext run, String function, String... parameters) {
+    public Object[] of(RenderContext context, String function, String... parameters) {
         Object[] values = new Object[parameters.length];
         Arrays.fill(values, Undefined.ARGUMENT);
         if (positional.size() > parameters.length) {
-            throw run.failure(function + " is given " + positional.size() + " values and takes " + parameters.length);
+            throw context.failure(function + " is given " + positional.size() + " values and takes " + parameters.length);
         }
         Set<String> unusedKeywords = new HashSet<>(named.keySet());
         for (int i = 0; i < parameters.length; i++) {
@@ -27,13 +27,13 @@ public record Arguments(List<Object> positional, Map<String, Object> named) {
             }
         }
         if (!unusedKeywords.isEmpty()) {
-            throw run.failure(function + " is given " + unusedKeywords + ", which it does not take");
+            throw context.failure(function + " is given " + unusedKeywords + ", which it does not take");
         }
         return values;
     }
 
     /** Drops the leading positional arguments, such as the filter name that is passed to {@code map}. */
-    public Arguments from(int first) {
+    public Arguments dropFirst(int first) {
         return new Arguments(new ArrayList<>(positional.subList(first, positional.size())), named);
     }
 }

@@ -8,61 +8,61 @@ import java.util.List;
 public final class Arithmetic {
     private Arithmetic() {}
 
-    public static Object of(RenderContext run, String operator, Object left, Object right) {
+    public static Object apply(RenderContext context, String operator, Object left, Object right) {
         if (left instanceof Undefined || right instanceof Undefined) {
-            throw run.failure(((Undefined) (left instanceof Undefined ? left : right)).reason());
+            throw context.failure(((Undefined) (left instanceof Undefined ? left : right)).reason());
         }
         if (left instanceof BigInteger || right instanceof BigInteger) {
-            throw run.failure("it computes with an integer of more than 64 bits");
+            throw context.failure("it computes with an integer of more than 64 bits");
         }
         if (isNumber(left) && isNumber(right)) {
-            return numbers(run, operator, left, right);
+            return applyNumeric(context, operator, left, right);
         }
         if (operator.equals("+") && left instanceof MarkedText a && right instanceof MarkedText b) {
-            return new TextBuilder(run).add(a).add(b).build();
+            return new TextBuilder(context).add(a).add(b).build();
         }
         if (operator.equals("+") && left instanceof List<?> a && right instanceof List<?> b) {
-            run.spend(a.size() + (long) b.size());
+            context.charge(a.size() + (long) b.size());
             List<Object> concatenated = new ArrayList<>(a);
             concatenated.addAll(b);
             return concatenated;
         }
         if (operator.equals("*") && isInteger(right)) {
-            return repeated(run, left, toLong(right));
+            return repeated(context, left, toLong(right));
         }
         if (operator.equals("*") && isInteger(left)) {
-            return repeated(run, right, toLong(left));
+            return repeated(context, right, toLong(left));
         }
         if (operator.equals("%") && left instanceof MarkedText) {
-            throw run.unsupported("string formatting with %");
+            throw context.unsupported("string formatting with %");
         }
-        throw run.failure("it computes " + Values.type(left) + " " + operator + " " + Values.type(right));
+        throw context.failure("it computes " + Values.typeName(left) + " " + operator + " " + Values.typeName(right));
     }
 
-    private static Object repeated(RenderContext run, Object value, long times) {
+    private static Object repeated(RenderContext context, Object value, long times) {
         if (value instanceof MarkedText text) {
-            TextBuilder out = new TextBuilder(run);
+            TextBuilder out = new TextBuilder(context);
             for (long i = 0; i < times; i++) {
-                run.spend(1);
+                context.charge(1);
                 out.add(text);
             }
             return out.build();
         }
         if (!(value instanceof List<?> list)) {
-            throw run.failure("it multiplies " + Values.type(value));
+            throw context.failure("it multiplies " + Values.typeName(value));
         }
-        List<Object> all = new ArrayList<>();
+        List<Object> result = new ArrayList<>();
         for (long i = 0; i < times; i++) {
-            run.spend(1 + list.size());
-            all.addAll(list);
+            context.charge(1 + list.size());
+            result.addAll(list);
         }
-        return all;
+        return result;
     }
 
-    private static Object numbers(RenderContext run, String operator, Object left, Object right) {
+    private static Object applyNumeric(RenderContext context, String operator, Object left, Object right) {
         try {
             if (operator.equals("/") || !isInteger(left) || !isInteger(right)) {
-                return decimals(run, operator, toDouble(left), toDouble(right));
+                return applyFloat(context, operator, toDouble(left), toDouble(right));
             }
             long a = toLong(left);
             long b = toLong(right);
@@ -72,15 +72,15 @@ public final class Arithmetic {
                 case "*" -> Math.multiplyExact(a, b);
                 case "//" -> Math.floorDiv(a, b);
                 case "%" -> Math.floorMod(a, b);
-                default -> throw run.unsupported("a power");
+                default -> throw context.unsupported("a power");
             };
         } catch (ArithmeticException e) {
-            throw run.failure(
+            throw context.failure(
                     "it computes " + left + " " + operator + " " + right + ", which has no result or a very large one");
         }
     }
 
-    private static double decimals(RenderContext run, String operator, double a, double b) {
+    private static double applyFloat(RenderContext context, String operator, double a, double b) {
         if (b == 0 && "//%".contains(operator)) {
             throw new ArithmeticException();
         }
@@ -91,7 +91,7 @@ public final class Arithmetic {
             case "/" -> a / b;
             case "//" -> Math.floor(a / b);
             case "%" -> a - b * Math.floor(a / b);
-            default -> throw run.unsupported("a power");
+            default -> throw context.unsupported("a power");
         };
     }
 

@@ -10,7 +10,7 @@ final class Characters extends AbstractList<Object> {
 
     Characters(MarkedText text) {
         this.text = text;
-        int size = text.size();
+        int size = text.codePointCount();
         offsets = size == text.length() ? null : new int[size + 1];
         for (int i = 0, at = 0; offsets != null && i < size; i++) {
             at = text.toString().offsetByCodePoints(at, 1);

@@ -40,7 +40,7 @@ public final class MarkedText {
     }
 
     /** Concatenates texts. */
-    public static MarkedText joined(List<MarkedText> pieces) {
+    public static MarkedText concat(List<MarkedText> pieces) {
         StringBuilder text = new StringBuilder();
         StringBuilder marks = new StringBuilder();
         for (MarkedText piece : pieces) {
@@ -51,7 +51,7 @@ public final class MarkedText {
     }
 
     /** Whether any character in {@code [from, to)} comes from a message. */
-    public boolean hasMessage(int from, int to) {
+    public boolean containsMessageText(int from, int to) {
         for (int at = from; at < to; at++) {
             if (marks.charAt(at) != TEMPLATE) {
                 return true;
@@ -93,7 +93,7 @@ public final class MarkedText {
     }
 
     /** The number of code points, like Python's {@code len}. */
-    public int size() {
+    public int codePointCount() {
         return text.codePointCount(0, text.length());
     }
 

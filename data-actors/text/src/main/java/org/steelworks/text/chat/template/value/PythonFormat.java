@@ -18,22 +18,22 @@ public final class PythonFormat {
     private PythonFormat() {}
 
     /** Formats a value like {@code str}: a top-level string is not quoted. */
-    public static MarkedText text(RenderContext run, Object value) {
+    public static MarkedText text(RenderContext context, Object value) {
         if (value instanceof MarkedText text) {
             return text;
         }
         if (value instanceof Undefined) {
             return MarkedText.of("");
         }
-        TextBuilder out = new TextBuilder(run);
-        write(run, value, out, 0);
+        TextBuilder out = new TextBuilder(context);
+        write(context, value, out, 0);
         return out.build();
     }
 
-    private static void write(RenderContext run, Object value, TextBuilder out, int depth) {
-        run.spend(1);
+    private static void write(RenderContext context, Object value, TextBuilder out, int depth) {
+        context.charge(1);
         if (depth > MAX_NESTING) {
-            throw run.failure("it writes a list of more than " + MAX_NESTING + " lists within one another");
+            throw context.failure("it writes a list of more than " + MAX_NESTING + " lists within one another");
         }
         if (value == null) {
             out.add("None");
@@ -49,37 +49,37 @@ public final class PythonFormat {
             String separator = "{";
             for (Map.Entry<?, ?> entry : map.entrySet()) {
                 out.add(separator);
-                write(run, entry.getKey(), out, depth + 1);
+                write(context, entry.getKey(), out, depth + 1);
                 out.add(": ");
-                write(run, entry.getValue(), out, depth + 1);
+                write(context, entry.getValue(), out, depth + 1);
                 separator = ", ";
             }
             out.add(map.isEmpty() ? "{}" : "}");
         } else if (value instanceof List<?> list) {
-            list(run, list, out, depth);
+            list(context, list, out, depth);
         } else {
-            throw run.unsupported("an output of " + Values.type(value));
+            throw context.unsupported("an output of " + Values.typeName(value));
         }
     }
 
-    private static void list(RenderContext run, List<?> list, TextBuilder out, int depth) {
+    private static void list(RenderContext context, List<?> list, TextBuilder out, int depth) {
         boolean isTuple = list instanceof Tuple;
         out.add(isTuple ? "(" : "[");
         for (int i = 0; i < list.size(); i++) {
             out.add(i > 0 ? ", " : "");
-            write(run, list.get(i), out, depth + 1);
+            write(context, list.get(i), out, depth + 1);
         }
         out.add(isTuple && list.size() == 1 ? ",)" : isTuple ? ")" : "]");
     }
 
     private static void quoted(MarkedText text, TextBuilder out) {
-        String all = text.toString();
-        char quote = all.indexOf('\'') >= 0 && all.indexOf('"') < 0 ? '"' : '\'';
+        String string = text.toString();
+        char quote = string.indexOf('\'') >= 0 && string.indexOf('"') < 0 ? '"' : '\'';
         out.add(Character.toString(quote));
-        for (int at = 0; at < all.length(); ) {
-            int c = all.codePointAt(at);
-            out.add(quoted(c, quote), text, at);
-            at += Character.charCount(c);
+        for (int offset = 0; offset < string.length(); ) {
+            int c = string.codePointAt(offset);
+            out.add(quoted(c, quote), text, offset);
+            offset += Character.charCount(c);
         }
         out.add(Character.toString(quote));
     }

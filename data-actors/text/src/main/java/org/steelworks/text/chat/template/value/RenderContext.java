@@ -32,7 +32,7 @@ public final class RenderContext {
     }
 
     /** Charges work or memory to the budget. One step is one character, value or statement. */
-    public void spend(long steps) {
+    public void charge(long steps) {
         remainingSteps -= steps;
         if (steps < 0 || remainingSteps < 0) {
             throw failure("it does not finish within a reasonable number of steps");
@@ -41,7 +41,7 @@ public final class RenderContext {
 
     public void enterLine(int newLine) {
         line = newLine;
-        spend(1);
+        charge(1);
     }
 
     public void enterCall() {

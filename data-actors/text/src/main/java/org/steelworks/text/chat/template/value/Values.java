@@ -13,7 +13,7 @@ import java.util.Map;
 public final class Values {
     private Values() {}
 
-    public static boolean isTrue(Object value) {
+    public static boolean isTruthy(Object value) {
         if (value instanceof Boolean flag) {
             return flag;
         }
@@ -33,7 +33,7 @@ public final class Values {
     }
 
     /** The elements that iterating over a value yields, or null if it is not iterable. */
-    static List<?> elements(RenderContext run, Object value) {
+    static List<?> elements(RenderContext context, Object value) {
         if (value instanceof List<?> list) {
             return list;
         }
@@ -44,48 +44,48 @@ public final class Values {
             return List.of();
         }
         if (value instanceof MarkedText text) {
-            run.spend(text.length());
+            context.charge(text.length());
             return new Characters(text);
         }
         return null;
     }
 
-    public static List<?> list(RenderContext run, Object value) {
-        List<?> elements = elements(run, value);
+    public static List<?> list(RenderContext context, Object value) {
+        List<?> elements = elements(context, value);
         if (elements == null) {
-            throw run.failure("it takes " + type(value) + " for a list");
+            throw context.failure("it takes " + typeName(value) + " for a list");
         }
-        run.spend(elements.size());
+        context.charge(elements.size());
         return elements;
     }
 
-    public static MarkedText text(RenderContext run, Object value) {
+    public static MarkedText text(RenderContext context, Object value) {
         if (value instanceof MarkedText text) {
             return text;
         }
-        throw typeError(run, value, "a text");
+        throw typeError(context, value, "a text");
     }
 
     /** Converts an integer or boolean to an int, clamped to the int range. */
-    public static int toInt(RenderContext run, Object value) {
+    public static int toInt(RenderContext context, Object value) {
         if (value instanceof Boolean flag) {
             return flag ? 1 : 0;
         }
         if (value instanceof Long number) {
             return (int) Math.max(Integer.MIN_VALUE, Math.min(Integer.MAX_VALUE, number));
         }
-        throw typeError(run, value, "a whole number");
+        throw typeError(context, value, "a whole number");
     }
 
-    private static RefusedConversation typeError(RenderContext run, Object value, String expected) {
-        return run.failure(
+    private static RefusedConversation typeError(RenderContext context, Object value, String expected) {
+        return context.failure(
                 value instanceof Undefined missing
                         ? missing.reason()
-                        : type(value) + " stands where " + expected + " is needed");
+                        : typeName(value) + " stands where " + expected + " is needed");
     }
 
     /** The type name of a value, for error messages. */
-    public static String type(Object value) {
+    public static String typeName(Object value) {
         if (value == null) {
             return "None";
         }
@@ -123,12 +123,12 @@ public final class Values {
     }
 
     /** The total length of the strings in a value, not counting map keys. */
-    public static long characters(Object value) {
+    public static long totalChars(Object value) {
         if (value instanceof List<?> list) {
-            return list.stream().mapToLong(Values::characters).sum();
+            return list.stream().mapToLong(Values::totalChars).sum();
         }
         if (value instanceof Map<?, ?> map) {
-            return characters(new ArrayList<>(map.values()));
+            return totalChars(new ArrayList<>(map.values()));
         }
         return value instanceof MarkedText text ? text.length() : 0;
     }
