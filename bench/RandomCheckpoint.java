@@ -6,7 +6,7 @@ import java.util.SplittableRandom;
 import org.steelworks.checkpoint.bucket.BucketGroup;
 import org.steelworks.checkpoint.bucket.BucketGroupWriter;
 import org.steelworks.checkpoint.catalog.CheckpointPublisher;
-import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.checkpoint.huggingface.ModelImport;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.bucket.BucketPlan;
@@ -26,10 +26,10 @@ final class RandomCheckpoint {
                 .write(1, "node/w0", BucketPlan.of(ParameterTable.of(model)).buckets(), (bucket, use) -> {
                     byte[] bytes = new byte[Math.toIntExact(bucket.length() * Float.BYTES)];
                     random.nextBytes(bytes);
-                    use.with(ByteBuffer.wrap(bytes), ByteBuffer.wrap(bytes), ByteBuffer.wrap(bytes));
+                    use.accept(ByteBuffer.wrap(bytes), ByteBuffer.wrap(bytes), ByteBuffer.wrap(bytes));
                 });
         Fingerprint fingerprint = new Fingerprint(Map.of("threads", "1"));
-        CheckpointFacts facts = new CheckpointFacts("random", fingerprint, 1, 1, "{\"segments\":[]}", 1, model, null);
+        CheckpointMetadata facts = new CheckpointMetadata("random", fingerprint, 1, 1, "{\"segments\":[]}", 1, model, null);
         new CheckpointPublisher(store, 1).publish(facts, List.of(group));
     }
 }

@@ -2,9 +2,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.steelworks.checkpoint.catalog.CheckpointCatalog;
-import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.checkpoint.format.Manifest;
-import org.steelworks.checkpoint.format.ManifestText;
+import org.steelworks.checkpoint.format.ManifestCodec;
 import org.steelworks.checkpoint.store.DirectoryStore;
 
 /** For resume.py: repeats the newest checkpoint of a folder at later steps. Arguments: FOLDER STEP... */
@@ -15,10 +15,10 @@ public final class LaterCheckpoints {
         Path folder = Path.of(arguments[0]);
         CheckpointCatalog catalog = new CheckpointCatalog(new DirectoryStore(folder));
         Manifest real = catalog.open(catalog.newestStep()).manifest();
-        CheckpointFacts old = real.facts();
+        CheckpointMetadata old = real.facts();
         for (int i = 1; i < arguments.length; i++) {
             long step = Long.parseLong(arguments[i]);
-            CheckpointFacts facts = new CheckpointFacts(
+            CheckpointMetadata facts = new CheckpointMetadata(
                     old.recipeDigest(),
                     old.fingerprint(),
                     step,
@@ -31,7 +31,7 @@ public final class LaterCheckpoints {
             for (String file : real.files().keySet()) {
                 Files.createLink(copy.resolve(file), folder.resolve(old.folder()).resolve(file));
             }
-            Files.write(copy.resolve(Manifest.FILE), ManifestText.write(Manifest.of(facts, real.buckets())));
+            Files.write(copy.resolve(Manifest.FILE), ManifestCodec.write(Manifest.of(facts, real.buckets())));
         }
     }
 }

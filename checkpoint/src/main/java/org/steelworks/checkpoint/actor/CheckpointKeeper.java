@@ -15,7 +15,7 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.steelworks.checkpoint.bucket.BucketGroup;
 import org.steelworks.checkpoint.catalog.CheckpointPublisher;
-import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
@@ -51,7 +51,7 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
      * @param timed whether {@code checkpoint.every_minutes} triggered the save
      */
     public record Begin(
-            long generation, CheckpointFacts facts, Set<String> members, boolean timed, ActorRef<Answer> replyTo)
+            long generation, CheckpointMetadata facts, Set<String> members, boolean timed, ActorRef<SaveResult> replyTo)
             implements Command {
         public Begin {
             members = Set.copyOf(members);
@@ -71,7 +71,7 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
 
     private record LedgerFailed(Save save, String reason) implements Command {}
 
-    public sealed interface Answer {
+    public sealed interface SaveResult {
         long step();
     }
 
@@ -82,7 +82,7 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
      * @param notes messages for the run's event log
      */
     public record Published(long step, String folder, long bytes, List<Long> deleted, List<String> notes)
-            implements Answer {
+            implements SaveResult {
         public Published {
             deleted = List.copyOf(deleted);
             notes = List.copyOf(notes);
@@ -90,10 +90,10 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
     }
 
     /** The save failed. Training continues without a checkpoint of this step. */
-    public record Failed(long step, Reason reason) implements Answer {}
+    public record Failed(long step, Reason reason) implements SaveResult {}
 
     /** The save was cancelled by {@link Abandon}. */
-    public record Abandoned(long step, String reason) implements Answer {}
+    public record Abandoned(long step, String reason) implements SaveResult {}
 
     /** A save attempt. Attempts at the same step are distinguished by object identity. */
     private static final class Save {
@@ -123,7 +123,7 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
     private long droppedMessageCount;
 
     /** How to treat temporary folders that exist at start-up. */
-    public enum Leftovers {
+    public enum TemporaryFolderPolicy {
         /** Remove them. Use this when no member can be writing, as at a cold start of the run. */
         CLEAR,
         /**
@@ -133,9 +133,10 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
         KEEP
     }
 
-    public static Behavior<Command> create(CheckpointPublisher publisher, LedgerGate ledger, Leftovers temporaryFolderPolicy) {
+    public static Behavior<Command> create(
+            CheckpointPublisher publisher, LedgerGate ledger, TemporaryFolderPolicy temporaryFolderPolicy) {
         return Behaviors.setup(context -> {
-            if (temporaryFolderPolicy == Leftovers.CLEAR) {
+            if (temporaryFolderPolicy == TemporaryFolderPolicy.CLEAR) {
                 List<String> cleared = publisher.catalog().clearTemporary(Long.MAX_VALUE);
                 if (!cleared.isEmpty()) {
                     context.getLog().info("removed unfinished checkpoints {}", cleared);
@@ -337,7 +338,7 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
         }
     }
 
-    private void finishSave(Answer result) {
+    private void finishSave(SaveResult result) {
         save.begin.replyTo().tell(result);
         save = null;
     }

@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import org.steelworks.checkpoint.format.BucketEntry;
-import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.checkpoint.format.SafetensorsHeader;
 import org.steelworks.checkpoint.format.StatePart;
 import org.steelworks.checkpoint.store.AtomicPublish;
@@ -36,7 +36,7 @@ public record BucketGroupWriter(Store store) {
      * @throws IOException if the disk or the source fails; the partial file is removed
      */
     public BucketGroup write(long step, String member, List<Bucket> buckets, BucketSource source) throws IOException {
-        String folder = CheckpointFacts.temporaryFolder(step);
+        String folder = CheckpointMetadata.temporaryFolder(step);
         String file = fileName(member);
         String path = AtomicPublish.join(folder, file);
         store.makeFolder(folder);

@@ -10,7 +10,7 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.checkpoint.policy.RecoveryRule;
 import org.steelworks.checkpoint.store.Store;
@@ -71,7 +71,7 @@ public record CheckpointCatalog(Store store) {
      * Returns the metadata of the newest complete checkpoint that matches the filter. Older manifests are not read,
      * because a manifest lists all data shards and can be large.
      */
-    public Optional<CheckpointFacts> newest(Predicate<CheckpointFolder> filter) throws IOException {
+    public Optional<CheckpointMetadata> newest(Predicate<CheckpointFolder> filter) throws IOException {
         return publishedSteps().descendingSet().stream()
                 .map(this::inspect)
                 .filter(Listing::complete)
@@ -88,7 +88,7 @@ public record CheckpointCatalog(Store store) {
      * @throws FormatException if it is damaged
      */
     public CheckpointFolder open(long step) throws IOException {
-        String folder = CheckpointFacts.folder(step);
+        String folder = CheckpointMetadata.folder(step);
         if (!store.exists(folder)) {
             throw new NoSuchFileException(
                     store.describe(folder) + ": does not exist; this folder holds the steps " + publishedSteps());
@@ -106,14 +106,14 @@ public record CheckpointCatalog(Store store) {
 
     /** Finds the checkpoint to resume from among steps up to {@code maxStep}, inclusive. */
     public Recovery recover(RecoveryRule.Requirements requirements, long maxStep) throws IOException {
-        return recover(requirements, maxStep, new CheckpointVerdicts());
+        return recover(requirements, maxStep, new VerificationCache());
     }
 
     /**
      * Finds the checkpoint to resume from among steps up to {@code maxStep}, reusing the verification results in
      * {@code verdicts}.
      */
-    public Recovery recover(RecoveryRule.Requirements requirements, long maxStep, CheckpointVerdicts verdicts)
+    public Recovery recover(RecoveryRule.Requirements requirements, long maxStep, VerificationCache verdicts)
             throws IOException {
         List<RecoveryRule.Candidate> candidates = new ArrayList<>();
         for (long step : publishedSteps().headSet(maxStep, true).descendingSet()) {
@@ -123,7 +123,7 @@ public record CheckpointCatalog(Store store) {
                 candidate = candidate.withVerificationResult(verdicts.verificationError(listing.checkpoint()));
             }
             candidates.add(candidate);
-            if (RecoveryRule.decide(candidates, requirements) instanceof RecoveryRule.Take take) {
+            if (RecoveryRule.decide(candidates, requirements) instanceof RecoveryRule.Resume take) {
                 return new Recovery(listing.checkpoint(), take.exact(), false, take.reason());
             }
         }
@@ -155,7 +155,7 @@ public record CheckpointCatalog(Store store) {
         List<String> names = new ArrayList<>();
         for (Listing listing : list()) {
             if (listing.step() > maxStep) {
-                String folder = CheckpointFacts.folder(listing.step());
+                String folder = CheckpointMetadata.folder(listing.step());
                 String name = folder + QUARANTINE_SUFFIX;
                 if (store.exists(name)) {
                     store.delete(name);
@@ -182,7 +182,7 @@ public record CheckpointCatalog(Store store) {
 
     private Listing inspect(long step) {
         try {
-            CheckpointFolder checkpoint = CheckpointFolder.open(store, CheckpointFacts.folder(step));
+            CheckpointFolder checkpoint = CheckpointFolder.open(store, CheckpointMetadata.folder(step));
             long manifestStep = checkpoint.manifest().facts().step();
             if (manifestStep != step) {
                 return new Listing(step, null, "its manifest is for step " + manifestStep);
@@ -197,12 +197,12 @@ public record CheckpointCatalog(Store store) {
         if (!listing.complete()) {
             return RecoveryRule.Candidate.incomplete(listing.step(), listing.fault());
         }
-        CheckpointFacts facts = listing.checkpoint().manifest().facts();
+        CheckpointMetadata facts = listing.checkpoint().manifest().facts();
         return RecoveryRule.Candidate.readable(listing.step(), facts.recipeDigest(), facts.fingerprint());
     }
 
     /** The step of the newest complete checkpoint; 0 if there is none. */
     public long newestStep() throws IOException {
-        return newest(any -> true).map(CheckpointFacts::step).orElse(0L);
+        return newest(any -> true).map(CheckpointMetadata::step).orElse(0L);
     }
 }

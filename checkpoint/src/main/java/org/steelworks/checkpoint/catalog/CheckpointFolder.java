@@ -9,7 +9,7 @@ import org.steelworks.checkpoint.bucket.BucketGroupReader;
 import org.steelworks.checkpoint.format.BucketEntry;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.checkpoint.format.Manifest;
-import org.steelworks.checkpoint.format.ManifestText;
+import org.steelworks.checkpoint.format.ManifestCodec;
 import org.steelworks.checkpoint.format.SafetensorsHeader;
 import org.steelworks.checkpoint.format.StatePart;
 import org.steelworks.checkpoint.store.AtomicPublish;
@@ -42,13 +42,13 @@ public final class CheckpointFolder {
         }
         byte[] bytes;
         try (Store.Input in = store.open(manifestPath)) {
-            if (in.size() > ManifestText.MAX_BYTES) {
+            if (in.size() > ManifestCodec.MAX_BYTES) {
                 throw new FormatException(location + ": " + in.size() + " bytes are more than a manifest may have");
             }
             bytes = new byte[(int) in.size()];
             in.read(0, ByteBuffer.wrap(bytes));
         }
-        CheckpointFolder checkpoint = new CheckpointFolder(store, folder, ManifestText.parse(bytes, location));
+        CheckpointFolder checkpoint = new CheckpointFolder(store, folder, ManifestCodec.parse(bytes, location));
         checkpoint.checkFiles();
         return checkpoint;
     }
@@ -105,8 +105,8 @@ public final class CheckpointFolder {
         byte[] actual = new byte[expected.length];
         reader.input(file).read(0, ByteBuffer.wrap(actual));
         if (!Arrays.equals(expected, actual)) {
-            throw new FormatException(displayPath(file) + ": header differs at byte " + Arrays.mismatch(expected, actual)
-                    + " from what the manifest says: damaged");
+            throw new FormatException(displayPath(file) + ": header differs at byte "
+                    + Arrays.mismatch(expected, actual) + " from what the manifest says: damaged");
         }
     }
 
@@ -120,8 +120,8 @@ public final class CheckpointFolder {
             }
             try (Store.Input in = store.open(storePath)) {
                 if (in.size() != layout.fileBytes()) {
-                    throw new FormatException(displayPath(file.getKey()) + ": has " + in.size() + " bytes, the manifest says "
-                            + layout.fileBytes() + ": truncated or damaged");
+                    throw new FormatException(displayPath(file.getKey()) + ": has " + in.size()
+                            + " bytes, the manifest says " + layout.fileBytes() + ": truncated or damaged");
                 }
             }
         }

@@ -7,7 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.List;
-import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.checkpoint.format.Manifest;
 import org.steelworks.checkpoint.format.SafetensorsHeader;
 import org.steelworks.checkpoint.format.StatePart;
@@ -37,7 +37,7 @@ public final class CheckpointHash {
     public static String ofState(CheckpointFolder checkpoint) throws IOException {
         CheckpointHash hash = new CheckpointHash(checkpoint);
         hash.hashParameters(StatePart.values());
-        CheckpointFacts facts = checkpoint.manifest().facts();
+        CheckpointMetadata facts = checkpoint.manifest().facts();
         ByteBuffer counters = ByteBuffer.allocate(16).order(ByteOrder.LITTLE_ENDIAN);
         hash.digest.update(
                 counters.putLong(facts.step()).putLong(facts.appliedSteps()).flip());

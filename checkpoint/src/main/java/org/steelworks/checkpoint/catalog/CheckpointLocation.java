@@ -25,8 +25,8 @@ public final class CheckpointLocation {
      * @param checkpoint the checkpoint that passed the check; {@link #find} verifies it in full
      * @param passedOver one message for each newer checkpoint that was skipped as unusable
      */
-    public record Found(CheckpointFolder checkpoint, List<String> passedOver) {
-        public Found {
+    public record SearchResult(CheckpointFolder checkpoint, List<String> passedOver) {
+        public SearchResult {
             passedOver = List.copyOf(passedOver);
         }
     }
@@ -110,11 +110,11 @@ public final class CheckpointLocation {
      * @throws NoSuchFileException if there is no checkpoint
      * @throws FormatException if all are damaged; the message gives the error for each
      */
-    public static Found find(Path path) throws IOException {
+    public static SearchResult find(Path path) throws IOException {
         if (Files.exists(path.resolve(Manifest.FILE))) {
             CheckpointFolder checkpoint = CheckpointFolder.open(new DirectoryStore(path), "");
             checkpoint.verify();
-            return new Found(checkpoint, List.of());
+            return new SearchResult(checkpoint, List.of());
         }
         return newest(path, CheckpointCatalog::fault);
     }
@@ -124,7 +124,7 @@ public final class CheckpointLocation {
      *
      * @param check returns an error message for an unusable checkpoint, or null for a usable one
      */
-    public static Found newest(Path path, Function<CheckpointFolder, String> check) throws IOException {
+    public static SearchResult newest(Path path, Function<CheckpointFolder, String> check) throws IOException {
         List<CheckpointCatalog.Listing> listings = catalog(path).list();
         Chapter currentChapter = Files.isDirectory(path.resolve(FOLDER))
                 ? StepLedgerReader.chapter(new DirectoryStore(path), "")
@@ -140,7 +140,7 @@ public final class CheckpointLocation {
                         + " and superseded it";
             }
             if (fault == null) {
-                return new Found(listing.checkpoint(), skipped);
+                return new SearchResult(listing.checkpoint(), skipped);
             }
             skipped.add("step " + listing.step() + " was skipped: " + fault);
         }

@@ -9,10 +9,10 @@ import java.util.Set;
 import java.util.function.LongPredicate;
 import org.steelworks.checkpoint.bucket.BucketGroup;
 import org.steelworks.checkpoint.format.BucketEntry;
-import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.checkpoint.format.Manifest;
-import org.steelworks.checkpoint.format.ManifestText;
+import org.steelworks.checkpoint.format.ManifestCodec;
 import org.steelworks.checkpoint.policy.RetentionRule;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.Store;
@@ -60,14 +60,14 @@ public final class CheckpointPublisher {
         chapter = current;
     }
 
-    private boolean isSuperseded(CheckpointFacts facts) {
+    private boolean isSuperseded(CheckpointMetadata facts) {
         return isSuperseded(facts, chapter);
     }
 
     /**
      * Returns whether a checkpoint belongs to an earlier chapter and lies after the current chapter's starting step.
      */
-    static boolean isSuperseded(CheckpointFacts facts, Chapter current) {
+    static boolean isSuperseded(CheckpointMetadata facts, Chapter current) {
         return current.number() > 1
                 && current.fingerprint() != null
                 && facts.step() > current.step()
@@ -94,7 +94,7 @@ public final class CheckpointPublisher {
      * @throws FormatException if the groups do not cover the model's state, or a different checkpoint has the same name
      * @throws IOException if disk I/O fails
      */
-    public Publication publish(CheckpointFacts facts, List<BucketGroup> groups) throws IOException {
+    public Publication publish(CheckpointMetadata facts, List<BucketGroup> groups) throws IOException {
         return publish(facts, groups, false);
     }
 
@@ -102,17 +102,17 @@ public final class CheckpointPublisher {
      * @param timed whether {@code checkpoint.every_minutes} triggered the save; timed checkpoints never evict other
      *     kinds
      */
-    public Publication publish(CheckpointFacts facts, List<BucketGroup> groups, boolean timed) throws IOException {
+    public Publication publish(CheckpointMetadata facts, List<BucketGroup> groups, boolean timed) throws IOException {
         Manifest manifest = assemble(facts, groups);
         List<String> notes = new ArrayList<>();
         if (!isAlreadyPublished(manifest, notes)) {
-            String temporary = CheckpointFacts.temporaryFolder(facts.step());
+            String temporary = CheckpointMetadata.temporaryFolder(facts.step());
             removeUnexpectedFiles(temporary, manifest.files().keySet());
             AtomicPublish publish = new AtomicPublish(store);
             if (timed) {
                 publish.file(temporary, TIMED_MARKER_FILE, new byte[0]);
             }
-            publish.file(temporary, Manifest.FILE, ManifestText.write(manifest));
+            publish.file(temporary, Manifest.FILE, ManifestCodec.write(manifest));
             CheckpointFolder.open(store, temporary);
             publish.folder("", temporary, facts.folder());
         }
@@ -122,14 +122,14 @@ public final class CheckpointPublisher {
 
     /** Removes what members wrote for a step that will not be published. */
     public void discard(long step) throws IOException {
-        store.delete(CheckpointFacts.temporaryFolder(step));
+        store.delete(CheckpointMetadata.temporaryFolder(step));
     }
 
     public CheckpointCatalog catalog() {
         return catalog;
     }
 
-    private static Manifest assemble(CheckpointFacts facts, List<BucketGroup> groups) {
+    private static Manifest assemble(CheckpointMetadata facts, List<BucketGroup> groups) {
         List<Bucket> plan = BucketPlan.of(ParameterTable.of(facts.model())).buckets();
         BucketEntry[] entries = new BucketEntry[plan.size()];
         for (BucketGroup group : groups) {
@@ -194,7 +194,7 @@ public final class CheckpointPublisher {
     }
 
     private static void requireSame(CheckpointFolder old, Manifest manifest) {
-        CheckpointFacts existingFacts = old.manifest().facts();
+        CheckpointMetadata existingFacts = old.manifest().facts();
         boolean same = existingFacts.equals(manifest.facts())
                 && checksums(old.manifest()).equals(checksums(manifest));
         if (!same) {
@@ -225,7 +225,8 @@ public final class CheckpointPublisher {
             boolean valid = listing.complete()
                     && listing.step() <= newest
                     && !isSuperseded(listing.checkpoint().manifest().facts());
-            boolean timed = store.exists(AtomicPublish.join(CheckpointFacts.folder(listing.step()), TIMED_MARKER_FILE));
+            boolean timed =
+                    store.exists(AtomicPublish.join(CheckpointMetadata.folder(listing.step()), TIMED_MARKER_FILE));
             checkpoints.add(new RetentionRule.Published(listing.step(), valid, timed));
         }
         RetentionRule.Decision decision = RetentionRule.decide(checkpoints, keepCount, isPermanentStep);
@@ -240,7 +241,7 @@ public final class CheckpointPublisher {
             return List.of();
         }
         for (long step : decision.delete()) {
-            delete(CheckpointFacts.folder(step));
+            delete(CheckpointMetadata.folder(step));
         }
         store.syncFolder("");
         notes.add(decision.reason());

@@ -6,9 +6,9 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
 import java.util.Map;
 import org.steelworks.checkpoint.format.BucketEntry;
-import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.checkpoint.format.Manifest;
-import org.steelworks.checkpoint.format.ManifestText;
+import org.steelworks.checkpoint.format.ManifestCodec;
 import org.steelworks.core.digest.CanonicalJson;
 import org.steelworks.core.recipe.ModelConfigReader;
 
@@ -18,7 +18,7 @@ public final class CheckpointSummary {
 
     public static ObjectNode of(CheckpointFolder checkpoint) {
         Manifest manifest = checkpoint.manifest();
-        CheckpointFacts facts = manifest.facts();
+        CheckpointMetadata facts = manifest.facts();
         ObjectNode summary = JsonNodeFactory.instance.objectNode();
         summary.put("folder", checkpoint.name())
                 .put("format", Manifest.FORMAT)
@@ -31,7 +31,7 @@ public final class CheckpointSummary {
         summary.set("data_state", CanonicalJson.read(facts.dataState(), checkpoint.name()));
         summary.set("model", ModelConfigReader.write(facts.model()));
         if (facts.model().hasLora()) {
-            summary.set("lora", ManifestText.lora(facts));
+            summary.set("lora", ManifestCodec.lora(facts));
         }
         summary.put(
                 "parameters",

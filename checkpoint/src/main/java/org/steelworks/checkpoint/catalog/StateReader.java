@@ -69,7 +69,8 @@ public final class StateReader implements Closeable {
      *
      * @param firstElement the index of the first element to read, relative to the parameter's start
      */
-    public void read(Manifest.ParameterEntry parameter, StatePart part, long firstElement, ByteBuffer out) throws IOException {
+    public void read(Manifest.ParameterEntry parameter, StatePart part, long firstElement, ByteBuffer out)
+            throws IOException {
         long elements = out.remaining() / Float.BYTES;
         if (out.remaining() % Float.BYTES != 0 || firstElement < 0 || firstElement + elements > parameter.length()) {
             throw new IllegalArgumentException("elements " + firstElement + " to " + (firstElement + elements)

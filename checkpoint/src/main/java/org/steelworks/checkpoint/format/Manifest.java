@@ -19,7 +19,7 @@ import org.steelworks.core.tensor.Shape;
  * @param buckets all buckets, by ordinal
  * @param parameters all parameters, ordered by vector and offset
  */
-public record Manifest(CheckpointFacts facts, List<BucketEntry> buckets, List<ParameterEntry> parameters) {
+public record Manifest(CheckpointMetadata facts, List<BucketEntry> buckets, List<ParameterEntry> parameters) {
     /** Version of the format that this code writes and reads. */
     public static final int FORMAT = 1;
 
@@ -43,13 +43,13 @@ public record Manifest(CheckpointFacts facts, List<BucketEntry> buckets, List<Pa
         List<Long> lengthsFromBuckets = vectorLengths(buckets);
         List<Long> lengthsFromParameters = coveredLengths(parameters, lengthsFromBuckets);
         if (!lengthsFromBuckets.equals(lengthsFromParameters)) {
-            throw new IllegalArgumentException(
-                    "buckets cover vectors of lengths " + lengthsFromBuckets + ", parameters of " + lengthsFromParameters);
+            throw new IllegalArgumentException("buckets cover vectors of lengths " + lengthsFromBuckets
+                    + ", parameters of " + lengthsFromParameters);
         }
     }
 
     /** Creates the manifest of a checkpoint. {@code buckets} must match the model's {@link BucketPlan}, in order. */
-    public static Manifest of(CheckpointFacts facts, List<BucketEntry> buckets) {
+    public static Manifest of(CheckpointMetadata facts, List<BucketEntry> buckets) {
         ParameterTable table = ParameterTable.of(facts.model());
         if (!buckets.stream()
                 .map(BucketEntry::bucket)

@@ -17,7 +17,11 @@ import org.steelworks.checkpoint.store.Store;
  * @param type the tensor type for matrices
  */
 public record GgufExport(
-        String modelName, ModelLicence licence, GgufArchitecture architecture, GgufVocabulary vocabulary, GgufType type) {
+        String modelName,
+        ModelLicence licence,
+        GgufArchitecture architecture,
+        GgufVocabulary vocabulary,
+        GgufType type) {
 
     private static final int QUANTIZATION_VERSION = 2;
 

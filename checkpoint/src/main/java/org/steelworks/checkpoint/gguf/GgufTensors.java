@@ -19,7 +19,8 @@ import org.steelworks.core.tensor.Shape;
 final class GgufTensors {
 
     private static final int CHUNK_ELEMENTS = 1 << 18;
-    private static final Pattern PARAMETER_NAME = Pattern.compile("(?:model\\.layers\\.(\\d+)\\.)?(.+)(\\.weight|\\.bias)");
+    private static final Pattern PARAMETER_NAME =
+            Pattern.compile("(?:model\\.layers\\.(\\d+)\\.)?(.+)(\\.weight|\\.bias)");
     private static final Map<String, String> GGUF_NAMES = Map.ofEntries(
             Map.entry("model.embed_tokens", "token_embd"),
             Map.entry("model.norm", "output_norm"),
@@ -72,7 +73,9 @@ final class GgufTensors {
         String name = (matcher.group(1) == null ? "" : "blk." + matcher.group(1) + ".") + ggufModule + matcher.group(3);
         Shape shape = parameter.shape();
         int rowLength = shape.rank() == 1 ? 1 : Math.toIntExact(shape.extent(1));
-        GgufType type = shape.rank() == 1 ? GgufType.F32 : requestedType.supportsRowLength(rowLength) ? requestedType : GgufType.F16;
+        GgufType type = shape.rank() == 1
+                ? GgufType.F32
+                : requestedType.supportsRowLength(rowLength) ? requestedType : GgufType.F16;
         GgufTensor.Values values = (first, out) -> weights.read(parameter, first, out);
         if (architecture.rotatesAdjacentPairs() && ROPE_PROJECTIONS.contains(ggufModule)) {
             int headSize = architecture.spec().attention().headSize();

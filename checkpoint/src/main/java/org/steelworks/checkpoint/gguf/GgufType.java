@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import java.util.Locale;
 import java.util.Optional;
 import org.steelworks.checkpoint.format.ElementType;
-import org.steelworks.checkpoint.format.Narrowing;
+import org.steelworks.checkpoint.format.FloatConversion;
 
 /** The tensor types that a GGUF export supports, with their encoders. */
 public enum GgufType {
@@ -70,7 +70,7 @@ public enum GgufType {
     void encode(ByteBuffer in, ByteBuffer out) {
         switch (this) {
             case F32 -> out.put(in);
-            case BF16 -> Narrowing.narrow(ElementType.BF16, in, out);
+            case BF16 -> FloatConversion.narrow(ElementType.BF16, in, out);
             case F16 -> {
                 while (in.hasRemaining()) {
                     float value = in.getFloat();

@@ -16,7 +16,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.steelworks.checkpoint.catalog.CheckpointFolder;
 import org.steelworks.checkpoint.format.BaseModel;
-import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.checkpoint.ledger.StepLedgerFile;
 import org.steelworks.core.digest.Digest128;
@@ -26,7 +26,7 @@ import org.steelworks.core.hub.HubName;
 import org.steelworks.core.model.LoraAdapter;
 import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterTable;
-import org.steelworks.core.recipe.KeptInputs;
+import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.ModelSpec;
 
@@ -36,7 +36,7 @@ import org.steelworks.core.spec.ModelSpec;
  */
 public final class AdaptedModel implements WeightSource, Closeable {
     /** The subfolder of a run that holds a copy of its starting model. */
-    public static final String INITIAL_MODEL_FOLDER = KeptInputs.INITIAL_MODEL_FOLDER;
+    public static final String INITIAL_MODEL_FOLDER = RunInputCopies.INITIAL_MODEL_FOLDER;
 
     /**
      * The number of folder levels searched for the run: the checkpoint, the folder of checkpoints and the run folder.
@@ -74,7 +74,7 @@ public final class AdaptedModel implements WeightSource, Closeable {
 
     /** @param baseOverride the folder that replaces the recorded base, or null */
     public static AdaptedModel of(CheckpointFolder checkpoint, Path baseOverride) throws IOException {
-        CheckpointFacts facts = checkpoint.manifest().facts();
+        CheckpointMetadata facts = checkpoint.manifest().facts();
         LoraAdapter adapter;
         try (CheckpointWeights weights = CheckpointWeights.verifying(checkpoint)) {
             adapter = LoraAdapter.read(ParameterTable.of(facts.model()), weights::read);
@@ -144,7 +144,7 @@ public final class AdaptedModel implements WeightSource, Closeable {
         HubName.ofSnapshot(recorded).flatMap(HubCache.ofProcess()::snapshot).ifPresent(candidates::add);
         return candidates.stream()
                 .filter(AdaptedModel::isModel)
-                .filter(KeptInputs::hasWeights)
+                .filter(RunInputCopies::hasWeights)
                 .findFirst()
                 .orElse(recorded);
     }
@@ -158,7 +158,8 @@ public final class AdaptedModel implements WeightSource, Closeable {
     public static AdaptedModel ofPeft(Path folder, Path baseOverride) throws IOException {
         PeftConfig config = PeftConfig.read(folder, baseOverride);
         Path baseFolder = config.baseFolder();
-        ModelImport base = ModelImport.open(baseFolder, baseSpec(folder.toString(), baseFolder, PeftConfig.BASE_OVERRIDE_HINT));
+        ModelImport base =
+                ModelImport.open(baseFolder, baseSpec(folder.toString(), baseFolder, PeftConfig.BASE_OVERRIDE_HINT));
         try {
             return new AdaptedModel(folder.toString(), base, PeftWeights.read(config, base), null, config.baseDigest());
         } catch (IOException | RuntimeException e) {
@@ -182,8 +183,9 @@ public final class AdaptedModel implements WeightSource, Closeable {
      */
     Path exportedBase() throws IOException {
         Path folder = base.folder().toRealPath();
-        Path source =
-                StartOrigin.of(folder).map(origin -> Path.of(origin.source())).orElse(null);
+        Path source = InitialModelOrigin.of(folder)
+                .map(origin -> Path.of(origin.source()))
+                .orElse(null);
         if (source == null || PeftConfig.isIn(source)) {
             return folder;
         }

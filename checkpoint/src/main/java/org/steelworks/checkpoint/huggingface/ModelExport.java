@@ -16,10 +16,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.steelworks.checkpoint.catalog.CheckpointFolder;
-import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.checkpoint.format.ElementType;
+import org.steelworks.checkpoint.format.FloatConversion;
 import org.steelworks.checkpoint.format.FormatException;
-import org.steelworks.checkpoint.format.Narrowing;
 import org.steelworks.checkpoint.format.SafetensorsHeader;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
@@ -77,14 +77,14 @@ public final class ModelExport {
     }
 
     private final Settings settings;
-    private final ModelUsage usage;
+    private final InferenceDefaults usage;
 
     /** Creates an exporter for a model that Steelworks pretrained. */
     public ModelExport(Settings settings) {
-        this(settings, ModelUsage.PRETRAINED);
+        this(settings, InferenceDefaults.PRETRAINED);
     }
 
-    public ModelExport(Settings settings, ModelUsage usage) {
+    public ModelExport(Settings settings, InferenceDefaults usage) {
         this.settings = settings;
         this.usage = usage;
     }
@@ -98,7 +98,7 @@ public final class ModelExport {
      */
     public Report export(CheckpointFolder checkpoint, Path target) throws IOException {
         checkpoint.verify();
-        CheckpointFacts facts = checkpoint.manifest().facts();
+        CheckpointMetadata facts = checkpoint.manifest().facts();
         if (facts.model().hasLora()) {
             try (AdaptedModel merged = AdaptedModel.of(checkpoint)) {
                 return export(facts.model().base(), merged, target);
@@ -142,11 +142,11 @@ public final class ModelExport {
     }
 
     /** Verifies the written folder before it is renamed to its final name. */
-    private interface Check {
+    private interface Verifier {
         void verify(Path written) throws IOException;
     }
 
-    private Report publish(List<ExportFile> content, ParameterTable table, Path target, Check verifier)
+    private Report publish(List<ExportFile> content, ParameterTable table, Path target, Verifier verifier)
             throws IOException {
         Path folder = target.toAbsolutePath().normalize();
         Store store = new DirectoryStore(folder.getParent());
@@ -294,7 +294,7 @@ public final class ModelExport {
                 int count = (int) Math.min(CHUNK_ELEMENTS, parameter.length() - first);
                 fp32Chunk.clear().limit(count * Float.BYTES);
                 weights.read(parameter, first, fp32Chunk);
-                Narrowing.narrow(type, fp32Chunk.flip(), convertedChunk.clear());
+                FloatConversion.narrow(type, fp32Chunk.flip(), convertedChunk.clear());
                 consumer.accept(first, convertedChunk.flip());
             }
         }

@@ -19,8 +19,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.steelworks.checkpoint.format.ElementType;
+import org.steelworks.checkpoint.format.FloatConversion;
 import org.steelworks.checkpoint.format.FormatException;
-import org.steelworks.checkpoint.format.Narrowing;
 import org.steelworks.checkpoint.format.SafetensorsHeader;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.checkpoint.store.SafetensorsReader;
@@ -116,9 +116,9 @@ public final class ModelImport implements WeightSource, Closeable {
     public String identity() throws IOException {
         String stamp = stamp();
         return spec
-                + StartOrigin.of(folder)
+                + InitialModelOrigin.of(folder)
                         .filter(origin -> origin.copyStamp().equals(stamp))
-                        .map(StartOrigin::sourceStamp)
+                        .map(InitialModelOrigin::sourceStamp)
                         .orElse(stamp);
     }
 
@@ -152,7 +152,7 @@ public final class ModelImport implements WeightSource, Closeable {
             int count = Math.min(CHUNK_BYTES / elementBytes, out.remaining() / Float.BYTES);
             chunk.clear().limit(count * elementBytes);
             location.file().read(location.tensor(), offset * elementBytes, chunk);
-            Narrowing.widen(location.tensor().type(), chunk.flip(), out);
+            FloatConversion.widen(location.tensor().type(), chunk.flip(), out);
             offset += count;
         }
     }
@@ -200,8 +200,9 @@ public final class ModelImport implements WeightSource, Closeable {
         } else if (Files.exists(folder.resolve(ShardPlan.SINGLE_FILE), LinkOption.NOFOLLOW_LINKS)) {
             add(openFile(ShardPlan.SINGLE_FILE), null);
         } else {
-            throw new FormatException(folder + " holds neither " + ShardPlan.SINGLE_FILE + " nor " + ShardPlan.INDEX_FILE
-                    + ": save the model with safe_serialization; pickled weights (.bin, .pth) are not supported");
+            throw new FormatException(
+                    folder + " holds neither " + ShardPlan.SINGLE_FILE + " nor " + ShardPlan.INDEX_FILE
+                            + ": save the model with safe_serialization; pickled weights (.bin, .pth) are not supported");
         }
     }
 
@@ -304,7 +305,9 @@ public final class ModelImport implements WeightSource, Closeable {
         for (long offset = 0; same && offset < head.tensor().bytes(); offset += chunk.limit()) {
             int count = (int) Math.min(CHUNK_BYTES, head.tensor().bytes() - offset);
             head.file().read(head.tensor(), offset, chunk.clear().limit(count));
-            embedding.file().read(embedding.tensor(), offset, embeddingChunk.clear().limit(count));
+            embedding
+                    .file()
+                    .read(embedding.tensor(), offset, embeddingChunk.clear().limit(count));
             same = chunk.flip().equals(embeddingChunk.flip());
         }
         if (!same) {

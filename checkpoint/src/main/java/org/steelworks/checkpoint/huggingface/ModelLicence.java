@@ -137,7 +137,10 @@ public record ModelLicence(String metadata, Map<String, byte[]> files) {
     /** Serializes the licence as files, keyed by name, that {@link #read} can load. */
     public Map<String, byte[]> toFiles() {
         Map<String, byte[]> all = new TreeMap<>(files);
-        all.put(CARD, (FRONT_MATTER_DELIMITER + "\n" + metadata + FRONT_MATTER_DELIMITER + "\n").getBytes(StandardCharsets.UTF_8));
+        all.put(
+                CARD,
+                (FRONT_MATTER_DELIMITER + "\n" + metadata + FRONT_MATTER_DELIMITER + "\n")
+                        .getBytes(StandardCharsets.UTF_8));
         return all;
     }
 }

@@ -195,7 +195,9 @@ public final class PeftConfig {
      * empty if neither folder exists.
      */
     public Optional<Path> localBase() {
-        return Stream.of(baseRelativeToAdapter(), Path.of(baseName()).toAbsolutePath().normalize())
+        return Stream.of(
+                        baseRelativeToAdapter(),
+                        Path.of(baseName()).toAbsolutePath().normalize())
                 .filter(Files::isDirectory)
                 .findFirst();
     }

@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.steelworks.checkpoint.format.ElementType;
+import org.steelworks.checkpoint.format.FloatConversion;
 import org.steelworks.checkpoint.format.FormatException;
-import org.steelworks.checkpoint.format.Narrowing;
 import org.steelworks.checkpoint.format.SafetensorsHeader;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.checkpoint.store.SafetensorsReader;
@@ -52,7 +52,7 @@ final class PeftWeights {
                 ByteBuffer stored =
                         ByteBuffer.allocate(Math.toIntExact(tensor.bytes())).order(ByteOrder.LITTLE_ENDIAN);
                 reader.read(tensor, 0, stored);
-                Narrowing.widen(tensor.type(), stored.flip(), out);
+                FloatConversion.widen(tensor.type(), stored.flip(), out);
             });
             return new LoraAdapter(config.rank(), config.scale(), values.modules());
         }
@@ -87,7 +87,8 @@ final class PeftWeights {
         return IntStream.range(0, model.layers())
                 .boxed()
                 .flatMap(layer -> LoraSpec.supportedModules(model).stream().map(name -> LoraSpec.module(layer, name)))
-                .filter(module -> config.requiresWeightsFor(module) || tensors.containsKey(PREFIX + module + LoraAdapter.A_SUFFIX))
+                .filter(module -> config.requiresWeightsFor(module)
+                        || tensors.containsKey(PREFIX + module + LoraAdapter.A_SUFFIX))
                 .toList();
     }
 

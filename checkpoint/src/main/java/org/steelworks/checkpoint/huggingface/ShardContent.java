@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
 import org.steelworks.checkpoint.format.ElementType;
-import org.steelworks.checkpoint.format.Narrowing;
+import org.steelworks.checkpoint.format.FloatConversion;
 import org.steelworks.checkpoint.format.SafetensorsHeader;
 import org.steelworks.core.model.Parameter;
 
@@ -58,6 +58,6 @@ final class ShardContent implements ExportFile.Content {
         ByteBuffer fp32Values = ByteBuffer.allocate(out.remaining() / type.bytes() * Float.BYTES)
                 .order(ByteOrder.LITTLE_ENDIAN);
         weights.read(parameters.apply(tensor.name()), first, fp32Values);
-        Narrowing.narrow(type, fp32Values.flip(), out);
+        FloatConversion.narrow(type, fp32Values.flip(), out);
     }
 }

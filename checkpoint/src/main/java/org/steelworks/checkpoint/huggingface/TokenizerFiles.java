@@ -45,7 +45,7 @@ final class TokenizerFiles {
      *
      * @param chat overrides the tokenizer's chat template, or null
      */
-    static Map<String, byte[]> read(Path folder, ModelUsage.Chat chat) throws IOException {
+    static Map<String, byte[]> read(Path folder, InferenceDefaults.Chat chat) throws IOException {
         if (!LEGACY_VOCAB_FILES.stream().allMatch(name -> Files.isRegularFile(folder.resolve(name)))) {
             requireFile(folder, TOKENIZER);
         }
@@ -59,7 +59,7 @@ final class TokenizerFiles {
         ObjectNode config = config(folder.resolve(CONFIG));
         if (chat != null) {
             files.put(TEMPLATE, chat.template().getBytes(StandardCharsets.UTF_8));
-            config.put(ModelUsage.END_KEY, chat.endToken());
+            config.put(InferenceDefaults.END_KEY, chat.endToken());
         }
         JsonNode template = config.get(TEMPLATE_KEY);
         if (template != null && template.isTextual() && !files.containsKey(TEMPLATE)) {

@@ -153,7 +153,10 @@ final class LedgerIndex implements Closeable {
         }
         Part part = partOf(step);
         long lineNumber = part.line(step);
-        boolean mustSeek = cursor == null || cursorPart != part || cursor.nextLineNumber() > lineNumber || lastStepVisibleToCursor < step;
+        boolean mustSeek = cursor == null
+                || cursorPart != part
+                || cursor.nextLineNumber() > lineNumber
+                || lastStepVisibleToCursor < step;
         if (mustSeek || lineNumber - cursor.nextLineNumber() > INDEX_INTERVAL) {
             moveCursor(part, step);
         }

@@ -46,7 +46,8 @@ final class LineCursor implements Closeable {
     private void fill() throws IOException {
         int count = (int) Math.min(chunk.capacity(), in.size() - position);
         if (count <= 0) {
-            throw new EOFException(name + ": ends inside line " + nextLineNumber + ", which was there when it was opened");
+            throw new EOFException(
+                    name + ": ends inside line " + nextLineNumber + ", which was there when it was opened");
         }
         chunk.clear().limit(count);
         in.read(position, chunk);

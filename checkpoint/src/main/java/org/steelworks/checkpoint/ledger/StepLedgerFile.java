@@ -25,16 +25,16 @@ public final class StepLedgerFile implements Closeable {
     public static final String FILE = "ledger.jsonl";
 
     /** The result of recording a step. */
-    public sealed interface Answer {}
+    public sealed interface RecordResult {}
 
     /** The step was appended. It is durable after the next {@link #sync}. */
-    public record Appended(long step) implements Answer {}
+    public record Appended(long step) implements RecordResult {}
 
     /** The step was already recorded with the same content. */
-    public record Repeated(String reason) implements Answer {}
+    public record Repeated(String reason) implements RecordResult {}
 
     /** The step was already recorded with different content. The file is unchanged. */
-    public record Differs(String reason) implements Answer {}
+    public record Differs(String reason) implements RecordResult {}
 
     private final String name;
     private final LedgerIndex index;
@@ -78,7 +78,7 @@ public final class StepLedgerFile implements Closeable {
      *
      * @throws IllegalArgumentException if earlier steps are missing
      */
-    public Answer record(StepRecord record) throws IOException {
+    public RecordResult record(StepRecord record) throws IOException {
         if (record.step() > lastStep() + 1) {
             throw new IllegalArgumentException(name + ": step " + record.step() + " comes after step " + lastStep()
                     + ": steps between were not recorded");

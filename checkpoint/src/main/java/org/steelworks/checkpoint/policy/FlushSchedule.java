@@ -36,6 +36,7 @@ public record FlushSchedule(int maxUnsyncedLines, long maxAgeNs) {
                     "the oldest line waits " + oldestAgeNs / 1_000_000 + " ms, the limit is " + maxAgeNs / 1_000_000
                             + " ms");
         }
-        return new Decision(false, unsyncedLines + " lines wait, less than " + maxUnsyncedLines + " and not long enough");
+        return new Decision(
+                false, unsyncedLines + " lines wait, less than " + maxUnsyncedLines + " and not long enough");
     }
 }

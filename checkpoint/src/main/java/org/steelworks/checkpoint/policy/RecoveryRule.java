@@ -85,7 +85,7 @@ public final class RecoveryRule {
      *
      * @param exact false if it was forced despite a different recipe or fingerprint
      */
-    public record Take(long step, boolean exact, Reason reason) implements Decision {}
+    public record Resume(long step, boolean exact, Reason reason) implements Decision {}
 
     /** No checkpoint is usable. Initialise step 0 from the recipe. */
     public record StartFresh(Reason reason) implements Decision {}
@@ -104,13 +104,14 @@ public final class RecoveryRule {
             String unusableReason = unusableReason(candidate);
             String mismatch = unusableReason == null ? mismatch(candidate, requirements) : null;
             if (unusableReason != null || (mismatch != null && !requirements.forced())) {
-                skipped.add(ReasonCode.CHECKPOINT_SKIPPED.of(candidate.step(), unusableReason != null ? unusableReason : mismatch));
+                skipped.add(ReasonCode.CHECKPOINT_SKIPPED.of(
+                        candidate.step(), unusableReason != null ? unusableReason : mismatch));
             } else if (candidate.checksums() == Checksums.UNKNOWN) {
                 return new Verify(
                         candidate.step(), withSkipped(ReasonCode.CHECKPOINT_UNCHECKED.of(candidate.step()), skipped));
             } else {
                 Reason inexact = mismatch == null ? Reason.NONE : ReasonCode.CHECKPOINT_FORCED.of(mismatch);
-                return new Take(
+                return new Resume(
                         candidate.step(),
                         mismatch == null,
                         withSkipped(
@@ -152,6 +153,9 @@ public final class RecoveryRule {
                 requirements.chapterStartStep() > 0 && candidate.step() == requirements.chapterStartStep();
         return requirements.fingerprint() == null || startsChapter
                 ? null
-                : requirements.fingerprint().describeFirstDifference(candidate.fingerprint()).orElse(null);
+                : requirements
+                        .fingerprint()
+                        .describeFirstDifference(candidate.fingerprint())
+                        .orElse(null);
     }
 }

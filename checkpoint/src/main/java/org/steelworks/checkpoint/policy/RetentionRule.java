@@ -57,8 +57,8 @@ public final class RetentionRule {
                 .toList();
         return new Decision(
                 stepsToDelete,
-                stepsToDelete.size() + " checkpoints are older than step " + oldestKeptStep + ", the oldest of the " + keep
-                        + " newest valid ones");
+                stepsToDelete.size() + " checkpoints are older than step " + oldestKeptStep + ", the oldest of the "
+                        + keep + " newest valid ones");
     }
 
     /** The oldest of the {@code keep} newest valid steps, or {@code Long.MIN_VALUE} if there are fewer. */

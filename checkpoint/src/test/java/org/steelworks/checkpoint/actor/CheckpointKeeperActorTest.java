@@ -28,7 +28,7 @@ class CheckpointKeeperActorTest {
 
     private final LinkedBlockingQueue<Request> gate = new LinkedBlockingQueue<>();
     private final ActorTestKit kit = ActorTestKit.create();
-    private final TestProbe<CheckpointKeeper.Answer> probe = kit.createTestProbe(CheckpointKeeper.Answer.class);
+    private final TestProbe<CheckpointKeeper.SaveResult> probe = kit.createTestProbe(CheckpointKeeper.SaveResult.class);
     private final CrashingStore store = new CrashingStore(1);
 
     private final TestProbe<UnhandledMessage> unhandled = kit.createUnhandledMessageProbe();
@@ -40,10 +40,10 @@ class CheckpointKeeperActorTest {
     }
 
     private ActorRef<CheckpointKeeper.Command> spawn() {
-        return spawn(CheckpointKeeper.Leftovers.KEEP);
+        return spawn(CheckpointKeeper.TemporaryFolderPolicy.KEEP);
     }
 
-    private ActorRef<CheckpointKeeper.Command> spawn(CheckpointKeeper.Leftovers leftovers) {
+    private ActorRef<CheckpointKeeper.Command> spawn(CheckpointKeeper.TemporaryFolderPolicy leftovers) {
         return kit.spawn(CheckpointKeeper.create(
                 new CheckpointPublisher(store, 2),
                 step -> {
@@ -221,7 +221,7 @@ class CheckpointKeeperActorTest {
     @Test
     void shouldRemoveTemporaryFoldersAtAColdStart() throws Exception {
         write(40);
-        ActorRef<CheckpointKeeper.Command> keeper = spawn(CheckpointKeeper.Leftovers.CLEAR);
+        ActorRef<CheckpointKeeper.Command> keeper = spawn(CheckpointKeeper.TemporaryFolderPolicy.CLEAR);
         keeper.tell(begin(50));
         keeper.tell(new CheckpointKeeper.Abandon(50, "it has started"));
         probe.expectMessageClass(CheckpointKeeper.Abandoned.class);
@@ -233,7 +233,7 @@ class CheckpointKeeperActorTest {
     void shouldKeepTemporaryFoldersAfterAFailover() throws Exception {
         write(5);
         List<BucketGroup> groups = write(10);
-        ActorRef<CheckpointKeeper.Command> keeper = spawn(CheckpointKeeper.Leftovers.KEEP);
+        ActorRef<CheckpointKeeper.Command> keeper = spawn(CheckpointKeeper.TemporaryFolderPolicy.KEEP);
         keeper.tell(begin(10));
         groups.forEach(group -> keeper.tell(new CheckpointKeeper.PartWritten(3, group)));
         awaitLedgerRequest().answer().complete(10L);

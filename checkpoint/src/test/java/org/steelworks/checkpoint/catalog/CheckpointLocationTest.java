@@ -56,7 +56,7 @@ class CheckpointLocationTest {
         bytes[bytes.length - 1] ^= 1;
         Files.write(file, bytes);
 
-        CheckpointLocation.Found found = CheckpointLocation.find(run);
+        CheckpointLocation.SearchResult found = CheckpointLocation.find(run);
 
         assertThat(found.checkpoint().manifest().facts().step()).isEqualTo(10);
         assertThat(found.passedOver())
@@ -79,7 +79,7 @@ class CheckpointLocationTest {
             ledger.begin(second);
         }
 
-        CheckpointLocation.Found found = CheckpointLocation.find(run);
+        CheckpointLocation.SearchResult found = CheckpointLocation.find(run);
 
         assertThat(found.checkpoint().manifest().facts().step()).isEqualTo(10);
         assertThat(found.passedOver())

@@ -15,7 +15,7 @@ import org.steelworks.checkpoint.bucket.BucketGroup;
 import org.steelworks.checkpoint.bucket.BucketGroupReader;
 import org.steelworks.checkpoint.bucket.BucketGroupWriter;
 import org.steelworks.checkpoint.format.BucketEntry;
-import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.checkpoint.format.StatePart;
 import org.steelworks.checkpoint.policy.RecoveryRule;
@@ -111,7 +111,7 @@ class CheckpointPublisherTest {
     void shouldRejectMissingDuplicateAndUnknownBuckets() throws IOException {
         List<BucketGroup> groups = SampleState.write(store, 20, SampleState.TINY, TWO_MEMBERS);
         CheckpointPublisher publisher = new CheckpointPublisher(store, 3);
-        CheckpointFacts facts = SampleState.facts(20, SampleState.TINY);
+        CheckpointMetadata facts = SampleState.facts(20, SampleState.TINY);
 
         assertThatThrownBy(() -> publisher.publish(facts, groups.subList(0, 1)))
                 .isInstanceOf(FormatException.class)
@@ -173,8 +173,8 @@ class CheckpointPublisherTest {
     void shouldNotReplaceAValidCheckpointOfAnotherRun() throws IOException {
         save(store, 10, 3, TWO_MEMBERS);
         List<BucketGroup> groups = SampleState.write(store, 10, SampleState.TINY, TWO_MEMBERS);
-        CheckpointFacts facts = SampleState.facts(10, SampleState.TINY);
-        CheckpointFacts other = new CheckpointFacts(
+        CheckpointMetadata facts = SampleState.facts(10, SampleState.TINY);
+        CheckpointMetadata other = new CheckpointMetadata(
                 "recipe-b", facts.fingerprint(), 10, 9, facts.dataLedger(), 80, facts.model(), null);
 
         assertThatThrownBy(() -> new CheckpointPublisher(store, 3).publish(other, groups))

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.checkpoint.bucket.BucketGroup;
 import org.steelworks.checkpoint.catalog.CheckpointFolder;
 import org.steelworks.checkpoint.catalog.CheckpointPublisher;
-import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.checkpoint.format.StatePart;
 import org.steelworks.checkpoint.testkit.CrashingStore;
 import org.steelworks.checkpoint.testkit.SampleState;
@@ -45,8 +45,8 @@ class ModelExportTest {
 
     private static CheckpointFolder checkpoint(CrashingStore store, String tokenizerDigest) throws IOException {
         List<BucketGroup> groups = SampleState.write(store, 20, SampleState.TINY, List.of("a/w0", "b/w0"));
-        CheckpointFacts f = SampleState.facts(20, SampleState.TINY);
-        CheckpointFacts facts = new CheckpointFacts(
+        CheckpointMetadata f = SampleState.facts(20, SampleState.TINY);
+        CheckpointMetadata facts = new CheckpointMetadata(
                 f.recipeDigest(), f.fingerprint(), 20, 18, f.dataLedger(), 160, f.model(), tokenizerDigest);
         return new CheckpointPublisher(store, 1).publish(facts, groups).checkpoint();
     }

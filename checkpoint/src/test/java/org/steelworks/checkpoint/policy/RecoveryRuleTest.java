@@ -27,7 +27,7 @@ class RecoveryRuleTest {
                 .isInstanceOfSatisfying(
                         RecoveryRule.Verify.class, v -> assertThat(v.step()).isEqualTo(20));
         assertThat(RecoveryRule.decide(List.of(old, newest.withVerificationResult(null)), REQUIREMENTS))
-                .isEqualTo(new RecoveryRule.Take(20, true, ReasonCode.CHECKPOINT_CHOSEN.of(20)));
+                .isEqualTo(new RecoveryRule.Resume(20, true, ReasonCode.CHECKPOINT_CHOSEN.of(20)));
     }
 
     @Test
@@ -41,7 +41,7 @@ class RecoveryRuleTest {
 
         RecoveryRule.Decision decision = RecoveryRule.decide(candidates, REQUIREMENTS);
 
-        assertThat(decision).isInstanceOf(RecoveryRule.Take.class);
+        assertThat(decision).isInstanceOf(RecoveryRule.Resume.class);
         assertThat(decision.reason().english())
                 .contains("step 10 is the newest valid")
                 .contains("step 50: not complete: manifest.json is missing")
@@ -68,8 +68,8 @@ class RecoveryRuleTest {
 
         assertThat(RecoveryRule.decide(
                         List.of(elsewhere, otherRecipe), new RecoveryRule.Requirements("r", null, 0, false)))
-                .isInstanceOfSatisfying(
-                        RecoveryRule.Take.class, take -> assertThat(take.step()).isEqualTo(5));
+                .isInstanceOfSatisfying(RecoveryRule.Resume.class, take -> assertThat(take.step())
+                        .isEqualTo(5));
     }
 
     @Test
@@ -84,15 +84,17 @@ class RecoveryRuleTest {
                 Candidate.readable(30, "r", CURRENT_FINGERPRINT).withVerificationResult(null);
 
         assertThat(RecoveryRule.decide(List.of(ofTheFirstChapter, opening, superseded, inCurrentChapter), third))
-                .isInstanceOfSatisfying(
-                        RecoveryRule.Take.class, take -> assertThat(take.step()).isEqualTo(30));
+                .isInstanceOfSatisfying(RecoveryRule.Resume.class, take -> assertThat(take.step())
+                        .isEqualTo(30));
         assertThat(RecoveryRule.decide(
-                        List.of(ofTheFirstChapter, opening, superseded, inCurrentChapter.withVerificationResult("bad")), third))
-                .isInstanceOfSatisfying(RecoveryRule.Take.class, take -> {
+                        List.of(ofTheFirstChapter, opening, superseded, inCurrentChapter.withVerificationResult("bad")),
+                        third))
+                .isInstanceOfSatisfying(RecoveryRule.Resume.class, take -> {
                     assertThat(take.step()).isEqualTo(20);
                     assertThat(take.exact()).isTrue();
                 });
-        RecoveryRule.Decision none = RecoveryRule.decide(List.of(ofTheFirstChapter, opening.withVerificationResult("bad")), third);
+        RecoveryRule.Decision none =
+                RecoveryRule.decide(List.of(ofTheFirstChapter, opening.withVerificationResult("bad")), third);
         assertThat(none).isInstanceOf(RecoveryRule.Lost.class);
         assertThat(none.reason().english())
                 .contains("began with the checkpoint of step 20")
@@ -106,7 +108,7 @@ class RecoveryRuleTest {
                 Candidate.readable(5, "other", CURRENT_FINGERPRINT).withVerificationResult(null);
 
         assertThat(RecoveryRule.decide(List.of(otherRecipe), FORCED))
-                .isInstanceOfSatisfying(RecoveryRule.Take.class, take -> {
+                .isInstanceOfSatisfying(RecoveryRule.Resume.class, take -> {
                     assertThat(take.exact()).isFalse();
                     assertThat(take.reason().english())
                             .contains("not bit-exact")

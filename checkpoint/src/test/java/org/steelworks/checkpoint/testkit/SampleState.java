@@ -9,7 +9,7 @@ import java.util.Map;
 import org.steelworks.checkpoint.bucket.BucketGroup;
 import org.steelworks.checkpoint.bucket.BucketGroupWriter;
 import org.steelworks.checkpoint.bucket.BucketSource;
-import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.checkpoint.format.StatePart;
 import org.steelworks.checkpoint.store.Store;
 import org.steelworks.core.bucket.Bucket;
@@ -51,8 +51,8 @@ public final class SampleState {
                 .build();
     }
 
-    public static CheckpointFacts facts(long step, ModelSpec spec) {
-        return new CheckpointFacts(
+    public static CheckpointMetadata facts(long step, ModelSpec spec) {
+        return new CheckpointMetadata(
                 RECIPE, FINGERPRINT, step, step - step / 10, "{\"segments\":[\"中\"]}", step * 8, spec, null);
     }
 

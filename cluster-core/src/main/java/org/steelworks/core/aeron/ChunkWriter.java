@@ -33,7 +33,7 @@ final class ChunkWriter {
     private final int cipherOverheadBytes;
     private final FrameEncoder encoder = new FrameEncoder();
     private final BufferClaim claim = new BufferClaim();
-    private final Deque<HeldFrame> delayedFrames = new ArrayDeque<>();
+    private final Deque<DelayedFrame> delayedFrames = new ArrayDeque<>();
 
     /** @param cipher the frame cipher, or null for no encryption */
     ChunkWriter(PeerId peer, LinkFaults faults, DataPlaneCounters counters, FrameCipher cipher) {
@@ -45,7 +45,7 @@ final class ChunkWriter {
     }
 
     /** A frame delayed by fault injection. */
-    private record HeldFrame(UnsafeBuffer frame, long dueNs) {}
+    private record DelayedFrame(UnsafeBuffer frame, long dueNs) {}
 
     /**
      * Writes the item's next chunk.
@@ -146,7 +146,7 @@ final class ChunkWriter {
         }
         UnsafeBuffer frame = new UnsafeBuffer(new byte[FrameEncoder.HEADER_LENGTH + chunkBytes + cipherOverheadBytes]);
         encode(frame, 0, item, chunkBytes);
-        delayedFrames.addLast(new HeldFrame(frame, dueNs));
+        delayedFrames.addLast(new DelayedFrame(frame, dueNs));
     }
 
     private static long offerWithRetries(ExclusivePublication publication, UnsafeBuffer frame) {

@@ -15,7 +15,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.steelworks.core.tensor.CommonBuffer;
+import org.steelworks.core.tensor.SharedReadOnlyBuffer;
 
 /**
  * Named read-only buffers that a node's processes share through memory-mapped files. The first process to map a buffer
@@ -42,7 +42,8 @@ final class CommonFiles {
         this.folder = folder;
     }
 
-    private record Mapping(Path file, FileChannel channel, FileLock lock, ByteBuffer bytes) implements CommonBuffer {
+    private record Mapping(Path file, FileChannel channel, FileLock lock, ByteBuffer bytes)
+            implements SharedReadOnlyBuffer {
         @Override
         public void close() {
             try (channel) {
@@ -80,7 +81,7 @@ final class CommonFiles {
      *
      * @throws OverlappingFileLockException if this process has already mapped it
      */
-    CommonBuffer map(String name, long bytes, CommonBuffer.Filler filler) throws IOException {
+    SharedReadOnlyBuffer map(String name, long bytes, SharedReadOnlyBuffer.Filler filler) throws IOException {
         Path file = folder.resolve(PREFIX + name);
         while (true) {
             FileChannel channel = FileChannel.open(
@@ -103,7 +104,8 @@ final class CommonFiles {
         }
     }
 
-    private static void fillOnce(FileChannel channel, long bytes, CommonBuffer.Filler filler) throws IOException {
+    private static void fillOnce(FileChannel channel, long bytes, SharedReadOnlyBuffer.Filler filler)
+            throws IOException {
         FileLock fillLock = channel.lock(FILL_LOCK, 1, false);
         try (fillLock) {
             if (state(channel) != READY) {
@@ -116,7 +118,7 @@ final class CommonFiles {
         return SharedFiles.HEADER_BYTES + Math.max(1, bytes);
     }
 
-    private static void fill(FileChannel channel, long bytes, CommonBuffer.Filler filler) throws IOException {
+    private static void fill(FileChannel channel, long bytes, SharedReadOnlyBuffer.Filler filler) throws IOException {
         channel.truncate(0);
         SharedMemory.preallocate(channel, size(bytes));
         filler.fill(channel.map(FileChannel.MapMode.READ_WRITE, SharedFiles.HEADER_BYTES, bytes)

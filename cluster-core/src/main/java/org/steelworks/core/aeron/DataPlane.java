@@ -32,7 +32,7 @@ public final class DataPlane implements Agent, AutoCloseable {
     private final DataPlaneCounters counters = new DataPlaneCounters();
     private final FrameSender sender;
     private final FrameReceiver receiver;
-    private final SpaceWatch spaceWatch;
+    private final SharedMemoryMonitor spaceWatch;
     /** Null if this process does not use TCP. */
     private final TcpTransport tcp;
 
@@ -40,7 +40,7 @@ public final class DataPlane implements Agent, AutoCloseable {
 
     private DataPlane(DataPlaneContext context, DriverClient client, FrameCipher cipher, boolean isWorker) {
         this.client = client;
-        this.spaceWatch = new SpaceWatch(context, client.aeron().countersReader());
+        this.spaceWatch = new SharedMemoryMonitor(context, client.aeron().countersReader());
         List<Subscription> inbox = client.openInbox();
         this.endpoint = client.resolve(inbox);
         SharedFiles files = new SharedFiles(context.driverFolder());
@@ -49,7 +49,8 @@ public final class DataPlane implements Agent, AutoCloseable {
                 new SenderContext(client.aeron(), context.settings(), context.faults(), counters, memory, cipher);
         this.receiver = new FrameReceiver(
                 inbox, context.sink(), counters, context.settings().maxPartialItems(), new SharedReader(files), cipher);
-        boolean usesTcp = isWorker && context.settings().tcp() && !endpoint.udp().isEmpty();
+        boolean usesTcp =
+                isWorker && context.settings().tcp() && !endpoint.udp().isEmpty();
         this.tcp = usesTcp ? receiver.openTcp(tcpSettings(context, endpoint, cipher)) : null;
         this.sender = new FrameSender(senderContext, endpoint, context.nanoClock(), isWorker, tcp);
     }

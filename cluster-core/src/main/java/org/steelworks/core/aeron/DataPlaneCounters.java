@@ -3,7 +3,7 @@ package org.steelworks.core.aeron;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLongArray;
-import org.steelworks.core.frame.FrameRefusal;
+import org.steelworks.core.frame.FrameRejection;
 
 /** Cumulative counters of a data plane. Only its thread writes them, and any thread may read them. */
 public final class DataPlaneCounters {
@@ -35,14 +35,14 @@ public final class DataPlaneCounters {
     private static final Counter[] COUNTERS = Counter.values();
 
     private final AtomicLongArray values = new AtomicLongArray(COUNTERS.length);
-    private final AtomicLongArray refusals = new AtomicLongArray(FrameRefusal.values().length);
+    private final AtomicLongArray refusals = new AtomicLongArray(FrameRejection.values().length);
 
     public long get(Counter counter) {
         return values.get(counter.ordinal());
     }
 
     /** Frames refused for this reason. */
-    public long refused(FrameRefusal reason) {
+    public long refused(FrameRejection reason) {
         return refusals.get(reason.ordinal());
     }
 
@@ -68,7 +68,7 @@ public final class DataPlaneCounters {
         values.setOpaque(index, values.getOpaque(index) + amount);
     }
 
-    void refuse(FrameRefusal reason) {
+    void refuse(FrameRejection reason) {
         int index = reason.ordinal();
         refusals.setOpaque(index, refusals.getOpaque(index) + 1);
     }

@@ -18,19 +18,19 @@ final class DriverFolderRule {
      *
      * @param start the owning process's start time, see {@link ProcessStart}
      */
-    record Name(long uid, String node, long pid, long start) {
+    record FolderName(long uid, String node, long pid, long start) {
         @Override
         public String toString() {
             return "steel-" + uid + "-" + node + "-" + pid + "-" + start;
         }
 
         /** Returns null if this is not the name of a Steelworks driver folder. */
-        static Name parse(String folder) {
+        static FolderName parse(String folder) {
             Matcher matcher = NAME.matcher(folder);
             if (!matcher.matches()) {
                 return null;
             }
-            return new Name(
+            return new FolderName(
                     Long.parseLong(matcher.group(1)),
                     matcher.group(2),
                     Long.parseLong(matcher.group(3)),
@@ -51,7 +51,7 @@ final class DriverFolderRule {
     record Evidence(OptionalLong start, boolean visible, boolean freshHeartbeat) {}
 
     /** @param ownUid this process's user ID */
-    static Decision decide(Name name, long ownUid, Evidence evidence) {
+    static Decision decide(FolderName name, long ownUid, Evidence evidence) {
         if (name.uid() != ownUid) {
             return new Decision(false, "it belongs to user " + name.uid() + ", this process to " + ownUid);
         }

@@ -31,7 +31,7 @@ final class DriverFolders {
     Path create(String node) throws IOException {
         long pid = ProcessHandle.current().pid();
         long processStartTime = ProcessStart.of(pid).orElseThrow();
-        Path folder = root.resolve(new DriverFolderRule.Name(ownUid(), node, pid, processStartTime).toString());
+        Path folder = root.resolve(new DriverFolderRule.FolderName(ownUid(), node, pid, processStartTime).toString());
         Files.createDirectory(
                 folder, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
         Files.writeString(folder.resolve(NAMESPACE_FILE), ownNamespace(), StandardCharsets.UTF_8);
@@ -49,8 +49,8 @@ final class DriverFolders {
     void removeStale() throws IOException {
         try (DirectoryStream<Path> folders = Files.newDirectoryStream(root, "steel-*")) {
             for (Path folder : folders) {
-                DriverFolderRule.Name name =
-                        DriverFolderRule.Name.parse(folder.getFileName().toString());
+                DriverFolderRule.FolderName name =
+                        DriverFolderRule.FolderName.parse(folder.getFileName().toString());
                 if (name != null && isOwnedByCurrentUser(folder)) {
                     removeIfStale(folder, name);
                 }
@@ -58,7 +58,7 @@ final class DriverFolders {
         }
     }
 
-    private static void removeIfStale(Path folder, DriverFolderRule.Name name) throws IOException {
+    private static void removeIfStale(Path folder, DriverFolderRule.FolderName name) throws IOException {
         DriverFolderRule.Decision decision = DriverFolderRule.decide(name, ownUid(), evidence(folder, name));
         if (decision.remove()) {
             delete(folder);
@@ -68,7 +68,8 @@ final class DriverFolders {
         }
     }
 
-    private static DriverFolderRule.Evidence evidence(Path folder, DriverFolderRule.Name name) throws IOException {
+    private static DriverFolderRule.Evidence evidence(Path folder, DriverFolderRule.FolderName name)
+            throws IOException {
         return new DriverFolderRule.Evidence(
                 ProcessStart.of(name.pid()), isInOurPidNamespace(folder), hasFreshHeartbeat(folder));
     }

@@ -157,7 +157,8 @@ final class FrameCipher {
         buffer.getBytes(offset, in, 0, length);
         long frameNumber = buffer.getLong(offset + ciphertextLength + SALT_BYTES);
         refreshSecrets();
-        ByteBuffer senderSalt = ByteBuffer.wrap(Arrays.copyOfRange(in, ciphertextLength, ciphertextLength + SALT_BYTES));
+        ByteBuffer senderSalt =
+                ByteBuffer.wrap(Arrays.copyOfRange(in, ciphertextLength, ciphertextLength + SALT_BYTES));
         try {
             SecretKeySpec cachedKey = keysBySalt.get(senderSalt);
             if (cachedKey != null) {
@@ -177,7 +178,8 @@ final class FrameCipher {
         }
     }
 
-    private UnsafeBuffer decrypt(SecretKeySpec key, long frameNumber, int ciphertextLength) throws GeneralSecurityException {
+    private UnsafeBuffer decrypt(SecretKeySpec key, long frameNumber, int ciphertextLength)
+            throws GeneralSecurityException {
         cipher.init(Cipher.DECRYPT_MODE, key, nonce(frameNumber));
         try {
             return new UnsafeBuffer(out, 0, cipher.doFinal(in, 0, ciphertextLength, out, 0));

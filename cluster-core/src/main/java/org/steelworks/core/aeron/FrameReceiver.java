@@ -9,13 +9,13 @@ import org.agrona.DirectBuffer;
 import org.agrona.collections.Long2LongHashMap;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.steelworks.core.aeron.DataPlaneCounters.Counter;
-import org.steelworks.core.frame.FrameAssembly;
 import org.steelworks.core.frame.FrameDecoder;
 import org.steelworks.core.frame.FrameEncoder;
 import org.steelworks.core.frame.FrameKey;
-import org.steelworks.core.frame.FrameRefusal;
+import org.steelworks.core.frame.FrameRejection;
 import org.steelworks.core.frame.LocationFrame;
 import org.steelworks.core.frame.PartialItem;
+import org.steelworks.core.frame.ReassemblyTable;
 import org.steelworks.core.tcp.TcpSink;
 import org.steelworks.core.tcp.TcpTransport;
 
@@ -37,7 +37,7 @@ final class FrameReceiver {
     private final ChunkSink sink;
     private final DataPlaneCounters counters;
     private final FrameDecoder decoder = new FrameDecoder();
-    private final FrameAssembly assembly;
+    private final ReassemblyTable assembly;
     private final Long2LongHashMap minGenerationByRun = new Long2LongHashMap(UNKNOWN_RUN);
     private final SharedReader sharedReader;
     private final ControlledFragmentHandler handler =
@@ -62,14 +62,14 @@ final class FrameReceiver {
         this.inbox = inbox;
         this.sink = sink;
         this.counters = counters;
-        this.assembly = new FrameAssembly(partialItems);
+        this.assembly = new ReassemblyTable(partialItems);
         this.sharedReader = sharedReader;
         this.cipher = cipher;
     }
 
     /** Starts to receive over TCP too. The caller closes the transport. */
     TcpTransport openTcp(TcpTransport.Settings settings) {
-        tcp = new TcpTransport(settings, new TcpItems());
+        tcp = new TcpTransport(settings, new TcpSinkAdapter());
         return tcp;
     }
 
@@ -110,7 +110,8 @@ final class FrameReceiver {
     int doWork() {
         int frames = 0;
         for (int i = 0; i < inbox.size(); i++) {
-            frames += inbox.get(i).controlledPoll(i == 0 || cipher == null ? handler : decryptingHandler, MAX_FRAMES_PER_POLL);
+            frames += inbox.get(i)
+                    .controlledPoll(i == 0 || cipher == null ? handler : decryptingHandler, MAX_FRAMES_PER_POLL);
             rethrow();
         }
         if (tcp != null) {
@@ -125,7 +126,7 @@ final class FrameReceiver {
     private ControlledFragmentHandler.Action onEncryptedFrame(DirectBuffer buffer, int offset, int length) {
         UnsafeBuffer frame = cipher.open(buffer, offset, length);
         if (frame == null) {
-            counters.refuse(FrameRefusal.SEAL);
+            counters.refuse(FrameRejection.SEAL);
             return ControlledFragmentHandler.Action.CONTINUE;
         }
         return onFragment(frame, 0, frame.capacity());
@@ -161,60 +162,60 @@ final class FrameReceiver {
     boolean handleFrame(DirectBuffer buffer, int offset, int length) {
         counters.add(Counter.FRAMES_IN, 1);
         counters.add(Counter.BYTES_IN, length);
-        FrameRefusal refusal = decoder.decode(buffer, offset, length);
-        if (refusal == FrameRefusal.NONE) {
+        FrameRejection refusal = decoder.decode(buffer, offset, length);
+        if (refusal == FrameRejection.NONE) {
             refusal = checkGeneration(decoder.key());
         }
-        if (refusal == FrameRefusal.NONE && tcp != null && tcp.isReceiving(decoder.key())) {
-            refusal = FrameRefusal.UNWANTED;
+        if (refusal == FrameRejection.NONE && tcp != null && tcp.isReceiving(decoder.key())) {
+            refusal = FrameRejection.UNWANTED;
         }
-        boolean isLocation = refusal == FrameRefusal.NONE && decoder.isPlace();
+        boolean isLocation = refusal == FrameRejection.NONE && decoder.isPlace();
         if (isLocation) {
             refusal = readFromSharedMemory(decoder.key(), buffer, offset + FrameEncoder.HEADER_LENGTH);
-        } else if (refusal == FrameRefusal.NONE) {
+        } else if (refusal == FrameRejection.NONE) {
             refusal = storeChunk(decoder.key(), buffer, offset + FrameEncoder.HEADER_LENGTH);
         }
-        if (refusal != FrameRefusal.NONE) {
+        if (refusal != FrameRejection.NONE) {
             counters.refuse(refusal);
         }
-        return isLocation && refusal == FrameRefusal.NONE;
+        return isLocation && refusal == FrameRejection.NONE;
     }
 
-    private FrameRefusal checkGeneration(FrameKey key) {
+    private FrameRejection checkGeneration(FrameKey key) {
         long minGeneration = minGenerationByRun.get(key.runTag());
         if (minGeneration == UNKNOWN_RUN) {
-            return FrameRefusal.OTHER_RUN;
+            return FrameRejection.OTHER_RUN;
         }
-        return key.generation() < minGeneration ? FrameRefusal.STALE : FrameRefusal.NONE;
+        return key.generation() < minGeneration ? FrameRejection.STALE : FrameRejection.NONE;
     }
 
-    private FrameRefusal storeChunk(FrameKey key, DirectBuffer buffer, int chunkOffset) {
+    private FrameRejection storeChunk(FrameKey key, DirectBuffer buffer, int chunkOffset) {
         PartialItem item = assembly.find(key);
         if (item == null) {
             ByteBuffer memory = sink.destination(key, decoder.totalLength());
             if (memory == null) {
-                return FrameRefusal.UNWANTED;
+                return FrameRejection.UNWANTED;
             }
             item = assembly.begin(key, decoder.totalLength(), memory);
             evict();
         } else if (item.totalLength() != decoder.totalLength()) {
-            return FrameRefusal.CONFLICT;
+            return FrameRejection.CONFLICT;
         }
         return switch (item.accept(buffer, chunkOffset, decoder.payloadOffset(), decoder.chunkLength())) {
             case PARTIAL -> {
                 if (!key.kind().urgent()) {
                     counters.add(Counter.PARTS_IN, 1);
                 }
-                yield FrameRefusal.NONE;
+                yield FrameRejection.NONE;
             }
             case DUPLICATE -> {
                 counters.add(Counter.DUPLICATE_FRAMES, 1);
-                yield FrameRefusal.NONE;
+                yield FrameRejection.NONE;
             }
-            case SCATTERED -> FrameRefusal.SCATTERED;
+            case SCATTERED -> FrameRejection.SCATTERED;
             case COMPLETE -> {
                 complete(item);
-                yield FrameRefusal.NONE;
+                yield FrameRejection.NONE;
             }
         };
     }
@@ -235,12 +236,12 @@ final class FrameReceiver {
     }
 
     /** Reads an item from the shared-memory location in a frame. This overwrites any chunks of it received earlier. */
-    private FrameRefusal readFromSharedMemory(FrameKey key, DirectBuffer buffer, int offset) {
+    private FrameRejection readFromSharedMemory(FrameKey key, DirectBuffer buffer, int offset) {
         ByteBuffer chunk = ByteBuffer.allocate(decoder.chunkLength());
         buffer.getBytes(offset, chunk, 0, chunk.capacity());
         LocationFrame location = LocationFrame.decode(chunk).orElse(null);
         if (location == null) {
-            return FrameRefusal.BOUNDS;
+            return FrameRejection.BOUNDS;
         }
         PartialItem item = assembly.find(key);
         int length = decoder.totalLength();
@@ -250,25 +251,25 @@ final class FrameReceiver {
                 reportAbandoned(item);
             }
             counters.add(Counter.ITEMS_IN, 1);
-            return FrameRefusal.NONE;
+            return FrameRejection.NONE;
         }
         if (item == null) {
             ByteBuffer destination = sink.destination(key, decoder.totalLength());
             if (destination == null) {
-                return FrameRefusal.UNWANTED;
+                return FrameRejection.UNWANTED;
             }
             item = assembly.begin(key, decoder.totalLength(), destination);
         } else if (item.totalLength() != decoder.totalLength()) {
-            return FrameRefusal.CONFLICT;
+            return FrameRejection.CONFLICT;
         }
         ByteBuffer memory = item.destination().duplicate();
         if (sharedReader.copy(location, memory.limit(memory.position() + item.totalLength()))) {
             complete(item);
-            return FrameRefusal.NONE;
+            return FrameRejection.NONE;
         }
         assembly.remove(key);
         reportAbandoned(item);
-        return FrameRefusal.MOVED;
+        return FrameRejection.MOVED;
     }
 
     private void evict() {
@@ -290,18 +291,18 @@ final class FrameReceiver {
         sink.onAbandoned(item.key(), item.destination());
     }
 
-    private final class TcpItems implements TcpSink {
+    private final class TcpSinkAdapter implements TcpSink {
         @Override
         public ByteBuffer destination(FrameKey key, int totalLength) {
-            FrameRefusal refusal = checkGeneration(key);
-            if (refusal != FrameRefusal.NONE) {
+            FrameRejection refusal = checkGeneration(key);
+            if (refusal != FrameRejection.NONE) {
                 counters.refuse(refusal);
                 return null;
             }
             abandonFrames(key);
             ByteBuffer memory = sink.destination(key, totalLength);
             if (memory == null) {
-                counters.refuse(FrameRefusal.UNWANTED);
+                counters.refuse(FrameRejection.UNWANTED);
             }
             return memory;
         }

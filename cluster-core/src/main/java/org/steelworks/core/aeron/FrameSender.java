@@ -66,8 +66,8 @@ final class FrameSender {
     void expectBulk(Set<PeerId> peers) {
         long nowNs = clock.nanoTime();
         long remotePeers = peers.stream()
-                .filter(peer ->
-                        routesByPeer.containsKey(peer) && !routesByPeer.get(peer).stream().sharesMemory())
+                .filter(peer -> routesByPeer.containsKey(peer)
+                        && !routesByPeer.get(peer).stream().sharesMemory())
                 .count();
         routesByPeer.forEach((peer, peerRoute) -> {
             if (peers.contains(peer)) {
@@ -97,7 +97,8 @@ final class FrameSender {
         if (peerRoute == null) {
             return SendResult.CLOSED;
         }
-        LocationFrame location = peerRoute.stream().sharesMemory() ? context.memory().find(payload, offset, length) : null;
+        LocationFrame location =
+                peerRoute.stream().sharesMemory() ? context.memory().find(payload, offset, length) : null;
         PendingSend item = location == null
                 ? new PendingSend(key, payload, offset, length, listener)
                 : PendingSend.ofLocation(key, location, length, listener);

@@ -5,10 +5,10 @@ import org.steelworks.core.frame.FrameKey;
 /** Injects link faults for tests. The sender calls it once per chunk. Production uses {@link #NONE}. */
 public interface LinkFaults {
     /** Injects no faults. */
-    LinkFaults NONE = (peer, key, payloadOffset) -> Fate.PASS;
+    LinkFaults NONE = (peer, key, payloadOffset) -> Fault.PASS;
 
     /** The fault to apply to a chunk. */
-    enum Fate {
+    enum Fault {
         PASS,
         /** The chunk is not sent. */
         DROP,
@@ -20,7 +20,7 @@ public interface LinkFaults {
         CORRUPT
     }
 
-    Fate faultFor(PeerId peer, FrameKey key, long payloadOffset);
+    Fault faultFor(PeerId peer, FrameKey key, long payloadOffset);
 
     /** How long a delayed chunk is held, nanoseconds. */
     default long delayNs() {

@@ -49,7 +49,7 @@ public final class MediaDriverOwner implements AutoCloseable {
      *
      * @param node the node's name, {@code [a-z0-9-]{1,64}}
      * @param neededBytes the shared memory that the machine's streams need, see {@link StreamPlan#sharedMemoryBytes}
-     * @throws MediaDriverRefused if the folder cannot be used or has too little space
+     * @throws MediaDriverStartException if the folder cannot be used or has too little space
      */
     public static MediaDriverOwner start(AeronSettings settings, String node, long neededBytes) {
         DriverFolders folders = new DriverFolders(settings.folder());
@@ -61,7 +61,7 @@ public final class MediaDriverOwner implements AutoCloseable {
             folder = folders.create(node);
             clock = DriverClock.start(folder, SystemEpochClock.INSTANCE, SystemNanoClock.INSTANCE);
         } catch (IOException e) {
-            throw new MediaDriverRefused(
+            throw new MediaDriverStartException(
                     "cannot use the Aeron folder " + settings.folder() + " (" + e
                             + "): steel.aeron.folder must name a writable, memory-backed folder, usually /dev/shm",
                     e);
@@ -71,7 +71,7 @@ public final class MediaDriverOwner implements AutoCloseable {
             driver = MediaDriver.launch(context(settings, DriverFolders.driver(folder), clock));
         } catch (RuntimeException e) {
             deleteAfterFailure(folder, e);
-            throw new MediaDriverRefused("the Aeron media driver did not start in " + folder + ": " + e, e);
+            throw new MediaDriverStartException("the Aeron media driver did not start in " + folder + ": " + e, e);
         }
         LOG.info("media driver of node {} started in {}, {} threading", node, folder, settings.threading());
         return new MediaDriverOwner(folder, driver);
@@ -112,7 +112,7 @@ public final class MediaDriverOwner implements AutoCloseable {
     private static void requireSpace(AeronSettings settings, long neededBytes) throws IOException {
         long free = Files.getFileStore(settings.folder()).getUsableSpace();
         if (free < neededBytes) {
-            throw new MediaDriverRefused(
+            throw new MediaDriverStartException(
                     settings.folder() + " has " + free / MIB + " MiB free and the streams of this machine need "
                             + (neededBytes + MIB - 1) / MIB
                             + " MiB: enlarge it (containers: --shm-size), or lower steel.aeron.ipc-term and udp-term"
@@ -179,7 +179,7 @@ public final class MediaDriverOwner implements AutoCloseable {
             }
             return Math.min(requestedBytes, granted);
         } catch (IOException e) {
-            throw new MediaDriverRefused("no UDP socket can be opened: " + e, e);
+            throw new MediaDriverStartException("no UDP socket can be opened: " + e, e);
         }
     }
 

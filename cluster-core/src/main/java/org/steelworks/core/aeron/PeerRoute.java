@@ -47,7 +47,11 @@ final class PeerRoute {
         this.transport = transport;
         this.largeRoute = useSmallStream ? route : null;
         this.stream = new PeerLink(
-                peer, endpoint, useSmallStream ? StreamPlan.smallRoute(endpoint, context.settings()) : route, context, nowNs);
+                peer,
+                endpoint,
+                useSmallStream ? StreamPlan.smallRoute(endpoint, context.settings()) : route,
+                context,
+                nowNs);
     }
 
     PeerLink stream() {
@@ -96,7 +100,9 @@ final class PeerRoute {
     }
 
     boolean isQueued(FrameKey key) {
-        return stream.isQueued(key) || (largeStream != null && largeStream.isQueued(key)) || (tcp != null && tcp.has(key));
+        return stream.isQueued(key)
+                || (largeStream != null && largeStream.isQueued(key))
+                || (tcp != null && tcp.has(key));
     }
 
     int queued() {

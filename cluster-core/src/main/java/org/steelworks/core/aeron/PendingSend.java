@@ -18,7 +18,7 @@ final class PendingSend {
     private final int sharedLength;
 
     private int bytesSent;
-    private LinkFaults.Fate injectedFault;
+    private LinkFaults.Fault injectedFault;
 
     PendingSend(FrameKey key, ByteBuffer payload, int offset, int length, SendListener listener) {
         this(key, payload, offset, length, listener, -1);
@@ -78,7 +78,7 @@ final class PendingSend {
     }
 
     /** Returns the injected fault for the next chunk. It is drawn once, and reused for retries. */
-    LinkFaults.Fate injectedFault(LinkFaults faults, PeerId peer) {
+    LinkFaults.Fault injectedFault(LinkFaults faults, PeerId peer) {
         if (injectedFault == null) {
             injectedFault = faults.faultFor(peer, key, bytesSent);
         }

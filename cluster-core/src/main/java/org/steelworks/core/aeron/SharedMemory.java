@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 import org.steelworks.core.frame.LocationFrame;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.BufferSource;
-import org.steelworks.core.tensor.CommonBuffer;
+import org.steelworks.core.tensor.SharedReadOnlyBuffer;
 
 /**
  * Allocates buffers that local peers can read. Each is a memory-mapped file in the node's folder. The data plane sends
@@ -87,17 +87,18 @@ final class SharedMemory implements BufferSource, AutoCloseable {
     }
 
     @Override
-    public CommonBuffer sharedReadOnly(String name, long bytes, CommonBuffer.Filler filler) throws IOException {
+    public SharedReadOnlyBuffer sharedReadOnly(String name, long bytes, SharedReadOnlyBuffer.Filler filler)
+            throws IOException {
         SharedSpaceRule.Decision decision = decide(bytes);
         if (!decision.share()) {
             LOG.info("{} is in this process's private memory: {}", name, decision.reason());
-            return CommonBuffer.allocatePrivate(bytes, filler);
+            return SharedReadOnlyBuffer.allocatePrivate(bytes, filler);
         }
         try {
             return new CommonFiles(files.folder()).map(name, bytes, filler);
         } catch (OverlappingFileLockException e) {
             LOG.debug("{} is in use by another run of this process", name);
-            return CommonBuffer.allocatePrivate(bytes, filler);
+            return SharedReadOnlyBuffer.allocatePrivate(bytes, filler);
         }
     }
 

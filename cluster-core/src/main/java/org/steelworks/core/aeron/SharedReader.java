@@ -25,10 +25,10 @@ final class SharedReader {
     private static final VarHandle LONGS = MethodHandles.byteBufferViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
     private final SharedFiles files;
-    private final Map<Source, MappedFile> mappedFiles = new HashMap<>();
+    private final Map<FileId, MappedFile> mappedFiles = new HashMap<>();
 
     /** Identifies a shared file by its process and number. */
-    private record Source(long pid, long start, int file) {}
+    private record FileId(long pid, long start, int file) {}
 
     SharedReader(SharedFiles files) {
         this.files = files;
@@ -36,7 +36,7 @@ final class SharedReader {
 
     /** See {@link RemoteItem#open}. */
     synchronized RemoteItem.View open(LocationFrame location, int length) {
-        Source fileId = new Source(location.pid(), location.processStartTicks(), location.fileNumber());
+        FileId fileId = new FileId(location.pid(), location.processStartTicks(), location.fileNumber());
         try {
             MappedFile file = mappedFiles.get(fileId);
             if (file == null) {
@@ -51,7 +51,7 @@ final class SharedReader {
         }
     }
 
-    private MappedFile map(Source fileId) throws IOException {
+    private MappedFile map(FileId fileId) throws IOException {
         try (FileChannel file =
                 FileChannel.open(files.file(fileId.pid, fileId.start, fileId.file), StandardOpenOption.READ)) {
             return new MappedFile(file.map(FileChannel.MapMode.READ_ONLY, 0, file.size()));

@@ -6,7 +6,7 @@ import org.steelworks.core.frame.sbe.Form;
 import org.steelworks.core.frame.sbe.MessageHeaderDecoder;
 
 /**
- * Decodes and fully validates frames written by {@link FrameEncoder}. Malformed input yields a {@link FrameRefusal},
+ * Decodes and fully validates frames written by {@link FrameEncoder}. Malformed input yields a {@link FrameRejection},
  * never an exception. The accessors describe the frame just accepted. Not thread-safe.
  */
 public final class FrameDecoder {
@@ -19,25 +19,25 @@ public final class FrameDecoder {
     private int chunkLength;
     private boolean isLocation;
 
-    /** Decodes a frame, and returns {@link FrameRefusal#NONE} if it is valid. */
-    public FrameRefusal decode(DirectBuffer buffer, int offset, int length) {
-        FrameRefusal refusal = checkHeader(buffer, offset, length);
-        if (refusal != FrameRefusal.NONE) {
+    /** Decodes a frame, and returns {@link FrameRejection#NONE} if it is valid. */
+    public FrameRejection decode(DirectBuffer buffer, int offset, int length) {
+        FrameRejection refusal = checkHeader(buffer, offset, length);
+        if (refusal != FrameRejection.NONE) {
             return refusal;
         }
         long actualChecksum =
                 checksum.compute(buffer, offset, length, FrameEncoder.CHECKSUM_OFFSET, FrameEncoder.CHECKSUM_END);
         if (actualChecksum != frame.checksum()) {
-            return FrameRefusal.CHECKSUM;
+            return FrameRejection.CHECKSUM;
         }
         FrameKind kind = FrameKind.ofCode(frame.kindRaw());
         short form = frame.formRaw();
         isLocation = form == Form.PLACE.value();
         if (kind == null || (!isLocation && form != Form.BYTES.value())) {
-            return FrameRefusal.KIND;
+            return FrameRejection.KIND;
         }
         if (!checkBounds(kind, length)) {
-            return FrameRefusal.BOUNDS;
+            return FrameRejection.BOUNDS;
         }
         if (key == null || !sameKey(kind)) {
             key = new FrameKey(
@@ -51,7 +51,7 @@ public final class FrameDecoder {
                     frame.nodeIndex(),
                     frame.leaf());
         }
-        return FrameRefusal.NONE;
+        return FrameRejection.NONE;
     }
 
     /** Returns the item's key. Consecutive chunks of an item share one instance. */
@@ -79,21 +79,21 @@ public final class FrameDecoder {
         return isLocation;
     }
 
-    private FrameRefusal checkHeader(DirectBuffer buffer, int offset, int length) {
+    private FrameRejection checkHeader(DirectBuffer buffer, int offset, int length) {
         if (length < FrameEncoder.HEADER_LENGTH) {
-            return FrameRefusal.SHORT;
+            return FrameRejection.SHORT;
         }
         messageHeader.wrap(buffer, offset);
         if (messageHeader.schemaId() != DataFrameDecoder.SCHEMA_ID
                 || messageHeader.templateId() != DataFrameDecoder.TEMPLATE_ID) {
-            return FrameRefusal.FOREIGN;
+            return FrameRejection.FOREIGN;
         }
         if (messageHeader.version() != DataFrameDecoder.SCHEMA_VERSION
                 || messageHeader.blockLength() != DataFrameDecoder.BLOCK_LENGTH) {
-            return FrameRefusal.VERSION;
+            return FrameRejection.VERSION;
         }
         frame.wrapAndApplyHeader(buffer, offset, messageHeader);
-        return FrameRefusal.NONE;
+        return FrameRejection.NONE;
     }
 
     private boolean checkBounds(FrameKind kind, int length) {

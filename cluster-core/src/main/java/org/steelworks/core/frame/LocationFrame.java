@@ -23,8 +23,8 @@ public record LocationFrame(long pid, long processStartTicks, int fileNumber, lo
 
     public LocationFrame {
         if (pid < 0 || processStartTicks < 0 || fileNumber < 0 || offset < 0) {
-            throw new IllegalArgumentException("process " + pid + " started at " + processStartTicks + ", file " + fileNumber + ", byte "
-                    + offset + " is not a valid location");
+            throw new IllegalArgumentException("process " + pid + " started at " + processStartTicks + ", file "
+                    + fileNumber + ", byte " + offset + " is not a valid location");
         }
     }
 

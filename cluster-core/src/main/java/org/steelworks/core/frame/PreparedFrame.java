@@ -78,8 +78,8 @@ public record PreparedFrame(
 
     /** Encodes this payload into a new buffer, ready for reading. */
     public ByteBuffer encode() {
-        ByteBuffer bytes = ByteBuffer.allocate(
-                length(buckets.length, losses.length, weightsDigests.length / 2, validationLosses.length, metrics.length));
+        ByteBuffer bytes = ByteBuffer.allocate(length(
+                buckets.length, losses.length, weightsDigests.length / 2, validationLosses.length, metrics.length));
         PreparedEncoder prepared = new PreparedEncoder()
                 .wrapAndApplyHeader(new UnsafeBuffer(bytes), 0, new MessageHeaderEncoder())
                 .firstLeaf(firstLeaf)

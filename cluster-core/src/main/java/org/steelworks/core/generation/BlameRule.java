@@ -25,8 +25,8 @@ public record BlameRule(Optional<Integer> excluded, Reason reason) {
      * @param member the index of the reporting member
      * @param missing the indices of the members whose frames did not arrive
      */
-    public record Complaint(int member, List<Integer> missing) {
-        public Complaint {
+    public record TimeoutReport(int member, List<Integer> missing) {
+        public TimeoutReport {
             missing = List.copyOf(missing);
         }
     }
@@ -36,7 +36,7 @@ public record BlameRule(Optional<Integer> excluded, Reason reason) {
      * @param timeoutReports this generation's timeout reports
      * @param failedRounds the number of consecutive generations that timed out at the same step
      */
-    public static BlameRule decide(int memberCount, List<Complaint> timeoutReports, int failedRounds) {
+    public static BlameRule decide(int memberCount, List<TimeoutReport> timeoutReports, int failedRounds) {
         Optional<Integer> unreachableMember = missedByAll(memberCount, timeoutReports);
         if (unreachableMember.isPresent()) {
             return new BlameRule(unreachableMember, ReasonCode.BLAMED_BY_ALL.of(unreachableMember.get()));
@@ -56,7 +56,7 @@ public record BlameRule(Optional<Integer> excluded, Reason reason) {
      * Returns a member that all others report as missing, if there are more than two members. Further reports cannot
      * clear that member.
      */
-    public static Optional<Integer> missedByAll(int memberCount, Collection<Complaint> timeoutReports) {
+    public static Optional<Integer> missedByAll(int memberCount, Collection<TimeoutReport> timeoutReports) {
         return memberCount <= 2
                 ? Optional.empty()
                 : blameCounts(timeoutReports).entrySet().stream()
@@ -65,9 +65,9 @@ public record BlameRule(Optional<Integer> excluded, Reason reason) {
                         .min(Integer::compare);
     }
 
-    private static Map<Integer, Integer> blameCounts(Collection<Complaint> timeoutReports) {
+    private static Map<Integer, Integer> blameCounts(Collection<TimeoutReport> timeoutReports) {
         Map<Integer, Integer> blameCounts = new HashMap<>();
-        for (Complaint report : timeoutReports) {
+        for (TimeoutReport report : timeoutReports) {
             for (int missing : report.missing()) {
                 if (missing != report.member()) {
                     blameCounts.merge(missing, 1, Integer::sum);

@@ -62,7 +62,8 @@ final class BucketPlacement {
     }
 
     /** Returns the buckets assigned to each member. See {@link HolderPlan#of} for the parameters. */
-    static List<BitSet> of(int[] elements, Machines machines, int replicas, List<BitSet> heldByMember, List<BitSet> previous) {
+    static List<BitSet> of(
+            int[] elements, Machines machines, int replicas, List<BitSet> heldByMember, List<BitSet> previous) {
         if (replicas >= machines.memberCount()) {
             BitSet all = new BitSet();
             all.set(0, elements.length);
@@ -132,7 +133,9 @@ final class BucketPlacement {
     }
 
     private boolean moveOneFrom(int from) {
-        for (int to = membersByLoad.first(); load[from] > IMBALANCE_TOLERANCE * load[to]; to = membersByLoad.higher(to)) {
+        for (int to = membersByLoad.first();
+                load[from] > IMBALANCE_TOLERANCE * load[to];
+                to = membersByLoad.higher(to)) {
             int bucket = cheapestMove(from, to);
             if (bucket >= 0) {
                 remove(from, bucket);

@@ -50,7 +50,9 @@ public record Fingerprint(Map<String, String> items) {
     }
 
     private String item(String name) {
-        return name.equals(Arithmetic.FINGERPRINT_KEY) ? items.getOrDefault(name, Arithmetic.V1.number()) : items.get(name);
+        return name.equals(Arithmetic.FINGERPRINT_KEY)
+                ? items.getOrDefault(name, Arithmetic.V1.number())
+                : items.get(name);
     }
 
     private Stream<String> differingKeys(Fingerprint other) {

@@ -49,7 +49,9 @@ public record Generation(long number, List<Member> members, List<LeafRange> rang
     /** Returns the buckets whose master weights and optimizer moments the member with this index stores. */
     public BitSet heldBy(int member) {
         BitSet held = new BitSet();
-        IntStream.range(0, bucketCount()).filter(bucket -> holds(member, bucket)).forEach(held::set);
+        IntStream.range(0, bucketCount())
+                .filter(bucket -> holds(member, bucket))
+                .forEach(held::set);
         return held;
     }
 

@@ -23,7 +23,12 @@ public record HolderPlan(List<int[]> holders, List<BitSet> placement) {
 
     /** Creates a plan without a previous placement. */
     public static HolderPlan of(int[] bucketSizes, Machines machines, int replicas, List<BitSet> bucketsByMember) {
-        return of(bucketSizes, machines, replicas, bucketsByMember, Collections.nCopies(bucketsByMember.size(), new BitSet()));
+        return of(
+                bucketSizes,
+                machines,
+                replicas,
+                bucketsByMember,
+                Collections.nCopies(bucketsByMember.size(), new BitSet()));
     }
 
     /**
@@ -35,8 +40,13 @@ public record HolderPlan(List<int[]> holders, List<BitSet> placement) {
      *     are kept
      */
     public static HolderPlan of(
-            int[] bucketSizes, Machines machines, int replicas, List<BitSet> bucketsByMember, List<BitSet> previousPlacement) {
-        List<BitSet> placement = BucketPlacement.of(bucketSizes, machines, replicas, bucketsByMember, previousPlacement);
+            int[] bucketSizes,
+            Machines machines,
+            int replicas,
+            List<BitSet> bucketsByMember,
+            List<BitSet> previousPlacement) {
+        List<BitSet> placement =
+                BucketPlacement.of(bucketSizes, machines, replicas, bucketsByMember, previousPlacement);
         List<List<Integer>> readyHolders = new ArrayList<>();
         for (int bucket = 0; bucket < bucketSizes.length; bucket++) {
             List<Integer> currentHolders = membersWith(bucketsByMember, bucket);
@@ -52,7 +62,10 @@ public record HolderPlan(List<int[]> holders, List<BitSet> placement) {
             List<Integer> orderedHolders = new ArrayList<>(List.of(primaries[bucket]));
             orderedHolders.addAll(readyHolders.get(bucket));
             orderedHolders.addAll(membersWith(placement, bucket));
-            holders.add(orderedHolders.stream().distinct().mapToInt(member -> member).toArray());
+            holders.add(orderedHolders.stream()
+                    .distinct()
+                    .mapToInt(member -> member)
+                    .toArray());
         }
         return new HolderPlan(List.copyOf(holders), placement);
     }
@@ -85,7 +98,9 @@ public record HolderPlan(List<int[]> holders, List<BitSet> placement) {
             int bucket, List<Integer> currentHolders, List<BitSet> placement, Machines machines, int replicas) {
         BitSet kept = new BitSet();
         BitSet coveredMachines = new BitSet();
-        currentHolders.stream().filter(member -> placement.get(member).get(bucket)).forEach(kept::set);
+        currentHolders.stream()
+                .filter(member -> placement.get(member).get(bucket))
+                .forEach(kept::set);
         kept.stream().map(machines::of).forEach(coveredMachines::set);
         for (int member : currentHolders) {
             if (coveredMachines.cardinality() < replicas && !coveredMachines.get(machines.of(member))) {

@@ -23,7 +23,8 @@ public final class Machines {
     public static Machines of(List<Member> members) {
         Map<String, Integer> machineIndexByNode = new HashMap<>();
         return of(members.stream()
-                .mapToInt(member -> machineIndexByNode.computeIfAbsent(member.worker().node(), node -> machineIndexByNode.size()))
+                .mapToInt(member ->
+                        machineIndexByNode.computeIfAbsent(member.worker().node(), node -> machineIndexByNode.size()))
                 .toArray());
     }
 

@@ -50,14 +50,16 @@ public record RankPlan(List<LeafRange> ranges, Reason reason) {
         double min = Double.MAX_VALUE;
         // Every part has at least one root. This lower bound on the cost ends the search.
         int parts = memberCounts.length == 1 ? members : memberCounts.length;
-        for (int maxLeaves = evenLeavesPerMember; maxLeaves <= leaves && maxLeaves + ROOT_COST * parts < min; maxLeaves++) {
-            Cuts machinePartition = Cuts.of(tree, new LeafRange(0, leaves), memberCounts, maxLeaves);
+        for (int maxLeaves = evenLeavesPerMember;
+                maxLeaves <= leaves && maxLeaves + ROOT_COST * parts < min;
+                maxLeaves++) {
+            Partition machinePartition = Partition.of(tree, new LeafRange(0, leaves), memberCounts, maxLeaves);
             List<LeafRange> ranges = new ArrayList<>();
             int roots = 0;
             for (int machine = 0; machine < memberCounts.length; machine++) {
                 int[] ones = new int[memberCounts[machine]];
                 Arrays.fill(ones, 1);
-                Cuts memberPartition = Cuts.of(tree, machinePartition.ranges.get(machine), ones, maxLeaves);
+                Partition memberPartition = Partition.of(tree, machinePartition.ranges.get(machine), ones, maxLeaves);
                 ranges.addAll(memberPartition.ranges);
                 roots += memberPartition.roots;
             }
@@ -72,7 +74,8 @@ public record RankPlan(List<LeafRange> ranges, Reason reason) {
                                 .withDetail(
                                         singleMachine
                                                 ? Reason.NONE
-                                                : ReasonCode.MACHINE_ROOTS.of(memberCounts.length, machinePartition.roots)));
+                                                : ReasonCode.MACHINE_ROOTS.of(
+                                                        memberCounts.length, machinePartition.roots)));
             }
         }
         return best;
@@ -89,13 +92,13 @@ public record RankPlan(List<LeafRange> ranges, Reason reason) {
      * The partition of a leaf range that has the fewest subtree roots. Computed by dynamic programming over (remaining
      * parts, first leaf).
      */
-    private record Cuts(List<LeafRange> ranges, int roots) {
+    private record Partition(List<LeafRange> ranges, int roots) {
         /**
          * @param fullRange the range to split, with 1 to {@code maxLeaves} leaves per member
          * @param memberCounts the number of members in each part
          * @param maxLeaves the maximum number of leaves per member
          */
-        static Cuts of(LeafTree tree, LeafRange fullRange, int[] memberCounts, int maxLeaves) {
+        static Partition of(LeafTree tree, LeafRange fullRange, int[] memberCounts, int maxLeaves) {
             int leaves = fullRange.size();
             int[][] cost = new int[memberCounts.length + 1][leaves + 1];
             int[][] end = new int[memberCounts.length + 1][leaves + 1];
@@ -117,7 +120,8 @@ public record RankPlan(List<LeafRange> ranges, Reason reason) {
                     int min = Math.max(from + members, leaves - membersAfter * maxLeaves);
                     int max = Math.min(from + members * maxLeaves, leaves - membersAfter);
                     for (int to = min; to <= max; to++) {
-                        int total = cost[partsLeft - 1][to] + tree.rootCount(fullRange.from() + from, fullRange.from() + to);
+                        int total = cost[partsLeft - 1][to]
+                                + tree.rootCount(fullRange.from() + from, fullRange.from() + to);
                         if (total < cost[partsLeft][from]) {
                             cost[partsLeft][from] = total;
                             end[partsLeft][from] = to;
@@ -131,7 +135,7 @@ public record RankPlan(List<LeafRange> ranges, Reason reason) {
                 ranges.add(range(fullRange, start, end[partsLeft][start]));
                 start = end[partsLeft][start];
             }
-            return new Cuts(ranges, cost[memberCounts.length][0]);
+            return new Partition(ranges, cost[memberCounts.length][0]);
         }
 
         private static LeafRange range(LeafRange fullRange, int from, int to) {

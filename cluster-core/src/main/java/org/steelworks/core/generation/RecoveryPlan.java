@@ -20,7 +20,12 @@ import org.steelworks.core.reason.ReasonCode;
  * @param reason the explanation for the journal
  */
 public record RecoveryPlan(
-        long step, long appliedSteps, Decision decision, long decisionGeneration, List<BitSet> bucketsByMember, Reason reason) {
+        long step,
+        long appliedSteps,
+        Decision decision,
+        long decisionGeneration,
+        List<BitSet> bucketsByMember,
+        Reason reason) {
 
     /**
      * @param reports one report per member of the next generation, in member order
@@ -28,7 +33,8 @@ public record RecoveryPlan(
      * @param journalledGeneration the generation that made that decision
      * @param bucketCount the number of buckets
      */
-    public static RecoveryPlan of(List<StopReport> reports, Decision journalledDecision, long journalledGeneration, int bucketCount) {
+    public static RecoveryPlan of(
+            List<StopReport> reports, Decision journalledDecision, long journalledGeneration, int bucketCount) {
         List<Long> decidedSteps = reports.stream()
                 .map(StopReport::decided)
                 .filter(step -> step >= 0)
@@ -52,7 +58,11 @@ public record RecoveryPlan(
      * bit.
      */
     private static RecoveryPlan atStep(
-            long step, List<StopReport> reports, Decision journalledDecision, long journalledGeneration, int bucketCount) {
+            long step,
+            List<StopReport> reports,
+            Decision journalledDecision,
+            long journalledGeneration,
+            int bucketCount) {
         Decision decision = journalledDecision != null && journalledDecision.step() == step ? journalledDecision : null;
         long decisionGeneration = decision == null ? 0 : journalledGeneration;
         long applied = -1;
@@ -82,7 +92,13 @@ public record RecoveryPlan(
         if (covered.cardinality() < bucketCount) {
             return unrecoverable(reports.size(), ReasonCode.BUCKET_LOST.of(covered.nextClearBit(0), step));
         }
-        return new RecoveryPlan(step, applied, decision, decisionGeneration, List.copyOf(bucketsByMember), ReasonCode.LAST_DECIDED.of(step));
+        return new RecoveryPlan(
+                step,
+                applied,
+                decision,
+                decisionGeneration,
+                List.copyOf(bucketsByMember),
+                ReasonCode.LAST_DECIDED.of(step));
     }
 
     /** Returns the members of the next generation that must copy a bucket from another member. */
@@ -93,7 +109,8 @@ public record RecoveryPlan(
                 .filter(member -> {
                     int m = next.indexOf(member);
                     return available.stream()
-                            .anyMatch(b -> next.holds(m, b) && !bucketsByMember.get(m).get(b));
+                            .anyMatch(b ->
+                                    next.holds(m, b) && !bucketsByMember.get(m).get(b));
                 })
                 .toList();
     }

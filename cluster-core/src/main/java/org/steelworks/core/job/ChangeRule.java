@@ -21,7 +21,7 @@ final class ChangeRule {
      *
      * @param again the command to resend to its run, or null
      */
-    record Same(Job job, RunCommand again) implements Outcome {}
+    record Unchanged(Job job, RunCommand again) implements Outcome {}
 
     record Refuse(JobAnswer.Refused answer) implements Outcome {}
 
@@ -35,7 +35,7 @@ final class ChangeRule {
             case QUEUED -> new Change(job, new JobEvent.Stopped(table.fence(), nowMs, id, job.step()), null);
             case STARTING, RUNNING ->
                 new Change(job, new JobEvent.StopAsked(table.fence(), nowMs, id), new RunCommand.Stop());
-            case STOPPING -> new Same(job, new RunCommand.Stop());
+            case STOPPING -> new Unchanged(job, new RunCommand.Stop());
             case STOPPED, FAILED, SUCCEEDED -> wrongState(job, "It is not running");
         };
     }
@@ -89,7 +89,9 @@ final class ChangeRule {
         if (scale.workers() < 1 || !job.isTraining()) {
             return refuse(
                     Cause.INVALID_ARGUMENT,
-                    job.isTraining() ? "workers is " + scale.workers() : "a job of kind " + job.kind() + " uses no workers",
+                    job.isTraining()
+                            ? "workers is " + scale.workers()
+                            : "a job of kind " + job.kind() + " uses no workers",
                     "Scale a training job to at least 1 worker");
         }
         return new Change(

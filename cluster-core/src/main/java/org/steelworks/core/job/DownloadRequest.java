@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
-import org.steelworks.core.hub.HubUse;
+import org.steelworks.core.hub.HubReference;
 
 /**
  * A request to download hub models to this node and then start a run.
@@ -16,7 +16,7 @@ import org.steelworks.core.hub.HubUse;
  * @param withoutHubToken whether the node's hub token must not be used
  */
 public record DownloadRequest(
-        List<HubUse> models,
+        List<HubReference> models,
         long step,
         ActorRef<RunUpdate> replyTo,
         Supplier<Behavior<RunCommand>> runFactory,

@@ -144,8 +144,8 @@ record Job(
         return copyWith(job -> job.priority = nextPriority);
     }
 
-    private Job copyWith(Consumer<Draft> change) {
-        Draft job = new Draft();
+    private Job copyWith(Consumer<Builder> change) {
+        Builder job = new Builder();
         change.accept(job);
         return new Job(
                 id,
@@ -171,7 +171,7 @@ record Job(
                 inputs);
     }
     /** A mutable copy of the values that events change. */
-    private final class Draft {
+    private final class Builder {
         String recipe = recipe();
         String dir = dir();
         int priority = priority();

@@ -8,11 +8,11 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.steelworks.core.job.JobAnswer.Cause;
 import org.steelworks.core.recipe.FixedRecipeKeys;
+import org.steelworks.core.recipe.MixtureWeightDefault;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.recipe.TemplateDefault;
-import org.steelworks.core.recipe.WeightDefault;
 
 /** Dispatches a change request to the matching rule. Only {@link #read} opens the files that a recipe names. */
 record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launcher, Clock clock) {
@@ -58,7 +58,7 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
     }
 
     /** @param readResult the result of reading the change's {@link RecipeSource}, or null if it has none */
-    ChangeRule.Outcome decide(JobTable table, JobScheduler.Change change, RecipeReading readResult) {
+    ChangeRule.Outcome decide(JobTable table, JobScheduler.Change change, RecipeReadResult readResult) {
         long now = clock.millis();
         try {
             if (change instanceof JobScheduler.Submit submit) {
@@ -87,7 +87,8 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
         return ChangeRule.refuse(Cause.INVALID_RECIPE, message, "Correct the recipe and try again");
     }
 
-    private ChangeRule.Outcome submit(JobTable table, JobScheduler.Submit submit, RecipeReading readResult, long now) {
+    private ChangeRule.Outcome submit(
+            JobTable table, JobScheduler.Submit submit, RecipeReadResult readResult, long now) {
         SubmitRule.Outcome outcome = SubmitRule.precheck(table, submit, settings);
         if (outcome == null) {
             if (readResult.refusal() != null) {
@@ -100,7 +101,7 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
             }
             // If the folder has been emptied, this is a new run and does not inherit the previous job's data mixture
             // weights.
-            if (previousJob != null && Files.exists(Path.of(previousJob.dir(), Runs.RECIPE_FILE))) {
+            if (previousJob != null && Files.exists(Path.of(previousJob.dir(), ActiveRuns.RECIPE_FILE))) {
                 recipe = inheritMixtureWeights(previousJob, recipe);
             }
             outcome = SubmitRule.decide(table, submit, recipe, settings, table.fence(), now);
@@ -108,11 +109,11 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
         if (outcome instanceof SubmitRule.Refuse refused) {
             JobTable.Submission earlier = table.submission(submit.clientKey());
             return earlier != null && isDuplicateSubmission(table.find(earlier.job()), submit, readResult)
-                    ? new ChangeRule.Same(table.find(earlier.job()), null)
+                    ? new ChangeRule.Unchanged(table.find(earlier.job()), null)
                     : new ChangeRule.Refuse(refused.answer());
         }
-        if (outcome instanceof SubmitRule.Repeated repeated) {
-            return new ChangeRule.Same(table.find(repeated.job()), null);
+        if (outcome instanceof SubmitRule.Duplicate repeated) {
+            return new ChangeRule.Unchanged(table.find(repeated.job()), null);
         }
         JobEvent.Submitted event = ((SubmitRule.New) outcome).event();
         return new ChangeRule.Change(Job.of(event, 0), event, null);
@@ -128,7 +129,7 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
         return SubmitRule.precheck(table, submit, settings) instanceof SubmitRule.Refuse refused
                         && !SubmitRule.isDuplicateOf(job, submit, submit.recipe(), settings)
                 ? new ChangeRule.Refuse(refused.answer())
-                : new ChangeRule.Same(job, null);
+                : new ChangeRule.Unchanged(job, null);
     }
 
     private static ChangeRule.Outcome unknownKey(String key) {
@@ -141,27 +142,30 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
     }
 
     private Recipe inheritMixtureWeights(Job job, Recipe recipe) {
-        return WeightDefault.applies(recipe) ? WeightDefault.inheritFromRun(recipe, fixedKeys(job)) : recipe;
+        return MixtureWeightDefault.applies(recipe)
+                ? MixtureWeightDefault.inheritFromRun(recipe, fixedKeys(job))
+                : recipe;
     }
 
     private FixedRecipeKeys fixedKeys(Job job) {
         return recipes.fixedKeys(job.recipe(), "recipe of job " + job.id(), Path.of(job.dir()));
     }
 
-    private boolean isDuplicateSubmission(Job job, JobScheduler.Submit submit, RecipeReading readResult) {
+    private boolean isDuplicateSubmission(Job job, JobScheduler.Submit submit, RecipeReadResult readResult) {
         if (readResult.refusal() != null) {
             return false;
         }
         try {
             Recipe recipe = inheritTemplate(readResult.recipe(), job);
-            return Stream.of(recipe, WeightDefault.withLegacyDefaults(recipe))
+            return Stream.of(recipe, MixtureWeightDefault.withLegacyDefaults(recipe))
                     .anyMatch(variant -> SubmitRule.isDuplicateOf(job, submit, variant.resolvedYaml(), settings));
         } catch (RecipeException invalidRecipe) {
             return false;
         }
     }
 
-    private ChangeRule.Outcome revise(JobTable table, JobScheduler.Revise revise, RecipeReading readResult, long now) {
+    private ChangeRule.Outcome revise(
+            JobTable table, JobScheduler.Revise revise, RecipeReadResult readResult, long now) {
         JobTable.Submission earlier = table.submission(revise.clientKey());
         if (earlier == null) {
             return unknownKey(revise.clientKey());

@@ -28,19 +28,19 @@ final class JobJournal extends EventSourcedBehavior<JobJournal.Command, JobEvent
 
     private record Begin() implements Command {}
 
-    sealed interface Answer {}
+    sealed interface Reply {}
 
     /**
      * The recovered job table, which the receiver now owns.
      *
      * @param doubtKept whether the write with an unknown outcome was committed
      */
-    record Opened(JobTable table, boolean doubtKept) implements Answer {}
+    record Opened(JobTable table, boolean doubtKept) implements Reply {}
 
-    record Persisted() implements Answer {}
+    record Persisted() implements Reply {}
 
     /** Another node's scheduler has written to the journal in the meantime, so this one is superseded. */
-    record TakenOver(String node) implements Answer {}
+    record TakenOver(String node) implements Reply {}
 
     /**
      * The parameters for opening the journal.
@@ -49,7 +49,7 @@ final class JobJournal extends EventSourcedBehavior<JobJournal.Command, JobEvent
      * @param doubt the events of a write with an unknown outcome, or empty
      * @param holds whether jobs that have not ended become {@link JobState#STOPPED}
      */
-    record Opening(long fence, List<JobEvent> doubt, boolean holds) {}
+    record OpenOptions(long fence, List<JobEvent> doubt, boolean holds) {}
 
     /** The state during journal replay. */
     static final class Replay {
@@ -64,7 +64,8 @@ final class JobJournal extends EventSourcedBehavior<JobJournal.Command, JobEvent
         private Replay apply(JobEvent event) {
             if (table != null) {
                 table.apply(event);
-                inDoubtWriteCommitted |= !inDoubtEvents.isEmpty() && inDoubtEvents.get(0).equals(event);
+                inDoubtWriteCommitted |=
+                        !inDoubtEvents.isEmpty() && inDoubtEvents.get(0).equals(event);
             }
             return this;
         }
@@ -77,11 +78,11 @@ final class JobJournal extends EventSourcedBehavior<JobJournal.Command, JobEvent
     }
 
     private final ActorContext<Command> context;
-    private final Opening options;
-    private final ActorRef<Answer> owner;
+    private final OpenOptions options;
+    private final ActorRef<Reply> owner;
     private final Clock clock;
 
-    private JobJournal(ActorContext<Command> context, Opening options, ActorRef<Answer> owner, Clock clock) {
+    private JobJournal(ActorContext<Command> context, OpenOptions options, ActorRef<Reply> owner, Clock clock) {
         super(PersistenceId.ofUniqueId("job-scheduler"));
         this.context = context;
         this.options = options;
@@ -89,7 +90,7 @@ final class JobJournal extends EventSourcedBehavior<JobJournal.Command, JobEvent
         this.clock = clock;
     }
 
-    static Behavior<Command> create(Opening options, ActorRef<Answer> owner, Clock clock) {
+    static Behavior<Command> create(OpenOptions options, ActorRef<Reply> owner, Clock clock) {
         return Behaviors.setup(context -> new JobJournal(context, options, owner, clock));
     }
 

@@ -21,7 +21,7 @@ final class JobRequests {
 
     private final JobChanges changes;
     private final JournalLink journal;
-    private final Runs runs;
+    private final ActiveRuns runs;
     private final JobWatch watch;
     private final Clock clock;
     private final Runnable queueChanged;
@@ -40,7 +40,7 @@ final class JobRequests {
     JobRequests(
             JobChanges changes,
             JournalLink journal,
-            Runs runs,
+            ActiveRuns runs,
             JobWatch watch,
             Clock clock,
             Runnable queueChanged,
@@ -155,7 +155,7 @@ final class JobRequests {
                     "Try again later");
         } else {
             recipeReadsInFlight.incrementAndGet();
-            RecipeReading.start(source.name(), () -> changes.read(source), result -> {
+            RecipeReadResult.start(source.name(), () -> changes.read(source), result -> {
                 recipeReadsInFlight.decrementAndGet();
                 self.tell(new JobScheduler.WithRecipe(change, source, result));
             });
@@ -165,7 +165,7 @@ final class JobRequests {
     private void apply(Change change, ChangeRule.Outcome outcome) {
         if (outcome instanceof ChangeRule.Refuse refused) {
             change.replyTo().tell(refused.answer());
-        } else if (outcome instanceof ChangeRule.Same same) {
+        } else if (outcome instanceof ChangeRule.Unchanged same) {
             if (same.again() != null) {
                 runs.tell(same.job().id(), same.again());
             }

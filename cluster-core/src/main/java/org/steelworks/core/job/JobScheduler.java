@@ -63,7 +63,7 @@ public final class JobScheduler {
     }
 
     /** A change whose recipe has been read. */
-    record WithRecipe(Change change, RecipeSource source, RecipeReading reading) implements Change {
+    record WithRecipe(Change change, RecipeSource source, RecipeReadResult reading) implements Change {
         @Override
         public ActorRef<JobAnswer> replyTo() {
             return change.replyTo();

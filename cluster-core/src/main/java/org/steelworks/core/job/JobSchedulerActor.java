@@ -35,15 +35,15 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
     private static final Duration TICK_INTERVAL = Duration.ofMillis(500);
     private static final Duration SUSPEND_TIMEOUT = Duration.ofSeconds(5);
 
-    private record FromJournal(JobJournal.Answer answer) implements Internal {}
+    private record FromJournal(JobJournal.Reply answer) implements Internal {}
 
     private record Tick() implements Internal {}
 
     private record Publish() implements Internal {}
 
-    private record SuspendEnds() implements Internal {}
+    private record SuspendTimedOut() implements Internal {}
 
-    private record RunGone(ActorRef<?> actor, String cause) implements Internal {}
+    private record RunTerminated(ActorRef<?> actor, String cause) implements Internal {}
 
     private record RestartDue(JobId job, long run) implements Internal {}
 
@@ -53,12 +53,12 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
     private final JobSettings settings;
     private final Clock clock;
     private final boolean holdInterruptedJobs;
-    private final Runs runs;
-    private final RunRecords records;
+    private final ActiveRuns runs;
+    private final RunJournalEvents records;
     private final StartTracker startTracker;
     private final JournalLink journal;
     private final JobRequests requests;
-    private final ActorRef<NoticeBoard.Message> notices;
+    private final ActorRef<NoticePublisher.Message> notices;
     private final JobWatch watch = new JobWatch();
     /** Jobs that this scheduler has granted their first attempt, but whose run has not been spawned yet. */
     private final Set<JobId> firstLaunches = new HashSet<>();
@@ -83,15 +83,16 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         this.settings = settings;
         this.clock = clock;
         this.holdInterruptedJobs = holdInterruptedJobs.getAsBoolean();
-        this.runs = new Runs(context, recipes, launcher, settings.database().shared());
-        this.records = new RunRecords(runs, clock);
+        this.runs =
+                new ActiveRuns(context, recipes, launcher, settings.database().shared());
+        this.records = new RunJournalEvents(runs, clock);
         this.startTracker = new StartTracker(runs, clock);
         this.journal = new JournalLink(
                 context,
                 timers,
                 settings.database(),
                 clock,
-                context.messageAdapter(JobJournal.Answer.class, FromJournal::new));
+                context.messageAdapter(JobJournal.Reply.class, FromJournal::new));
         this.requests = new JobRequests(
                 new JobChanges(settings, recipes, launcher, clock),
                 journal,
@@ -100,7 +101,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                 clock,
                 () -> queueChanged = true,
                 context.getSelf());
-        this.notices = context.spawnAnonymous(NoticeBoard.create());
+        this.notices = context.spawnAnonymous(NoticePublisher.create());
         context.getSystem()
                 .eventStream()
                 .tell(new EventStream.Subscribe<>(
@@ -134,9 +135,9 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                     startTracker.shuttingDown();
                     return reconcile();
                 })
-                .onMessage(SuspendEnds.class, timeout -> answerSuspended(true))
-                .onMessage(Runs.Updated.class, this::onUpdated)
-                .onMessage(RunGone.class, this::onRunTerminated)
+                .onMessage(SuspendTimedOut.class, timeout -> answerSuspended(true))
+                .onMessage(ActiveRuns.Updated.class, this::onUpdated)
+                .onMessage(RunTerminated.class, this::onRunTerminated)
                 .onMessage(RestartDue.class, this::onRestartDue)
                 .onMessage(FromJournal.class, this::onJournal)
                 .onMessage(JournalLink.Reopen.class, this::onReopen)
@@ -227,7 +228,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
 
     private void publishNotice() {
         if (table != null || !journal.accepting()) {
-            notices.tell(new NoticeBoard.Changed(new SchedulerNotice(
+            notices.tell(new NoticePublisher.Changed(new SchedulerNotice(
                     getContext().getSystem().address().toString(),
                     journal.accepting(),
                     journal.outageReason(),
@@ -399,9 +400,9 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                     job.id(), job.priority(), job.order(), job.minWorkers(), job.maxWorkers(), job.owner()));
         }
         int running = (int) active.stream().filter(Job::countsAsRun).count();
-        QueueRule.Capacity capacity =
-                new QueueRule.Capacity(clusterWorkerCount, Math.max(0, clusterWorkerCount - busyWorkers), running, settings.maxRunning());
-        Shares usageByOwner = new Shares();
+        QueueRule.Capacity capacity = new QueueRule.Capacity(
+                clusterWorkerCount, Math.max(0, clusterWorkerCount - busyWorkers), running, settings.maxRunning());
+        WorkerQuotaUsage usageByOwner = new WorkerQuotaUsage();
         active.forEach(job -> usageByOwner.add(job.owner(), job.workers()));
         QueueRule.Decision decision = QueueRule.decide(queue, capacity, usageByOwner);
         watch.waitReasons(decision.reasons());
@@ -472,7 +473,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                 runs.tell(job, new RunCommand.Suspend());
             }
         }
-        timers.startSingleTimer(new SuspendEnds(), SUSPEND_TIMEOUT);
+        timers.startSingleTimer(new SuspendTimedOut(), SUSPEND_TIMEOUT);
         return reconcile();
     }
 
@@ -489,7 +490,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
 
     // ---- runs
 
-    private Behavior<Command> onUpdated(Runs.Updated updated) {
+    private Behavior<Command> onUpdated(ActiveRuns.Updated updated) {
         if (runs.updated(updated) != null) {
             watch.changed(updated.job());
         }
@@ -504,7 +505,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         // Signals overtake messages, so requeue this after the updates that the run sent before it ended.
         getContext()
                 .getSelf()
-                .tell(new RunGone(
+                .tell(new RunTerminated(
                         ended.getRef(),
                         ended instanceof ChildFailed failed
                                 ? failed.getCause().toString()
@@ -512,7 +513,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         return this;
     }
 
-    private Behavior<Command> onRunTerminated(RunGone gone) {
+    private Behavior<Command> onRunTerminated(RunTerminated gone) {
         JobId job = runs.onTerminated(gone.actor());
         if (job != null) {
             crashed(job, gone.cause());

@@ -128,7 +128,9 @@ final class JobTable {
         } else if (event instanceof JobEvent.Regrouped latestGeneration) {
             latestGenerations.put(new JobId(latestGeneration.job()), latestGeneration);
         } else if (event instanceof JobEvent.StopAsked stopRequest) {
-            replace(stopRequest.job(), job -> job.withState(JobState.STOPPING, stoppingReason(job), stopRequest.atMs()));
+            replace(
+                    stopRequest.job(),
+                    job -> job.withState(JobState.STOPPING, stoppingReason(job), stopRequest.atMs()));
         } else if (event instanceof JobEvent.Interrupted interrupted) {
             replace(
                     interrupted.job(),

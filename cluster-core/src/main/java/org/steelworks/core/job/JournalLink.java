@@ -78,7 +78,7 @@ final class JournalLink {
     private final TimerScheduler<JobScheduler.Command> timers;
     private final JobSettings.Database database;
     private final Clock clock;
-    private final ActorRef<JobJournal.Answer> answers;
+    private final ActorRef<JobJournal.Reply> answers;
     private ActorRef<JobJournal.Command> journal;
     private State state = State.DOWN;
     private Write write;
@@ -105,7 +105,7 @@ final class JournalLink {
             TimerScheduler<JobScheduler.Command> timers,
             JobSettings.Database database,
             Clock clock,
-            ActorRef<JobJournal.Answer> answers) {
+            ActorRef<JobJournal.Reply> answers) {
         this.context = context;
         this.timers = timers;
         this.database = database;
@@ -154,8 +154,8 @@ final class JournalLink {
         takenOver = false;
         leaseFree = false;
         List<JobEvent> inDoubtEvents = write == null ? List.of() : write.events();
-        journal = context.spawnAnonymous(
-                JobJournal.create(new JobJournal.Opening(knownFence, inDoubtEvents, holdInterruptedJobs), answers, clock));
+        journal = context.spawnAnonymous(JobJournal.create(
+                new JobJournal.OpenOptions(knownFence, inDoubtEvents, holdInterruptedJobs), answers, clock));
         context.watch(journal);
     }
 
@@ -263,7 +263,8 @@ final class JournalLink {
         long fencingNumber = fence;
         String node = context.getSystem().address().toString();
         context.pipeToSelf(
-                CompletableFuture.supplyAsync(() -> JournalProbe.renewLease(database, fencingNumber, node), blockingExecutor()),
+                CompletableFuture.supplyAsync(
+                        () -> JournalProbe.renewLease(database, fencingNumber, node), blockingExecutor()),
                 (fault, error) -> new Probed(error == null ? fault : "cannot be queried: " + error.getMessage()));
     }
 
@@ -340,7 +341,7 @@ final class JournalLink {
         String message = "it ended";
         for (Throwable current = cause; current != null; current = current.getCause()) {
             if (current.getMessage() != null && !current.getMessage().isBlank()) {
-                message = DatabaseReason.of(current);
+                message = DatabaseErrorText.of(current);
             }
         }
         return message;

@@ -52,7 +52,7 @@ final class JournalProbe {
             statement.setString(2, node);
             return statement.executeUpdate() == 1 ? "" : "is kept by another job scheduler";
         } catch (SQLException e) {
-            return "is unavailable: " + DatabaseReason.of(e);
+            return "is unavailable: " + DatabaseErrorText.of(e);
         }
     }
 

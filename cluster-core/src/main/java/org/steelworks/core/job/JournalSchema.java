@@ -54,7 +54,7 @@ public final class JournalSchema {
                 create(connection, database);
             }
         } catch (SQLException e) {
-            String message = "The job journal " + database + " cannot be opened: " + DatabaseReason.of(e)
+            String message = "The job journal " + database + " cannot be opened: " + DatabaseErrorText.of(e)
                     + ". Check steel.jobs.database, and that no other node uses the same H2 file";
             if (isTransient(e)) {
                 throw new Unavailable(message, e);

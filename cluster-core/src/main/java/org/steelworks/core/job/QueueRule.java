@@ -42,7 +42,7 @@ final class QueueRule {
     record Decision(List<Grant> grants, Map<JobId, Reason> reasons) {}
 
     /** @param usageByOwner the workers in use per owner. New grants are added to it */
-    static Decision decide(List<Waiting> queue, Capacity capacity, Shares usageByOwner) {
+    static Decision decide(List<Waiting> queue, Capacity capacity, WorkerQuotaUsage usageByOwner) {
         List<Waiting> ordered = new ArrayList<>(queue);
         ordered.sort(Comparator.comparingInt(Waiting::priority).reversed().thenComparingLong(Waiting::order));
         List<Grant> grants = new ArrayList<>();
@@ -92,7 +92,11 @@ final class QueueRule {
      * @return the new total for each run that grows
      */
     static List<Grant> scaleUp(
-            List<Running> runs, Decision decision, List<Waiting> queue, Capacity capacity, Shares usageByOwner) {
+            List<Running> runs,
+            Decision decision,
+            List<Waiting> queue,
+            Capacity capacity,
+            WorkerQuotaUsage usageByOwner) {
         int freeWorkers = capacity.freeWorkers()
                 - decision.grants().stream().mapToInt(Grant::workers).sum();
         boolean queueNeedsWorkers = queue.stream()
@@ -107,7 +111,8 @@ final class QueueRule {
         List<Running> ordered = new ArrayList<>(runs);
         ordered.sort(Comparator.comparingInt(Running::priority).reversed().thenComparingLong(Running::order));
         for (Running run : ordered) {
-            int extra = Math.min(Math.min(freeWorkers, usageByOwner.remaining(run.owner())), run.maxWorkers() - run.workers());
+            int extra = Math.min(
+                    Math.min(freeWorkers, usageByOwner.remaining(run.owner())), run.maxWorkers() - run.workers());
             if (extra > 0) {
                 usageByOwner.add(run.owner(), extra);
                 grants.add(new Grant(run.job(), run.workers() + extra));

@@ -29,7 +29,7 @@ final class ReviseRule {
         }
         String folder = Path.of(revise.dir()).normalize().toString();
         if (recipe.resolvedYaml().equals(job.recipe()) && folder.equals(job.dir())) {
-            return new ChangeRule.Same(job, null);
+            return new ChangeRule.Unchanged(job, null);
         }
         if (job.state() == JobState.QUEUED || job.state().active()) {
             return ChangeRule.refuse(

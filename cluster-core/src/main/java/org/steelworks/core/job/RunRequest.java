@@ -48,6 +48,7 @@ public record RunRequest(
     }
 
     public RunRequest withReplyTo(ActorRef<RunUpdate> newReplyTo) {
-        return new RunRequest(job, recipe, dir, resume, workers, fence, newReplyTo, scheduler, newChapter, confined, inputs);
+        return new RunRequest(
+                job, recipe, dir, resume, workers, fence, newReplyTo, scheduler, newChapter, confined, inputs);
     }
 }

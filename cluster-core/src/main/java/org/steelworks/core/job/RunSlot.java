@@ -79,7 +79,7 @@ final class RunSlot {
             resumeStep = -1;
         } else if (update instanceof RunUpdate.Regrouped next) {
             group = next;
-        } else if (update instanceof RunUpdate.Continues continues) {
+        } else if (update instanceof RunUpdate.ResumedFrom continues) {
             hasReportedResumeStep = true;
             resumeStep = continues.step();
             unrecordedLostSteps += continues.lostSteps();

@@ -33,7 +33,7 @@ public sealed interface RunUpdate {
      * Reports that the run resumes from {@code step}. The step comes from the ledger when a coordinator starts, or from
      * a checkpoint after a rollback. {@code lostSteps} is the number of steps rolled back.
      */
-    record Continues(long step, long lostSteps) implements RunUpdate {}
+    record ResumedFrom(long step, long lostSteps) implements RunUpdate {}
 
     /** Why the run is not advancing. An empty cause means that it has resumed. */
     record Waiting(Reason cause) implements RunUpdate {

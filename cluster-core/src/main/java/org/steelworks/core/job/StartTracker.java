@@ -11,7 +11,7 @@ import org.steelworks.core.reason.ReasonCode;
 
 /** Applies {@link StartRule} to the active jobs of one scheduler. */
 final class StartTracker {
-    private final Runs runs;
+    private final ActiveRuns runs;
     private final Clock clock;
     /**
      * The number of interrupted starts per active job, excluding the start by this scheduler. Reopening the journal
@@ -21,7 +21,7 @@ final class StartTracker {
 
     private boolean shuttingDown;
 
-    StartTracker(Runs runs, Clock clock) {
+    StartTracker(ActiveRuns runs, Clock clock) {
         this.runs = runs;
         this.clock = clock;
     }

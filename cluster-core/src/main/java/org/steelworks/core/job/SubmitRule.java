@@ -24,7 +24,7 @@ final class SubmitRule {
     record New(JobEvent.Submitted event) implements Outcome {}
 
     /** A duplicate of an earlier submission. */
-    record Repeated(JobId job) implements Outcome {}
+    record Duplicate(JobId job) implements Outcome {}
 
     record Refuse(JobAnswer.Refused answer) implements Outcome {}
 
@@ -36,7 +36,7 @@ final class SubmitRule {
         JobTable.Submission earlier = table.submission(submit.clientKey());
         if (earlier != null) {
             return earlier.requestDigest().equals(digest(submit))
-                    ? new Repeated(earlier.job())
+                    ? new Duplicate(earlier.job())
                     : refuse(
                             Cause.KEY_REUSED,
                             "the key '" + submit.clientKey() + "' was used for another request, job " + earlier.job(),
@@ -45,10 +45,13 @@ final class SubmitRule {
         if (submit.clientKey() != null
                 && (submit.clientKey().isBlank() || submit.clientKey().length() > MAX_KEY_LENGTH)) {
             return refuse(
-                    Cause.INVALID_ARGUMENT, "the key is blank or too long", "Use 1 to " + MAX_KEY_LENGTH + " characters");
+                    Cause.INVALID_ARGUMENT,
+                    "the key is blank or too long",
+                    "Use 1 to " + MAX_KEY_LENGTH + " characters");
         }
         if (submit.name() != null && submit.name().length() > MAX_NAME_LENGTH) {
-            return refuse(Cause.INVALID_ARGUMENT, "the name is too long", "Use at most " + MAX_NAME_LENGTH + " characters");
+            return refuse(
+                    Cause.INVALID_ARGUMENT, "the name is too long", "Use at most " + MAX_NAME_LENGTH + " characters");
         }
         if (table.inState(JobState.QUEUED).size() >= settings.maxQueued()) {
             return refuse(

@@ -22,7 +22,7 @@ final class WireKryo extends Kryo {
             byte[].class, int[].class, long[].class, float[].class, double[].class, Duration.class, Instant.class);
 
     WireKryo(KryoRegistry registry, int maxDepth, Serializer<ActorRef<?>> actorRefs) {
-        super(new FixedIds(), null);
+        super(new IdOnlyClassResolver(), null);
         setRegistrationRequired(true);
         setReferences(false);
         setMaxDepth(maxDepth);
@@ -35,7 +35,7 @@ final class WireKryo extends Kryo {
             register(type, id++);
         }
         register(boolean[].class, new BooleanArraySerializer(), id++);
-        register(BitSet.class, new BitSetWords(), id++);
+        register(BitSet.class, new BitSetSerializer(), id++);
         for (KryoRegistry.Entry entry : registry.entries()) {
             Serializer<?> compact = CompactSerializers.of(entry.type());
             if (compact == null) {

@@ -73,7 +73,8 @@ final class DowningRule {
      * @param quorum the minimum number of control nodes in a cluster
      * @param stableMs the outage duration after which a link times out
      */
-    static List<Downing> decide(Peer self, List<Peer> members, Map<Link, Long> outageMsByLink, int quorum, long stableMs) {
+    static List<Downing> decide(
+            Peer self, List<Peer> members, Map<Link, Long> outageMsByLink, int quorum, long stableMs) {
         DowningRule rule = new DowningRule(self, members, outageMsByLink, quorum, stableMs);
         return switch (self.role()) {
             case VOTER -> rule.decideAsVoter();
@@ -83,8 +84,10 @@ final class DowningRule {
     }
 
     private List<Downing> decideAsFollower() {
-        List<Peer> reachable = voters.stream().filter(voter -> !isTimedOut(self, voter)).toList();
-        boolean mustLeave = voters.isEmpty() ? members.stream().anyMatch(peer -> isTimedOut(self, peer)) : !isMajority(reachable);
+        List<Peer> reachable =
+                voters.stream().filter(voter -> !isTimedOut(self, voter)).toList();
+        boolean mustLeave =
+                voters.isEmpty() ? members.stream().anyMatch(peer -> isTimedOut(self, peer)) : !isMajority(reachable);
         return mustLeave ? List.of(downSelfAsMinority(reachable)) : List.of();
     }
 
@@ -134,9 +137,11 @@ final class DowningRule {
      * minority has had time to remove itself.
      */
     private Optional<Downing> downOutsideCore(Peer voter, List<Peer> core) {
-        List<Peer> unreachable = core.stream().filter(peer -> isBroken(voter, peer)).toList();
+        List<Peer> unreachable =
+                core.stream().filter(peer -> isBroken(voter, peer)).toList();
         return unreachable.stream().allMatch(peer -> isTimedOut(voter, peer))
-                ? Optional.of(new Downing(voter, brokenLinkReason(unreachable, stableMs) + "; the majority is " + names(core)))
+                ? Optional.of(new Downing(
+                        voter, brokenLinkReason(unreachable, stableMs) + "; the majority is " + names(core)))
                 : Optional.empty();
     }
 
@@ -153,12 +158,14 @@ final class DowningRule {
             Optional<Peer> worst = remaining.stream()
                     .filter(peer -> !peersPastDoubleTimeout(peer, remaining).isEmpty())
                     .max(Comparator.<Peer, Boolean>comparing(peer -> peer.role() == Role.WORKER)
-                            .thenComparingInt(peer -> peersPastDoubleTimeout(peer, remaining).size())
+                            .thenComparingInt(peer ->
+                                    peersPastDoubleTimeout(peer, remaining).size())
                             .thenComparingInt(members::indexOf));
             if (worst.isEmpty()) {
                 return downings;
             }
-            downings.add(new Downing(worst.get(), brokenLinkReason(peersPastDoubleTimeout(worst.get(), remaining), 2 * stableMs)));
+            downings.add(new Downing(
+                    worst.get(), brokenLinkReason(peersPastDoubleTimeout(worst.get(), remaining), 2 * stableMs)));
             remaining.remove(worst.get());
         }
     }
@@ -197,7 +204,8 @@ final class DowningRule {
         int doubledSize = 2 * group.size();
         return group.size() == voters.size()
                 || (group.size() >= quorum
-                        && (doubledSize > voters.size() || (doubledSize == voters.size() && group.contains(voters.get(0)))));
+                        && (doubledSize > voters.size()
+                                || (doubledSize == voters.size() && group.contains(voters.get(0)))));
     }
 
     private static boolean isFollower(Peer peer) {

@@ -61,7 +61,8 @@ public final class JoinGate extends SerializerWithStringManifest {
         Set<String> roles = CollectionConverters.asJava(join.roles());
         List<String> knownRoles =
                 roles.stream().filter(NodeSettings::isKnownRole).sorted().toList();
-        String refusal = CertificateRule.rejectionReason(certificate.get(), NodeSettings.nodeName(roles, "(none)"), knownRoles);
+        String refusal =
+                CertificateRule.rejectionReason(certificate.get(), NodeSettings.nodeName(roles, "(none)"), knownRoles);
         if (!refusal.isEmpty()) {
             JoinRefusals.add(certificate.get().name(), Reason.plain(refusal));
             throw new NotSerializableException(join.node().address() + " may not join: " + refusal);

@@ -26,12 +26,12 @@ final class JournalRule {
      * @param folderMarker the jobs folder's marker or a {@link #replicatedMarker} marker, or empty if the folder is private
      * @param older whether this node joined before the node being checked
      */
-    record Control(String node, String journal, String folderMarker, boolean older) {}
+    record ControlNode(String node, String journal, String folderMarker, boolean older) {}
 
     /** Returns why the node must leave and how to fix it, or an empty string if it may stay. */
-    static String rejectionReason(Control local, List<Control> others) {
+    static String rejectionReason(ControlNode local, List<ControlNode> others) {
         String node = local.node();
-        for (Control other : others) {
+        for (ControlNode other : others) {
             if (!other.older()) {
                 continue;
             }

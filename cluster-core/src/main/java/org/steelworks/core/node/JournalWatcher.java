@@ -58,7 +58,7 @@ final class JournalWatcher extends AbstractBehavior<MemberEvent> {
     }
 
     private void check() {
-        List<JournalRule.Control> others = new ArrayList<>();
+        List<JournalRule.ControlNode> others = new ArrayList<>();
         Member self = members.get(cluster.selfMember().uniqueAddress());
         if (self == null) {
             return;
@@ -76,8 +76,8 @@ final class JournalWatcher extends AbstractBehavior<MemberEvent> {
         }
     }
 
-    private static JournalRule.Control toControlNode(Member member, boolean older) {
-        return new JournalRule.Control(
+    private static JournalRule.ControlNode toControlNode(Member member, boolean older) {
+        return new JournalRule.ControlNode(
                 NodeSettings.nodeName(member.getRoles(), member.address().toString()),
                 NodeSettings.journalName(member.getRoles()),
                 NodeSettings.folderMarker(member.getRoles()),

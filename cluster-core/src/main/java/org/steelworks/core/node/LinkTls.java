@@ -23,7 +23,8 @@ public final class LinkTls extends ConfigSSLEngineProvider {
         super(system);
         this.ownHost = system.settings().config().getString("steel.node.host");
         this.peers = PeerCertificates.of(system);
-        system.scheduler().scheduleWithFixedDelay(REFRESH_INTERVAL, REFRESH_INTERVAL, peers::refresh, system.dispatcher());
+        system.scheduler()
+                .scheduleWithFixedDelay(REFRESH_INTERVAL, REFRESH_INTERVAL, peers::refresh, system.dispatcher());
     }
 
     @Override

@@ -15,19 +15,19 @@ final class NameRule {
     private NameRule() {}
 
     /** @param address {@code host:port} */
-    record Named(String node, String address) {}
+    record NamedMember(String node, String address) {}
 
     /** @param reason the cause and how to fix it */
-    record Refused(Named member, Reason reason) {}
+    record Rejection(NamedMember member, Reason reason) {}
 
     /** @param members the current and joining members, oldest first. The oldest owner of a name keeps it */
-    static List<Refused> refused(List<Named> members) {
-        Map<String, Named> owners = new HashMap<>();
-        List<Refused> refused = new ArrayList<>();
-        for (Named member : members) {
-            Named owner = owners.putIfAbsent(member.node(), member);
+    static List<Rejection> refused(List<NamedMember> members) {
+        Map<String, NamedMember> owners = new HashMap<>();
+        List<Rejection> refused = new ArrayList<>();
+        for (NamedMember member : members) {
+            NamedMember owner = owners.putIfAbsent(member.node(), member);
             if (owner != null) {
-                refused.add(new Refused(
+                refused.add(new Rejection(
                         member, ReasonCode.NAME_TAKEN.of(member.node(), member.address(), owner.address())));
             }
         }

@@ -51,7 +51,7 @@ final class NameWatcher extends AbstractBehavior<MemberEvent> {
                 .onMessage(MemberEvent.class, event -> {
                     members.put(event.member().uniqueAddress(), event.member());
                     members.values().removeIf(member -> !ACTIVE_STATUSES.contains(member.status()));
-                    List<NameRule.Refused> refused = check();
+                    List<NameRule.Rejection> refused = check();
                     boolean accepted =
                             refused.stream().noneMatch(other -> other.member().equals(toNamedMember(event.member())));
                     if (event instanceof MemberJoined && accepted) {
@@ -62,14 +62,14 @@ final class NameWatcher extends AbstractBehavior<MemberEvent> {
                 .build();
     }
 
-    private List<NameRule.Refused> check() {
+    private List<NameRule.Rejection> check() {
         List<Member> byAge = new ArrayList<>(members.values());
         byAge.removeIf(member -> !ACTIVE_STATUSES.contains(member.status()));
         byAge.sort((one, other) -> one.equals(other) ? 0 : one.isOlderThan(other) ? -1 : 1);
         String selfAddress = address(cluster.selfMember());
-        List<NameRule.Refused> rejections =
+        List<NameRule.Rejection> rejections =
                 NameRule.refused(byAge.stream().map(NameWatcher::toNamedMember).toList());
-        for (NameRule.Refused refused : rejections) {
+        for (NameRule.Rejection refused : rejections) {
             JoinRefusals.add(refused.member().node(), refused.reason());
             if (!reported && refused.member().address().equals(selfAddress)) {
                 reported = true;
@@ -79,8 +79,8 @@ final class NameWatcher extends AbstractBehavior<MemberEvent> {
         return rejections;
     }
 
-    private static NameRule.Named toNamedMember(Member member) {
-        return new NameRule.Named(NodeSettings.nodeName(member.getRoles(), address(member)), address(member));
+    private static NameRule.NamedMember toNamedMember(Member member) {
+        return new NameRule.NamedMember(NodeSettings.nodeName(member.getRoles(), address(member)), address(member));
     }
 
     private static String address(Member member) {

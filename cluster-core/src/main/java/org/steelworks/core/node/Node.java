@@ -106,10 +106,11 @@ public final class Node implements AutoCloseable {
         BootstrapSetup bootstrap = settings.bootstrap();
         boolean journalOpen = true;
         if (settings.roles().contains("control")) {
-            journalOpen = LateJournal.open(settings);
+            journalOpen = DeferredJournalOpener.open(settings);
             Path jobsDir = settings.jobs().dir();
             if (settings.jobs().replicated()) {
-                bootstrap = settings.bootstrap(JournalRule.replicatedMarker(jobsDir, SharedFolder.readOrCreateMarker(jobsDir, System.nanoTime())));
+                bootstrap = settings.bootstrap(JournalRule.replicatedMarker(
+                        jobsDir, SharedFolder.readOrCreateMarker(jobsDir, System.nanoTime())));
             } else if (!jobsDir.startsWith(settings.dir())) {
                 bootstrap = settings.bootstrap(SharedFolder.readOrCreateMarker(jobsDir, System.nanoTime()));
             }
@@ -125,7 +126,7 @@ public final class Node implements AutoCloseable {
                     e);
         }
         if (!journalOpen) {
-            LateJournal.retryInBackground(settings.jobs().database(), node::closing, node::onJournalCheck);
+            DeferredJournalOpener.retryInBackground(settings.jobs().database(), node::closing, node::onJournalCheck);
         }
         await(node, node.started, START_TIMEOUT);
         if (settings.roles().contains("control") && !settings.seedNodes().isEmpty()) {
@@ -240,7 +241,7 @@ public final class Node implements AutoCloseable {
         system = next;
         nameTaken = false;
         startedNs = System.nanoTime();
-        SilentLinks.abortOnShutdown(next, restartExecutor);
+        ConnectionAborter.abortOnShutdown(next, restartExecutor);
         if (settings.roles().contains("control")) {
             next.systemActorOf(JournalWatcher.create(this::onJournalCheck), "journal-watcher", Props.empty());
             int quorum = next.settings().config().getInt(NodeSettings.QUORUM);
@@ -248,7 +249,9 @@ public final class Node implements AutoCloseable {
                     QuorumWatcher.create(quorum, () -> onQuorumLost(quorum)), "quorum-watcher", Props.empty());
             if (quorum > 1) {
                 next.systemActorOf(
-                        FoundingWatcher.create(quorum, this::onSeparateCluster), "founding-watcher", Props.empty());
+                        ClusterBootstrapWatcher.create(quorum, this::onSeparateCluster),
+                        "founding-watcher",
+                        Props.empty());
             }
         } else {
             next.systemActorOf(ControlWatcher.create(this::onLastControlNodeLeft), "control-watcher", Props.empty());

@@ -23,7 +23,7 @@ import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.MemberStatus;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.steelworks.core.io.RecentMap;
+import org.steelworks.core.io.LruMap;
 
 /**
  * Tracks the certificates of an actor system's peers and enforces {@link Revocations} on its connections. Thread-safe.
@@ -43,7 +43,7 @@ public final class PeerCertificates implements Extension {
     private final ExtendedActorSystem system;
     private final Path file;
     private final Set<SSLEngine> engines = Collections.newSetFromMap(new WeakHashMap<>());
-    private final Map<String, MachineCertificate> byAddress = new RecentMap<>(MAX_ADDRESSES);
+    private final Map<String, MachineCertificate> byAddress = new LruMap<>(MAX_ADDRESSES);
     private Revocations revocations = Revocations.NONE;
     private boolean lastReadFailed;
 
@@ -101,7 +101,9 @@ public final class PeerCertificates implements Extension {
             }
             enginesToCheck = revocations.equals(previous) ? List.of() : new ArrayList<>(engines);
         }
-        enginesToCheck.stream().filter(engine -> !rejectionReason(engine.getSession()).isEmpty()).forEach(PeerCertificates::close);
+        enginesToCheck.stream()
+                .filter(engine -> !rejectionReason(engine.getSession()).isEmpty())
+                .forEach(PeerCertificates::close);
     }
 
     private static void close(SSLEngine engine) {
@@ -134,7 +136,8 @@ public final class PeerCertificates implements Extension {
         refresh();
         Cluster cluster = Cluster.get(system);
         for (Member member : cluster.state().getMembers()) {
-            String rejectionReason = certificateAt(member.address()).map(this::rejectionReason).orElse("");
+            String rejectionReason =
+                    certificateAt(member.address()).map(this::rejectionReason).orElse("");
             if (!rejectionReason.isEmpty() && !member.status().equals(MemberStatus.down())) {
                 LOG.warn("Downing {}: {}", member.address(), rejectionReason);
                 cluster.down(member.address());

@@ -30,7 +30,8 @@ final class ProtocolCheck extends JoinConfigCompatChecker {
 
     @Override
     public Seq<String> requiredKeys() {
-        return CollectionConverters.asScala(List.of(PROTOCOL_KEY, NODE_NAME_KEY, DOWNING_PROVIDER_KEY)).toSeq();
+        return CollectionConverters.asScala(List.of(PROTOCOL_KEY, NODE_NAME_KEY, DOWNING_PROVIDER_KEY))
+                .toSeq();
     }
 
     @Override
@@ -40,7 +41,10 @@ final class ProtocolCheck extends JoinConfigCompatChecker {
 
     private static ConfigValidation joining(Config cluster, Config local) {
         Reason rejectionReason = ProtocolRule.rejectionReason(
-                stringOrEmpty(local, PROTOCOL_KEY), stringOrEmpty(local, NODE_NAME_KEY), stringOrEmpty(cluster, PROTOCOL_KEY), stringOrEmpty(cluster, NODE_NAME_KEY));
+                stringOrEmpty(local, PROTOCOL_KEY),
+                stringOrEmpty(local, NODE_NAME_KEY),
+                stringOrEmpty(cluster, PROTOCOL_KEY),
+                stringOrEmpty(cluster, NODE_NAME_KEY));
         if (rejectionReason.isEmpty()) {
             return Valid.getInstance();
         }
@@ -50,14 +54,18 @@ final class ProtocolCheck extends JoinConfigCompatChecker {
 
     private static ConfigValidation checkAsMember(Config joining, Config local) {
         if (!joining.hasPath(PROTOCOL_KEY)) {
-            String rejectionReason = "it runs a version of steel without protocol numbers, which does not report its name, and"
-                    + " this cluster speaks protocol " + stringOrEmpty(local, PROTOCOL_KEY)
-                    + ": run the same version on the machine that cannot join";
+            String rejectionReason =
+                    "it runs a version of steel without protocol numbers, which does not report its name, and"
+                            + " this cluster speaks protocol " + stringOrEmpty(local, PROTOCOL_KEY)
+                            + ": run the same version on the machine that cannot join";
             JoinRefusals.add("of an older version", Reason.plain(rejectionReason));
             return invalid(rejectionReason);
         }
         Reason rejectionReason = ProtocolRule.rejectionReason(
-                stringOrEmpty(joining, PROTOCOL_KEY), stringOrEmpty(joining, NODE_NAME_KEY), stringOrEmpty(local, PROTOCOL_KEY), stringOrEmpty(local, NODE_NAME_KEY));
+                stringOrEmpty(joining, PROTOCOL_KEY),
+                stringOrEmpty(joining, NODE_NAME_KEY),
+                stringOrEmpty(local, PROTOCOL_KEY),
+                stringOrEmpty(local, NODE_NAME_KEY));
         if (!rejectionReason.isEmpty()) {
             JoinRefusals.add(stringOrEmpty(joining, NODE_NAME_KEY), rejectionReason);
         }

@@ -20,9 +20,9 @@ final class QuorumWatcher {
 
     sealed interface Command {}
 
-    private record Gone(MemberRemoved event) implements Command {}
+    private record MemberWasRemoved(MemberRemoved event) implements Command {}
 
-    private record Check() implements Command {}
+    private record CheckQuorum() implements Command {}
 
     private QuorumWatcher() {}
 
@@ -37,18 +37,18 @@ final class QuorumWatcher {
             Cluster cluster = Cluster.get(context.getSystem());
             cluster.subscriptions()
                     .tell(Subscribe.create(
-                            context.messageAdapter(MemberRemoved.class, Gone::new), MemberRemoved.class));
+                            context.messageAdapter(MemberRemoved.class, MemberWasRemoved::new), MemberRemoved.class));
             return Behaviors.receive(Command.class)
-                    .onMessage(Gone.class, removal -> {
+                    .onMessage(MemberWasRemoved.class, removal -> {
                         MemberRemoved event = removal.event();
                         // A graceful leave does not trigger the check.
                         if (event.member().hasRole("control")
                                 && event.previousStatus().equals(MemberStatus.down())) {
-                            timers.startSingleTimer(new Check(), GRACE);
+                            timers.startSingleTimer(new CheckQuorum(), GRACE);
                         }
                         return Behaviors.same();
                     })
-                    .onMessage(Check.class, check -> {
+                    .onMessage(CheckQuorum.class, check -> {
                         if (countControlNodes(cluster) < quorum) {
                             onQuorumLost.run();
                             return Behaviors.ignore();

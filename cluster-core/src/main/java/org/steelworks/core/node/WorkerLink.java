@@ -33,7 +33,8 @@ public final class WorkerLink {
     public static Map<String, Object> settings(Config root) {
         // the worker presents its node's certificate, which is for this address
         String host = root.getString("steel.node.host");
-        Map<String, Object> values = new HashMap<>(ControlLink.transportSettings(root.getConfig("steel.cluster.tls"), host));
+        Map<String, Object> values =
+                new HashMap<>(ControlLink.transportSettings(root.getConfig("steel.cluster.tls"), host));
         boolean hasBindAddress = !root.getString(NodeSettings.BIND).isEmpty();
         values.put("pekko.remote.artery.canonical.hostname", hasBindAddress ? HOST : host);
         values.put("pekko.remote.artery.canonical.port", 0);

@@ -6,7 +6,7 @@ import java.util.Map;
 import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
-import org.steelworks.core.spec.ClusterSpec.OtherMachines;
+import org.steelworks.core.spec.ClusterSpec.FingerprintMismatchPolicy;
 
 /**
  * Decides whether a run continues on workers with a different fingerprint. Their results are not bit-identical, so this
@@ -44,11 +44,15 @@ final class ChapterRule {
      * @param noMatchNs how long only refused workers have been available
      */
     static Decision decide(
-            boolean requested, OtherMachines policy, int matchingWorkers, List<Fingerprint> mismatchedFingerprints, long noMatchNs) {
+            boolean requested,
+            FingerprintMismatchPolicy policy,
+            int matchingWorkers,
+            List<Fingerprint> mismatchedFingerprints,
+            long noMatchNs) {
         if (mismatchedFingerprints.isEmpty()) {
             return new Stay(ReasonCode.NO_OTHER_FINGERPRINT.of());
         }
-        if (!requested && policy == OtherMachines.WAIT) {
+        if (!requested && policy == FingerprintMismatchPolicy.WAIT) {
             return new Stay(ReasonCode.CHAPTER_POSSIBLE.of());
         }
         long waitNs = requested ? REQUESTED_WAIT_NS : AUTOMATIC_WAIT_NS;

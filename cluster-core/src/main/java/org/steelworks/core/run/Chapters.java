@@ -9,7 +9,7 @@ import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
-import org.steelworks.core.run.machine.Doubt;
+import org.steelworks.core.run.machine.PendingRollback;
 
 /**
  * Tracks a run's current chapter (a span of bit-reproducible steps) and starts the next one. That happens after
@@ -18,7 +18,7 @@ import org.steelworks.core.run.machine.Doubt;
  */
 final class Chapters {
     private final RunAssignment assignment;
-    private final RunPorts ports;
+    private final RunStorage ports;
     private final ActorContext<RunCoordinator.Command> context;
     private final Consumer<RunDriver.JournalWrite> journal;
     private final MismatchedWorkers mismatchedWorkers;
@@ -29,13 +29,13 @@ final class Chapters {
     private boolean switching;
 
     /** A rollback that is recorded in the run folder but has not started, or null. */
-    private Doubt pendingRollback;
+    private PendingRollback pendingRollback;
 
     Chapters(
             RunAssignment assignment,
             Chapter journalled,
-            RunPorts.History onDisk,
-            RunPorts ports,
+            RunStorage.History onDisk,
+            RunStorage ports,
             ActorContext<RunCoordinator.Command> context,
             Consumer<RunDriver.JournalWrite> journal) {
         this.assignment = assignment;
@@ -125,7 +125,7 @@ final class Chapters {
     }
 
     /** Rolls back to the last known-good state and starts a new chapter there. */
-    void rollBack(Doubt rollback) {
+    void rollBack(PendingRollback rollback) {
         switchChapter(
                 ports.rollBack(chapter, rollback.trusted(), rollback.reason().english()),
                 ReasonCode.STEPS_RECOMPUTED.of(),
@@ -149,7 +149,7 @@ final class Chapters {
                 future,
                 (next, failure) -> failure == null
                         ? new RunCoordinator.ChapterBegun(next, reason)
-                        : new RunCoordinator.FilesFailed(operation, failure));
+                        : new RunCoordinator.StorageFailed(operation, failure));
     }
 
     /** Journals a chapter that storage has begun, and runs {@code onDurable} once the event is durable. */

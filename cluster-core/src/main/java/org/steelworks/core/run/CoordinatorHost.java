@@ -7,7 +7,7 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.steelworks.core.reason.Reason;
 
 /** Adapts the coordinator actor to the callbacks that the run's storage needs. */
-final class CoordinatorHost implements RunPorts.Host {
+final class CoordinatorHost implements RunStorage.Host {
     private final ActorContext<RunCoordinator.Command> context;
     private final ActorRef<RunCoordinator.Command> self;
 
@@ -35,7 +35,7 @@ final class CoordinatorHost implements RunPorts.Host {
 
     @Override
     public void onStorageBlocked(Reason reason) {
-        self.tell(new RunCoordinator.FilesWait(reason));
+        self.tell(new RunCoordinator.StorageBlocked(reason));
     }
 
     @Override

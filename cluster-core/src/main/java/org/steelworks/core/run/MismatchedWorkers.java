@@ -7,7 +7,7 @@ import java.util.Set;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.protocol.SlotProtocol.ToSlot;
-import org.steelworks.core.spec.ClusterSpec.OtherMachines;
+import org.steelworks.core.spec.ClusterSpec.FingerprintMismatchPolicy;
 
 /**
  * Tracks the workers that a run refused because of their fingerprint, as input to {@link ChapterRule}. Confined to the
@@ -65,6 +65,6 @@ final class MismatchedWorkers {
 
     /** Whether the run may still continue with the refused workers, in which case it must not fail yet. */
     boolean mayJoin() {
-        return !refused.isEmpty() && (chapterRequested || assignment.otherMachines() != OtherMachines.WAIT);
+        return !refused.isEmpty() && (chapterRequested || assignment.otherMachines() != FingerprintMismatchPolicy.WAIT);
     }
 }

@@ -30,7 +30,7 @@ public record RunAssignment(
         RunPlanSettings plan,
         int workers,
         long fence,
-        ClusterSpec.OtherMachines otherMachines,
+        ClusterSpec.FingerprintMismatchPolicy otherMachines,
         boolean newChapter) {
     public RunAssignment withNewChapter(boolean requested) {
         return new RunAssignment(setup, plan, workers, fence, otherMachines, requested);
@@ -38,7 +38,7 @@ public record RunAssignment(
 
     /** Returns a copy that never switches to workers with another fingerprint. */
     public RunAssignment withFixedFingerprint() {
-        return new RunAssignment(setup, plan, workers, fence, ClusterSpec.OtherMachines.WAIT, false);
+        return new RunAssignment(setup, plan, workers, fence, ClusterSpec.FingerprintMismatchPolicy.WAIT, false);
     }
 
     /** Returns a copy for a run that began with this numerics version. */

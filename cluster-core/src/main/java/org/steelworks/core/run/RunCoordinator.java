@@ -46,19 +46,19 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
     private static final String NAME_PREFIX = "run-";
 
     /**
-     * The coordinator's messages. Other actors send {@link Asked}, {@link DataWait}, {@link FeedMoved},
+     * The coordinator's messages. Other actors send {@link SchedulerCommand}, {@link DataChangePending}, {@link FeedMoved},
      * {@link ShardDamaged} and {@link GetStatus}.
      */
     public sealed interface Command {}
 
     /** A command from the job scheduler. */
-    public record Asked(RunCommand command) implements Command {}
+    public record SchedulerCommand(RunCommand command) implements Command {}
 
     /** Requests the run's status. The reply is deferred until the run's files are open. */
     public record GetStatus(ActorRef<RunStatus> replyTo) implements Command {}
 
     /** A change to the training data is on disk and must be assigned the step at which it takes effect. */
-    public record DataWait() implements Command {}
+    public record DataChangePending() implements Command {}
 
     /** The data loader has moved to another node. {@code reason} gives its new location and the cause. */
     public record FeedMoved(Reason reason) implements Command {}
@@ -68,25 +68,25 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
 
     private record Begin() implements Command {}
 
-    private record Opened(RunPorts.History history, Throwable failure) implements Command {}
+    private record Opened(RunStorage.History history, Throwable failure) implements Command {}
 
     private record Slots(Set<ActorRef<ToSlot>> present) implements Command {}
 
     private record SlotMessage(SlotProtocol.FromSlot message) implements Command {}
 
-    record Recorded(RunPorts.Outcome outcome) implements Command {}
+    record Recorded(RunStorage.Outcome outcome) implements Command {}
 
-    record BaseFound(RunPorts.FoundBase found) implements Command {}
+    record BaseFound(RunStorage.FoundBase found) implements Command {}
 
     record ChapterBegun(Chapter chapter, Reason reason) implements Command {}
 
-    record DataPlaced(DataPlace place, RunPorts.DataEffect effect) implements Command {}
+    record DataChangeScheduled(DataPlace place, RunStorage.DataChangeSummary effect) implements Command {}
 
-    record FilesFailed(String what, Throwable failure) implements Command {}
+    record StorageFailed(String what, Throwable failure) implements Command {}
 
     record FeedFailed(String reason) implements Command {}
 
-    record FilesWait(Reason reason) implements Command {}
+    record StorageBlocked(Reason reason) implements Command {}
 
     record CheckpointStored(long step) implements Command {}
 
@@ -103,7 +103,7 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
     private final ActorContext<Command> context;
     private final TimerScheduler<Command> timers;
     private final RunAssignment assignment;
-    private final RunPorts ports;
+    private final RunStorage ports;
     private final RunFeed feed;
     private final ActorRef<RunUpdate> parent;
     private final Clock clock;
@@ -115,7 +115,7 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
             ActorContext<Command> context,
             TimerScheduler<Command> timers,
             RunAssignment assignment,
-            RunPorts ports,
+            RunStorage ports,
             RunFeed feed,
             ActorRef<RunUpdate> parent,
             Clock clock) {
@@ -131,18 +131,18 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
 
     /** Creates the coordinator's behaviour. The actor system must have a persistence journal. */
     public static Behavior<Command> create(
-            RunAssignment assignment, RunPorts ports, RunFeed feed, ActorRef<RunUpdate> parent, Clock clock) {
+            RunAssignment assignment, RunStorage ports, RunFeed feed, ActorRef<RunUpdate> parent, Clock clock) {
         return Behaviors.setup(context -> Behaviors.withTimers(
                 timers -> new RunCoordinator(context, timers, assignment, ports, feed, parent, clock)));
     }
 
     /** Like {@link #create}, but accepts the job scheduler's commands directly. */
     public static Behavior<RunCommand> launch(
-            RunAssignment assignment, RunPorts ports, RunFeed feed, ActorRef<RunUpdate> parent, Clock clock) {
+            RunAssignment assignment, RunStorage ports, RunFeed feed, ActorRef<RunUpdate> parent, Clock clock) {
         return Behaviors.transformMessages(
                 RunCommand.class,
                 create(assignment, ports, feed, parent, clock),
-                commands -> commands.match(RunCommand.class, Asked::new));
+                commands -> commands.match(RunCommand.class, SchedulerCommand::new));
     }
 
     @Override
@@ -185,16 +185,16 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
                 .onCommand(command -> driver == null && finalUpdate == null, (state, command) -> Effect()
                         .stash())
                 .onCommand(command -> driver == null || finalUpdate != null, this::onAfterEnd)
-                .onCommand(Asked.class, this::onSchedulerCommand)
+                .onCommand(SchedulerCommand.class, this::onSchedulerCommand)
                 .onCommand(GetStatus.class, (state, get) -> Effect().reply(get.replyTo(), driver.status()))
                 .onCommand(Slots.class, (state, slots) -> process(() -> driver.onSlots(slots.present())))
                 .onCommand(
                         SlotMessage.class,
                         (state, slotMessage) -> process(() -> driver.onSlotMessage(slotMessage.message())))
-                .onCommand(DataWait.class, (state, data) -> process(() -> driver.onDataChangePending()))
+                .onCommand(DataChangePending.class, (state, data) -> process(() -> driver.onDataChangePending()))
                 .onCommand(FeedMoved.class, (state, moved) -> process(() -> driver.onFeedMoved(moved.reason())))
                 .onCommand(
-                        DataPlaced.class,
+                        DataChangeScheduled.class,
                         (state, data) -> process(() -> driver.onDataChangeScheduled(data.place(), data.effect())))
                 .onCommand(Recorded.class, (state, recorded) -> process(() -> driver.onRecorded(recorded.outcome())))
                 .onCommand(
@@ -204,7 +204,8 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
                 .onCommand(FeedFailed.class, (state, failed) -> process(() -> driver.onFeedFailed(failed.reason())))
                 .onCommand(
                         ShardDamaged.class, (state, damaged) -> process(() -> driver.onShardDamaged(damaged.reason())))
-                .onCommand(FilesWait.class, (state, files) -> process(() -> driver.onStorageBlocked(files.reason())))
+                .onCommand(
+                        StorageBlocked.class, (state, files) -> process(() -> driver.onStorageBlocked(files.reason())))
                 .onCommand(CheckpointStored.class, (state, done) -> process(() -> driver.onStored(done.step())))
                 .onCommand(CheckpointPublished.class, (state, done) -> process(() -> driver.onPublished(done.step())))
                 .onCommand(
@@ -212,7 +213,7 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
                         (state, failed) -> process(() -> driver.onPublishFailed(failed.step(), failed.why())))
                 .onCommand(Tick.class, (state, tick) -> process(() -> driver.onTick()))
                 .onCommand(Flush.class, (state, flush) -> process(() -> {}))
-                .onCommand(FilesFailed.class, this::onStorageFailed)
+                .onCommand(StorageFailed.class, this::onStorageFailed)
                 .build();
     }
 
@@ -273,14 +274,14 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
 
     // ---- running
 
-    private Effect<RunEvent, RunState> onSchedulerCommand(RunState state, Asked request) {
+    private Effect<RunEvent, RunState> onSchedulerCommand(RunState state, SchedulerCommand request) {
         if (request.command() instanceof RunCommand.Scale scale) {
             return process(() -> driver.onScale(scale.workers()));
         }
         return process(request.command() instanceof RunCommand.Stop ? driver::onStop : driver::onSuspend);
     }
 
-    private Effect<RunEvent, RunState> onStorageFailed(RunState state, FilesFailed failed) {
+    private Effect<RunEvent, RunState> onStorageFailed(RunState state, StorageFailed failed) {
         throw new IllegalStateException(
                 "run " + run() + ": " + failed.what() + " failed: " + message(failed.failure()), failed.failure());
     }
@@ -331,7 +332,7 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
         if (command instanceof SlotMessage slotMessage
                 && slotMessage.message() instanceof SlotProtocol.Claimed claimed) {
             claimed.slot().tell(new SlotProtocol.Release(run(), "the run has ended"));
-        } else if (command instanceof Asked && resultSent) {
+        } else if (command instanceof SchedulerCommand && resultSent) {
             parent.tell(finalUpdate);
         } else if (command instanceof GetStatus get && driver != null) {
             get.replyTo().tell(driver.status());

@@ -44,7 +44,7 @@ final class RunDriver implements CoordinatorPort {
 
     private final RunAssignment assignment;
     private final RunId run;
-    private final RunPorts ports;
+    private final RunStorage ports;
     private final RunFeed feed;
     private final ActorRef<RunUpdate> parent;
     private final ActorContext<RunCoordinator.Command> context;
@@ -52,7 +52,7 @@ final class RunDriver implements CoordinatorPort {
     private final CoordinatorMachine stateMachine;
     private final SlotTable slots = new SlotTable();
     private final List<JournalWrite> pendingJournalWrites = new ArrayList<>();
-    private final DataWaits dataStalls = new DataWaits(this::publishEvent);
+    private final DataStallMonitor dataStalls = new DataStallMonitor(this::publishEvent);
     private final long startNs;
     private final Chapters chapters;
     private final WorkerRoster roster;
@@ -75,8 +75,8 @@ final class RunDriver implements CoordinatorPort {
     RunDriver(
             RunAssignment assignment,
             RunState state,
-            RunPorts.History history,
-            RunPorts ports,
+            RunStorage.History history,
+            RunStorage ports,
             RunFeed feed,
             ActorRef<RunUpdate> parent,
             ActorRef<SlotProtocol.FromSlot> inbox,
@@ -105,7 +105,7 @@ final class RunDriver implements CoordinatorPort {
         }
         this.stopPending = state.stopRequested();
         if (history.recorded() > 0) {
-            parent.tell(new RunUpdate.Continues(history.recorded(), 0));
+            parent.tell(new RunUpdate.ResumedFrom(history.recorded(), 0));
         }
         if (!feed.placementReason().isEmpty()) {
             publishEvent(feedNotice(feed.placementReason()));
@@ -192,7 +192,7 @@ final class RunDriver implements CoordinatorPort {
                     "",
                     step,
                     ReasonCode.ROLLED_BACK.of(reachedStep, step, reachedStep - step)));
-            parent.tell(new RunUpdate.Continues(step, reachedStep - step));
+            parent.tell(new RunUpdate.ResumedFrom(step, reachedStep - step));
         }
     }
 
@@ -353,12 +353,12 @@ final class RunDriver implements CoordinatorPort {
         });
     }
 
-    void onRecorded(RunPorts.Outcome outcome) {
-        if (outcome instanceof RunPorts.Differs differs) {
+    void onRecorded(RunStorage.Outcome outcome) {
+        if (outcome instanceof RunStorage.ReplayMismatch differs) {
             failWithoutSaving(Reason.plain(differs.reason()));
             return;
         }
-        RunProgress progress = ((RunPorts.Durable) outcome).progress();
+        RunProgress progress = ((RunStorage.Durable) outcome).progress();
         chapters.mismatchedWorkers().clearRequest();
         durableStep = Math.max(durableStep, progress.step());
         parent.tell(new RunUpdate.Progress(
@@ -414,10 +414,15 @@ final class RunDriver implements CoordinatorPort {
     }
 
     private RunNotice feedNotice(Reason reason) {
-        return RunNotice.of(RunNotice.Type.FEED, stateMachine.generationNumber(), "", Math.max(0, stateMachine.lastAcceptedStep()), reason);
+        return RunNotice.of(
+                RunNotice.Type.FEED,
+                stateMachine.generationNumber(),
+                "",
+                Math.max(0, stateMachine.lastAcceptedStep()),
+                reason);
     }
 
-    void onDataChangeScheduled(DataPlace changePoint, RunPorts.DataEffect effect) {
+    void onDataChangeScheduled(DataPlace changePoint, RunStorage.DataChangeSummary effect) {
         pendingDataChanges--;
         dataEvent(RunNotice.Type.DATA_ADDED, changePoint, effect.added());
         dataEvent(RunNotice.Type.DATA_MIXED, changePoint, effect.mixed());
@@ -426,11 +431,12 @@ final class RunDriver implements CoordinatorPort {
 
     private void dataEvent(RunNotice.Type type, DataPlace changePoint, String description) {
         if (!description.isEmpty()) {
-            publishEvent(RunNotice.of(type, changePoint.generation(), "", changePoint.step(), Reason.plain(description)));
+            publishEvent(
+                    RunNotice.of(type, changePoint.generation(), "", changePoint.step(), Reason.plain(description)));
         }
     }
 
-    void onBaseFound(RunPorts.FoundBase found) {
+    void onBaseFound(RunStorage.FoundBase found) {
         if (found.base() == null) {
             failWithoutSaving(ReasonCode.CANNOT_RESUME.of(found.reason()));
             return;
@@ -554,16 +560,17 @@ final class RunDriver implements CoordinatorPort {
         }
         GenerationPlan plan = pendingPlan;
         pendingPlan = null;
-        pendingJournalWrites.add(new JournalWrite(new RunEvent.GenerationFormed(assignment.fence(), plan, feed.endpoint()), () -> {
-            log.info(
-                    "run {} generation {}: {} from step {}, {}",
-                    run,
-                    plan.generation().number(),
-                    plan.generation().members(),
-                    plan.base().step(),
-                    plan.reason());
-            stateMachine.onJournaled(plan.generation().number(), nowNs());
-        }));
+        pendingJournalWrites.add(
+                new JournalWrite(new RunEvent.GenerationFormed(assignment.fence(), plan, feed.endpoint()), () -> {
+                    log.info(
+                            "run {} generation {}: {} from step {}, {}",
+                            run,
+                            plan.generation().number(),
+                            plan.generation().members(),
+                            plan.base().step(),
+                            plan.reason());
+                    stateMachine.onJournaled(plan.generation().number(), nowNs());
+                }));
     }
 
     @Override
@@ -572,8 +579,8 @@ final class RunDriver implements CoordinatorPort {
         context.pipeToSelf(
                 ports.scheduleDataChanges(changePoint),
                 (effect, failure) -> failure == null
-                        ? new RunCoordinator.DataPlaced(changePoint, effect)
-                        : new RunCoordinator.FilesFailed("applying the data change", failure));
+                        ? new RunCoordinator.DataChangeScheduled(changePoint, effect)
+                        : new RunCoordinator.StorageFailed("applying the data change", failure));
     }
 
     @Override
@@ -582,17 +589,18 @@ final class RunDriver implements CoordinatorPort {
                 ports.findBase(chapters.current()),
                 (found, failure) -> failure == null
                         ? new RunCoordinator.BaseFound(found)
-                        : new RunCoordinator.FilesFailed("looking for a checkpoint", failure));
+                        : new RunCoordinator.StorageFailed("looking for a checkpoint", failure));
     }
 
     @Override
     public void record(List<StableStep> stableSteps) {
-        submittedStep = Math.max(submittedStep, stableSteps.get(stableSteps.size() - 1).step());
+        submittedStep =
+                Math.max(submittedStep, stableSteps.get(stableSteps.size() - 1).step());
         context.pipeToSelf(
                 ports.record(stableSteps.stream().map(dataStalls::record).toList()),
                 (outcome, failure) -> failure == null
                         ? new RunCoordinator.Recorded(outcome)
-                        : new RunCoordinator.FilesFailed("recording steps", failure));
+                        : new RunCoordinator.StorageFailed("recording steps", failure));
     }
 
     @Override
@@ -626,7 +634,12 @@ final class RunDriver implements CoordinatorPort {
     /** Fails the run without a checkpoint, because the workers' state is absent or suspect. */
     private void failWithoutSaving(Reason reason) {
         publishEvent(new RunNotice(
-                RunNotice.Type.FAILED, stateMachine.generationNumber(), "", Math.max(0, stateMachine.lastAcceptedStep()), reason, Double.NaN));
+                RunNotice.Type.FAILED,
+                stateMachine.generationNumber(),
+                "",
+                Math.max(0, stateMachine.lastAcceptedStep()),
+                reason,
+                Double.NaN));
         failed(reason);
     }
 

@@ -34,7 +34,7 @@ final class SlotTable {
     /** How long a claimed slot may have no member, for example during a process restart, before a spare is claimed. */
     static final long ABSENCE_TIMEOUT_NS = 10_000_000_000L;
 
-    private enum Claim {
+    private enum ClaimState {
         FREE,
         ASKED,
         HELD,
@@ -44,7 +44,7 @@ final class SlotTable {
 
     private static final class Slot {
         private final ActorRef<ToSlot> ref;
-        private Claim claim = Claim.FREE;
+        private ClaimState claim = ClaimState.FREE;
         private long lastClaimSentNs;
         private long stateSinceNs;
         private WorkerId worker;
@@ -57,18 +57,19 @@ final class SlotTable {
             this.ref = ref;
         }
 
-        void transitionTo(Claim next, long nowNs) {
+        void transitionTo(ClaimState next, long nowNs) {
             claim = next;
             stateSinceNs = nowNs;
             backoffNs = BACKOFF_NS;
             refusal = Reason.NONE;
-            if (next != Claim.HELD) {
+            if (next != ClaimState.HELD) {
                 member = null;
             }
         }
 
         boolean countsTowardsLimit(long nowNs) {
-            return claim == Claim.ASKED || (claim == Claim.HELD && (member != null || nowNs - stateSinceNs < ABSENCE_TIMEOUT_NS));
+            return claim == ClaimState.ASKED
+                    || (claim == ClaimState.HELD && (member != null || nowNs - stateSinceNs < ABSENCE_TIMEOUT_NS));
         }
     }
 
@@ -95,13 +96,13 @@ final class SlotTable {
     List<ActorRef<ToSlot>> toClaim(int limit, long nowNs) {
         List<ActorRef<ToSlot>> claims = new ArrayList<>();
         for (Slot slot : sortedSlots()) {
-            if (slot.claim == Claim.ASKED && nowNs - slot.stateSinceNs >= BACKOFF_NS) {
-                slot.transitionTo(Claim.RESTING, nowNs);
-            } else if (slot.claim == Claim.ASKED && nowNs - slot.lastClaimSentNs >= CLAIM_RESEND_NS) {
+            if (slot.claim == ClaimState.ASKED && nowNs - slot.stateSinceNs >= BACKOFF_NS) {
+                slot.transitionTo(ClaimState.RESTING, nowNs);
+            } else if (slot.claim == ClaimState.ASKED && nowNs - slot.lastClaimSentNs >= CLAIM_RESEND_NS) {
                 slot.lastClaimSentNs = nowNs;
                 claims.add(slot.ref);
-            } else if (slot.claim == Claim.RESTING && nowNs - slot.stateSinceNs >= slot.backoffNs) {
-                slot.transitionTo(Claim.FREE, nowNs);
+            } else if (slot.claim == ClaimState.RESTING && nowNs - slot.stateSinceNs >= slot.backoffNs) {
+                slot.transitionTo(ClaimState.FREE, nowNs);
             }
         }
         long vacancies = limit
@@ -109,8 +110,8 @@ final class SlotTable {
                         .filter(s -> s.countsTowardsLimit(nowNs))
                         .count();
         for (Slot slot : sortedSlots()) {
-            if (vacancies > 0 && slot.claim == Claim.FREE) {
-                slot.transitionTo(Claim.ASKED, nowNs);
+            if (vacancies > 0 && slot.claim == ClaimState.FREE) {
+                slot.transitionTo(ClaimState.ASKED, nowNs);
                 slot.lastClaimSentNs = nowNs;
                 claims.add(slot.ref);
                 vacancies--;
@@ -126,8 +127,9 @@ final class SlotTable {
      * @param holders workers whose state the run may need, which are never surplus
      */
     List<ActorRef<ToSlot>> surplus(int limit, Set<WorkerId> holders, long nowNs) {
-        List<Slot> held = new ArrayList<>(
-                sortedSlots().stream().filter(slot -> slot.claim == Claim.HELD).toList());
+        List<Slot> held = new ArrayList<>(sortedSlots().stream()
+                .filter(slot -> slot.claim == ClaimState.HELD)
+                .toList());
         long activeCount =
                 held.stream().filter(slot -> slot.countsTowardsLimit(nowNs)).count();
         List<ActorRef<ToSlot>> surplus = new ArrayList<>();
@@ -154,8 +156,8 @@ final class SlotTable {
             return false;
         }
         slot.worker = worker;
-        if (slot.claim != Claim.HELD) {
-            slot.transitionTo(Claim.HELD, nowNs);
+        if (slot.claim != ClaimState.HELD) {
+            slot.transitionTo(ClaimState.HELD, nowNs);
         }
         return true;
     }
@@ -164,7 +166,7 @@ final class SlotTable {
     void backOff(ActorRef<ToSlot> ref, long nowNs) {
         Slot slot = slots.get(ref);
         if (slot != null) {
-            slot.transitionTo(Claim.RESTING, nowNs);
+            slot.transitionTo(ClaimState.RESTING, nowNs);
         }
     }
 
@@ -172,7 +174,7 @@ final class SlotTable {
     void keptOut(ActorRef<ToSlot> ref, Reason reason, long nowNs) {
         Slot slot = slots.get(ref);
         if (slot != null) {
-            slot.transitionTo(Claim.RESTING, nowNs);
+            slot.transitionTo(ClaimState.RESTING, nowNs);
             slot.backoffNs = UNREACHABLE_BACKOFF_NS << Math.min(slot.keptOut++, MAX_BACKOFF_DOUBLINGS);
             slot.refusal = ReasonCode.NAMED.of(slot.worker, reason);
         }
@@ -182,7 +184,7 @@ final class SlotTable {
     void markRefused(ActorRef<ToSlot> ref, Reason reason, long nowNs) {
         Slot slot = slots.get(ref);
         if (slot != null) {
-            slot.transitionTo(Claim.REFUSED, nowNs);
+            slot.transitionTo(ClaimState.REFUSED, nowNs);
             slot.refusal = ReasonCode.NAMED.of(slot.worker, reason);
         }
     }
@@ -190,8 +192,8 @@ final class SlotTable {
     /** Makes refused slots claimable again, because the run now accepts different workers. */
     void clearRefusals() {
         for (Slot slot : slots.values()) {
-            if (slot.claim == Claim.REFUSED) {
-                slot.transitionTo(Claim.FREE, slot.stateSinceNs);
+            if (slot.claim == ClaimState.REFUSED) {
+                slot.transitionTo(ClaimState.FREE, slot.stateSinceNs);
             }
         }
     }
@@ -203,7 +205,7 @@ final class SlotTable {
 
     boolean held(ActorRef<ToSlot> ref) {
         Slot slot = slots.get(ref);
-        return slot != null && slot.claim == Claim.HELD;
+        return slot != null && slot.claim == ClaimState.HELD;
     }
 
     /** Records the worker process that has registered in a held slot. */
@@ -263,19 +265,20 @@ final class SlotTable {
     /** Returns the slots that are held or have a pending claim. */
     List<ActorRef<ToSlot>> claims() {
         return sortedSlots().stream()
-                .filter(slot -> slot.claim == Claim.HELD || slot.claim == Claim.ASKED)
+                .filter(slot -> slot.claim == ClaimState.HELD || slot.claim == ClaimState.ASKED)
                 .map(slot -> slot.ref)
                 .toList();
     }
 
     int heldCount() {
-        return (int)
-                slots.values().stream().filter(slot -> slot.claim == Claim.HELD).count();
+        return (int) slots.values().stream()
+                .filter(slot -> slot.claim == ClaimState.HELD)
+                .count();
     }
 
     /** Returns the reasons if every slot is refused, otherwise an empty reason. */
     Reason refusalsIfAllRefused() {
-        boolean all = !slots.isEmpty() && slots.values().stream().allMatch(slot -> slot.claim == Claim.REFUSED);
+        boolean all = !slots.isEmpty() && slots.values().stream().allMatch(slot -> slot.claim == ClaimState.REFUSED);
         return all ? refusals() : Reason.NONE;
     }
 

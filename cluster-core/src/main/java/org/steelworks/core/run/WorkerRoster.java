@@ -153,7 +153,8 @@ final class WorkerRoster {
             return;
         }
         Member currentMember = slots.memberOf(slot);
-        if (currentMember != null && currentMember.incarnation() > offered.member().incarnation()) {
+        if (currentMember != null
+                && currentMember.incarnation() > offered.member().incarnation()) {
             return;
         }
         slots.setMember(slot, offered.member(), offered.endpoint(), offered.peakFlops());

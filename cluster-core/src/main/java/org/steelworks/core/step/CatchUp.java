@@ -14,10 +14,15 @@ final class CatchUp {
     private final MemberContext context;
     private final StepProgress progress;
     private final BucketVersions buckets;
-    private final RepairTimer resendTimer;
+    private final ResendTimer resendTimer;
     private final StepPort port;
 
-    CatchUp(MemberContext context, StepProgress progress, BucketVersions buckets, RepairTimer resendTimer, StepPort port) {
+    CatchUp(
+            MemberContext context,
+            StepProgress progress,
+            BucketVersions buckets,
+            ResendTimer resendTimer,
+            StepPort port) {
         this.context = context;
         this.progress = progress;
         this.buckets = buckets;

@@ -66,8 +66,10 @@ final class ItemAdmission {
                 ? !buckets.hasWeights(b, progress.decidedStep())
                 : buckets.weightsVersion(b) < progress.decidedStep() && !context.isPrepared();
         // A pending update produces these weights itself, and would be applied on top of the received ones.
-        boolean forDecidedStep =
-                item.step() == progress.decidedStep() && needsWeights && !buckets.isUpdating(b) && !buckets.isLoading(b);
+        boolean forDecidedStep = item.step() == progress.decidedStep()
+                && needsWeights
+                && !buckets.isUpdating(b)
+                && !buckets.isLoading(b);
         boolean forCurrentStep =
                 item.step() == context.current().step && context.isPrepared() && !buckets.hasWeights(b, item.step());
         boolean accepted = !buckets.isDraining() && (forDecidedStep || forCurrentStep) && !context.updatesLocally(b);
@@ -84,7 +86,9 @@ final class ItemAdmission {
             int primary = context.primary(b);
             if (!context.updatesLocally(b) && !buckets.hasWeights(b, progress.decidedStep()) && !context.isPrepared()) {
                 missing.add(
-                        context.stateFetcher().lacks(b) ? primary : context.exchange().sender(context.index(), b),
+                        context.stateFetcher().lacks(b)
+                                ? primary
+                                : context.exchange().sender(context.index(), b),
                         Item.weights(progress.decidedStep(), b));
             }
             if (context.current().leafResults != null) {

@@ -87,7 +87,8 @@ final class ItemSender {
             case REDUCED ->
                 item.step() == context.current().step
                         && context.current().reduced.get(b);
-            case WEIGHTS -> updatedWeights.contains(item) || (buckets.hasWeights(b, item.step()) && !buckets.isUpdating(b));
+            case WEIGHTS ->
+                updatedWeights.contains(item) || (buckets.hasWeights(b, item.step()) && !buckets.isUpdating(b));
             case STATE -> buckets.hasState(b, item.step()) && !buckets.isUpdating(b);
             case PREPARED -> false;
         };

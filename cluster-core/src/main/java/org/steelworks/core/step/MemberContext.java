@@ -12,7 +12,7 @@ import org.steelworks.core.leaf.LeafTree;
  * them.
  */
 final class MemberContext {
-    private final LateState stateFetcher = new LateState();
+    private final BackgroundStateFetcher stateFetcher = new BackgroundStateFetcher();
     private GenerationPlan plan;
     private ExchangePlan exchange;
     private int index = -1;
@@ -46,7 +46,7 @@ final class MemberContext {
     }
 
     /** Returns the fetcher of optimizer state that arrives in the background during training. */
-    LateState stateFetcher() {
+    BackgroundStateFetcher stateFetcher() {
         return stateFetcher;
     }
 

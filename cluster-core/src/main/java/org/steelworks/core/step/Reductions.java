@@ -90,7 +90,9 @@ final class Reductions {
     private void tryRelaySum(int bucket, Set<LeafTree.Node> present) {
         for (ExchangePlan.Sum sum : context.exchange().relaySums(context.index(), bucket)) {
             if (hasAll(present, sum.parts())
-                    && context.current().startedRelaySums.add(Item.gradient(context.current().step, bucket, sum.node()))) {
+                    && context.current()
+                            .startedRelaySums
+                            .add(Item.gradient(context.current().step, bucket, sum.node()))) {
                 runningCount++;
                 port.sum(context.generation(), context.current().step, bucket, sum);
             }

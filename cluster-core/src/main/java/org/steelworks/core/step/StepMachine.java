@@ -33,7 +33,7 @@ import org.steelworks.core.protocol.StepNotice;
  *
  * <p>This class sequences a step: compute, reduce, prepare, decide, apply. {@link CatchUp} fetches the base,
  * {@link Reductions} sums gradients, {@link ItemAdmission} and {@link ItemSender} exchange items with peers,
- * {@link StepProgress} tracks decisions, and {@link StepReports} reports to the coordinator.
+ * {@link StepProgress} tracks decisions, and {@link StepReporter} reports to the coordinator.
  */
 public final class StepMachine {
     /** Phases of a member. */
@@ -54,7 +54,7 @@ public final class StepMachine {
     private final OutcomeRule outcomeRule;
     private final StepPort port;
     private final MemberContext context = new MemberContext();
-    private final RepairTimer resendTimer = new RepairTimer();
+    private final ResendTimer resendTimer = new ResendTimer();
     private final UnrecordedSteps unrecorded = new UnrecordedSteps();
     private final WeightDigests digests = new WeightDigests();
     private final ValidationTracker validation = new ValidationTracker();
@@ -66,7 +66,7 @@ public final class StepMachine {
     private final Reductions reductions;
     private final ItemAdmission admission;
     private final ItemSender sender;
-    private final StepReports reports;
+    private final StepReporter reports;
 
     private Phase phase = Phase.IDLE;
     private long lastStoppedGeneration;
@@ -90,7 +90,7 @@ public final class StepMachine {
         this.reductions = new Reductions(context, buckets.count(), port);
         this.admission = new ItemAdmission(context, progress, buckets, reductions);
         this.sender = new ItemSender(context, progress, buckets, port);
-        this.reports = new StepReports(spec, context, progress, unrecorded, digests, validation, port);
+        this.reports = new StepReporter(spec, context, progress, unrecorded, digests, validation, port);
     }
 
     public Phase phase() {
@@ -277,7 +277,9 @@ public final class StepMachine {
     private void scheduleValidation(boolean unrecorded) {
         boolean due = unrecorded && spec.validationDue().test(progress.decidedStep());
         validation.assign(
-                due ? ValidationLosses.batchRange(spec.validationBatches(), context.index(), context.memberCount()) : null);
+                due
+                        ? ValidationLosses.batchRange(spec.validationBatches(), context.index(), context.memberCount())
+                        : null);
     }
 
     /** Starts a due validation once all weights are at the decided step. */
@@ -311,9 +313,10 @@ public final class StepMachine {
             digests.clear();
             return;
         }
-        IntStream replicaBuckets =
-                buckets.bucketsWithStateAt(progress.decidedStep()).stream().filter(b -> context.primary(b) != context.index());
-        port.digestWeights(generation(), progress.decidedStep(), digests.begin(context.primaryBuckets(), replicaBuckets));
+        IntStream replicaBuckets = buckets.bucketsWithStateAt(progress.decidedStep()).stream()
+                .filter(b -> context.primary(b) != context.index());
+        port.digestWeights(
+                generation(), progress.decidedStep(), digests.begin(context.primaryBuckets(), replicaBuckets));
     }
 
     /** Handles the requested bucket digests of the weights after {@code step}. */
@@ -477,15 +480,18 @@ public final class StepMachine {
             return;
         }
         boolean skipped = context.plan().skipStep() == current.step;
-        OutcomeRule.Outcome outcome = outcomeRule.decide(current.step, progress.appliedSteps(), skipped, preparedMessages);
+        OutcomeRule.Outcome outcome =
+                outcomeRule.decide(current.step, progress.appliedSteps(), skipped, preparedMessages);
         if (!outcome.finite() && !skipped) {
             reports.reportNonFinite(outcome);
             return;
         }
-        Double validationLoss =
-                ValidationLosses.mean(preparedMessages.stream().map(Prepared::validation).toList());
+        Double validationLoss = ValidationLosses.mean(
+                preparedMessages.stream().map(Prepared::validation).toList());
         unrecorded.addMeasurements(
-                progress.decidedStep(), progress.isWeightsDigestDue(spec) ? outcomeRule.weightsDigest(preparedMessages) : null, validationLoss);
+                progress.decidedStep(),
+                progress.isWeightsDigestDue(spec) ? outcomeRule.weightsDigest(preparedMessages) : null,
+                validationLoss);
         Decision outcomeDecision = progress.decidedStep() == 0
                 ? outcome.decision().withValidationLossBefore(validationLoss)
                 : outcome.decision();
@@ -493,7 +499,8 @@ public final class StepMachine {
         progress.markDecided(current.step, generation(), outcomeDecision);
         reports.reportStable();
         context.stateFetcher().onDecided();
-        progress.apply(new StableStep(outcomeDecision, durationNs, current.dataWaitNs), context.locallyUpdatedBuckets());
+        progress.apply(
+                new StableStep(outcomeDecision, durationNs, current.dataWaitNs), context.locallyUpdatedBuckets());
         // Request validation now, not after the update. A member without buckets has no update and would start the next
         // step first.
         scheduleValidation(true);
@@ -687,9 +694,13 @@ public final class StepMachine {
         long savedThrough = inGeneration
                 ? snapshots.savedThrough(buckets.isUpdating() ? progress.decidedStep() - 1 : progress.decidedStep())
                 : -1;
-        boolean isWaitingForPeers = inGeneration && !deviceProgress.activity().isWork() && (stepping || validation.canStart());
+        boolean isWaitingForPeers =
+                inGeneration && !deviceProgress.activity().isWork() && (stepping || validation.canStart());
         return new StepNotice.Heartbeat(
-                generation(), deviceProgress, savedThrough, isWaitingForPeers ? admission.missing().peers() : List.of());
+                generation(),
+                deviceProgress,
+                savedThrough,
+                isWaitingForPeers ? admission.missing().peers() : List.of());
     }
 
     private void tickStepping(long nowNs) {
@@ -707,7 +718,8 @@ public final class StepMachine {
         tryCompute(nowNs);
         if (!context.isPrepared()) {
             long decided = progress.decidedStep();
-            context.stateFetcher().requestStates(context.plan(), decided, b -> buckets.hasWeights(b, decided), port, nowNs);
+            context.stateFetcher()
+                    .requestStates(context.plan(), decided, b -> buckets.hasWeights(b, decided), port, nowNs);
         }
     }
 }

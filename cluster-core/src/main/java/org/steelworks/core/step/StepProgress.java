@@ -87,8 +87,10 @@ final class StepProgress {
         long baseStep = base.step();
         boolean fromMembers = base.source() == Base.Source.MEMBERS;
         Decision baseDecision = plan.decision();
-        boolean missedDecision =
-                !outdated && decidedStep == baseStep - 1 && preparedStep == baseStep && preparedGeneration == plan.decidedIn();
+        boolean missedDecision = !outdated
+                && decidedStep == baseStep - 1
+                && preparedStep == baseStep
+                && preparedGeneration == plan.decidedIn();
         if (fromMembers && missedDecision && baseDecision != null) {
             apply(StableStep.unmeasured(baseDecision), buckets.bucketsWithStateAt(decidedStep));
             decidedGeneration = plan.decidedIn();

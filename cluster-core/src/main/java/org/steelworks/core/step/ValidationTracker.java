@@ -54,7 +54,9 @@ final class ValidationTracker {
     }
 
     boolean hasPendingBatches() {
-        return assignedBatches != null && !skipped && (runningBatches != null || firstUncachedBatch() < assignedBatches.to());
+        return assignedBatches != null
+                && !skipped
+                && (runningBatches != null || firstUncachedBatch() < assignedBatches.to());
     }
 
     private int firstUncachedBatch() {

@@ -37,7 +37,8 @@ final class WeightDigests {
         clear();
         isPending = true;
         primaryCount = primaryBuckets.length;
-        requestedBuckets = IntStream.concat(Arrays.stream(primaryBuckets), replicaBuckets).toArray();
+        requestedBuckets =
+                IntStream.concat(Arrays.stream(primaryBuckets), replicaBuckets).toArray();
         return requestedBuckets;
     }
 

@@ -64,7 +64,10 @@ final class Handshake {
         }
         greeting.get(MAGIC.length, receiverNonce);
         RANDOM.nextBytes(senderNonce);
-        return ByteBuffer.allocate(REQUEST_BYTES).put(senderNonce).put(proof(SENDER)).flip();
+        return ByteBuffer.allocate(REQUEST_BYTES)
+                .put(senderNonce)
+                .put(proof(SENDER))
+                .flip();
     }
 
     boolean verifyRequest(ByteBuffer request) {
@@ -85,10 +88,10 @@ final class Handshake {
     /**
      * Returns the cipher for this connection's records, or null if the cluster has no secret. Call after the handshake.
      */
-    RecordSeal createCipher() {
+    RecordCipher createCipher() {
         return secrets.get().isEmpty()
                 ? null
-                : new RecordSeal(secrets, (secret, epoch) -> new SecretKeySpec(mac(secret, RECORDS, epoch), "AES"));
+                : new RecordCipher(secrets, (secret, epoch) -> new SecretKeySpec(mac(secret, RECORDS, epoch), "AES"));
     }
 
     private List<SecretKeySpec> currentSecrets() {

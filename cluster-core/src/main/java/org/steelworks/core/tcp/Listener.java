@@ -29,9 +29,9 @@ final class Listener implements IoThread.Handler {
     private final IoThread thread;
     private final InetSocketAddress address;
     private final Supplier<Handshake> handshakes;
-    private final BiConsumer<SocketChannel, RecordSeal> onAuthenticated;
+    private final BiConsumer<SocketChannel, RecordCipher> onAuthenticated;
     private final Runnable onRejected;
-    private final Set<Caller> pendingConnections = new LinkedHashSet<>();
+    private final Set<PendingConnection> pendingConnections = new LinkedHashSet<>();
     /** Null while the port cannot be opened. */
     private ServerSocketChannel server;
 
@@ -43,7 +43,7 @@ final class Listener implements IoThread.Handler {
             InetSocketAddress address,
             ServerSocketChannel bound,
             Supplier<Handshake> handshakes,
-            BiConsumer<SocketChannel, RecordSeal> onAuthenticated,
+            BiConsumer<SocketChannel, RecordCipher> onAuthenticated,
             Runnable onRejected) {
         this.thread = thread;
         this.address = address;
@@ -91,7 +91,7 @@ final class Listener implements IoThread.Handler {
         if (pendingConnections.size() == MAX_UNAUTHENTICATED) {
             pendingConnections.iterator().next().close("too many connections have not authenticated");
         }
-        Caller connection = new Caller();
+        PendingConnection connection = new PendingConnection();
         pendingConnections.add(connection);
         try {
             connection.attach(socket, SelectionKey.OP_READ);
@@ -119,12 +119,12 @@ final class Listener implements IoThread.Handler {
     }
 
     /** A connection that has not authenticated yet. */
-    private final class Caller extends Connection {
+    private final class PendingConnection extends Connection {
         private final Handshake handshake = handshakes.get();
         private final ByteBuffer request = ByteBuffer.allocate(Handshake.REQUEST_BYTES);
         private int ticks;
 
-        Caller() {
+        PendingConnection() {
             super(Listener.this.thread);
         }
 

@@ -27,7 +27,7 @@ import org.steelworks.core.frame.FrameKind;
 record RecordHeader(FrameKey key, int total, int offset, int length, int checksum) {
     private static final int FIELD_BYTES = 64;
 
-    static final int LENGTH = FIELD_BYTES + RecordSeal.TAG_BYTES;
+    static final int LENGTH = FIELD_BYTES + RecordCipher.TAG_BYTES;
 
     /** The maximum body size. A body stays in the L2 cache between the socket call and the checksum or cipher. */
     static final int MAX_BODY = 256 << 10;
@@ -40,7 +40,7 @@ record RecordHeader(FrameKey key, int total, int offset, int length, int checksu
      * @param sequenceNumber the record's sequence number on its connection
      * @param cipher the cipher that encrypted the body, or null
      */
-    byte[] encode(long sequenceNumber, RecordSeal cipher) {
+    byte[] encode(long sequenceNumber, RecordCipher cipher) {
         ByteBuffer bytes = ByteBuffer.allocate(LENGTH).order(ByteOrder.LITTLE_ENDIAN);
         bytes.putInt(key.kind().code()).putInt(total).putInt(offset).putInt(length);
         bytes.putLong(key.runTag()).putLong(key.generation()).putLong(key.step());
@@ -55,10 +55,12 @@ record RecordHeader(FrameKey key, int total, int offset, int length, int checksu
     }
 
     /** @throws IOException if the header is invalid or does not have the expected sequence number */
-    static RecordHeader decode(byte[] header, long sequenceNumber, RecordSeal cipher) throws IOException {
+    static RecordHeader decode(byte[] header, long sequenceNumber, RecordCipher cipher) throws IOException {
         ByteBuffer bytes = ByteBuffer.wrap(cipher == null ? header : cipher.decryptHeader(sequenceNumber, header))
                 .order(ByteOrder.LITTLE_ENDIAN);
-        if (cipher == null && (bytes.getLong(FIELD_BYTES) != sequenceNumber || bytes.getLong(FIELD_BYTES + Long.BYTES) != crc(header))) {
+        if (cipher == null
+                && (bytes.getLong(FIELD_BYTES) != sequenceNumber
+                        || bytes.getLong(FIELD_BYTES + Long.BYTES) != crc(header))) {
             throw new IOException("a record is damaged or out of order");
         }
         FrameKind kind = FrameKind.ofCode(bytes.getInt());

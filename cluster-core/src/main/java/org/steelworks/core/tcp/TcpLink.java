@@ -30,7 +30,7 @@ public final class TcpLink implements AutoCloseable {
 
     /** Called when an item's memory may be reused. */
     @FunctionalInterface
-    public interface Done {
+    public interface SendCallback {
         /** @param delivered whether the peer has read the item; it may still have refused it */
         void accept(boolean delivered);
     }
@@ -50,7 +50,7 @@ public final class TcpLink implements AutoCloseable {
     private String failure = "";
     private boolean closed;
 
-    private record Queued(Departure item, Lane lane) {}
+    private record Queued(OutboundItem item, Lane lane) {}
 
     TcpLink(TcpTransport transport, String address, int streamId, int laneCount) {
         this.transport = transport;
@@ -85,12 +85,12 @@ public final class TcpLink implements AutoCloseable {
      * @param bytes the payload, from position to limit. It must not change while the peer needs it, or until
      *     {@code callback} is called
      */
-    public void send(FrameKey key, ByteBuffer bytes, Done callback) {
+    public void send(FrameKey key, ByteBuffer bytes, SendCallback callback) {
         Lane leastLoaded = lanes.get(0);
         for (Lane lane : lanes) {
             leastLoaded = lane.bytes < leastLoaded.bytes ? lane : leastLoaded;
         }
-        Departure item = new Departure(key, bytes.slice(), callback);
+        OutboundItem item = new OutboundItem(key, bytes.slice(), callback);
         queued.put(key, new Queued(item, leastLoaded));
         leastLoaded.bytes += item.bytes.capacity();
         leastLoaded.connection.send(item);
@@ -124,7 +124,8 @@ public final class TcpLink implements AutoCloseable {
         for (int i = 0; i < laneCount; i++) {
             lanes.add(new Lane());
         }
-        List<Outgoing> connections = lanes.stream().map(lane -> lane.connection).toList();
+        List<OutboundConnection> connections =
+                lanes.stream().map(lane -> lane.connection).toList();
         transport.resolve(address, resolved -> connections.forEach(connection -> connection.connect(resolved)));
     }
 
@@ -156,8 +157,9 @@ public final class TcpLink implements AutoCloseable {
     }
 
     /** One connection. Its events are handled on the owner's thread, unless the link has dropped it by then. */
-    private final class Lane implements Outgoing.Observer {
-        private final Outgoing connection = new Outgoing(transport.nextSender(), transport.handshake(streamId), this);
+    private final class Lane implements OutboundConnection.Observer {
+        private final OutboundConnection connection =
+                new OutboundConnection(transport.nextSender(), transport.handshake(streamId), this);
         private long bytes;
 
         private void post(Runnable event) {
@@ -179,7 +181,7 @@ public final class TcpLink implements AutoCloseable {
         }
 
         @Override
-        public void onDelivered(Departure item) {
+        public void onDelivered(OutboundItem item) {
             post(() -> complete(new Queued(item, this), true));
         }
 

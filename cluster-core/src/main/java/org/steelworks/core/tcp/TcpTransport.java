@@ -53,7 +53,7 @@ public final class TcpTransport implements AutoCloseable {
 
     private final List<IoThread> threads = new ArrayList<>();
     private final IoThread listenerThread;
-    private final Arrivals arrivals;
+    private final IncomingTransfers arrivals;
     private final AtomicLong rejectedConnections = new AtomicLong();
     /** Resolves names on a separate thread, because DNS can take seconds. */
     private final ExecutorService resolver = Executors.newSingleThreadExecutor(task -> {
@@ -70,7 +70,7 @@ public final class TcpTransport implements AutoCloseable {
     /** Starts the threads. If the port is in use, it is opened as soon as it is free. */
     public TcpTransport(Settings settings, TcpSink sink) {
         this.settings = settings;
-        this.arrivals = new Arrivals(sink, this::post, settings.maxConnections);
+        this.arrivals = new IncomingTransfers(sink, this::post, settings.maxConnections);
         for (int i = 0; i < settings.threads; i++) {
             threads.add(new IoThread("steel-tcp-" + i, this::onFatal));
         }
@@ -101,9 +101,9 @@ public final class TcpTransport implements AutoCloseable {
         return new InetSocketAddress(address.substring(0, colon), Integer.parseInt(address.substring(colon + 1)));
     }
 
-    private void receiveFrom(SocketChannel socket, RecordSeal seal) {
+    private void receiveFrom(SocketChannel socket, RecordCipher seal) {
         receiverIndex = (receiverIndex + 1) % threads.size();
-        Incoming incoming = new Incoming(threads.get(receiverIndex), arrivals, seal);
+        InboundConnection incoming = new InboundConnection(threads.get(receiverIndex), arrivals, seal);
         incoming.thread.execute(incoming, () -> incoming.start(socket));
     }
 

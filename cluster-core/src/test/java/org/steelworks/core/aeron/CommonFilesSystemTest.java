@@ -12,7 +12,7 @@ import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.core.tensor.CommonBuffer;
+import org.steelworks.core.tensor.SharedReadOnlyBuffer;
 import org.steelworks.core.testkit.InterruptAfter;
 
 /** Tests read-only memory shared between processes, some of which are killed. */
@@ -78,7 +78,7 @@ class CommonFilesSystemTest {
         return users;
     }
 
-    private CommonBuffer map(int[] fillCount) throws IOException {
+    private SharedReadOnlyBuffer map(int[] fillCount) throws IOException {
         return new CommonFiles(folder).map(CommonProcess.NAME, CommonProcess.BYTES, bytes -> {
             fillCount[0]++;
             CommonProcess.fill(bytes);
@@ -90,7 +90,7 @@ class CommonFilesSystemTest {
         Process first = start("use", "has 7");
         int[] fillCount = new int[1];
 
-        CommonBuffer buffer = map(fillCount);
+        SharedReadOnlyBuffer buffer = map(fillCount);
 
         assertThat(fillCount[0]).isZero();
         assertThat(buffer.bytes().isReadOnly()).isTrue();
@@ -109,7 +109,7 @@ class CommonFilesSystemTest {
         start("hang", "filling").destroyForcibly().waitFor();
         int[] fillCount = new int[1];
 
-        CommonBuffer buffer = map(fillCount);
+        SharedReadOnlyBuffer buffer = map(fillCount);
 
         assertThat(fillCount[0]).isEqualTo(1);
         assertThat(buffer.bytes().get(0)).isEqualTo((byte) 7);

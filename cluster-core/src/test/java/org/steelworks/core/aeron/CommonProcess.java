@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import org.steelworks.core.tensor.CommonBuffer;
+import org.steelworks.core.tensor.SharedReadOnlyBuffer;
 
 /** A process that the test kills while it fills or uses a shared buffer. */
 final class CommonProcess {
@@ -19,7 +19,7 @@ final class CommonProcess {
             return;
         }
         boolean hangs = arguments[1].equals("hang");
-        CommonBuffer buffer = new CommonFiles(Path.of(arguments[0])).map(NAME, BYTES, bytes -> {
+        SharedReadOnlyBuffer buffer = new CommonFiles(Path.of(arguments[0])).map(NAME, BYTES, bytes -> {
             fill(bytes);
             if (hangs) {
                 printLine("filling");
@@ -39,7 +39,7 @@ final class CommonProcess {
         printLine("ready");
         while (System.in.read() >= 0) {
             boolean[] filled = new boolean[1];
-            try (CommonBuffer buffer = files.map(NAME, BYTES, bytes -> {
+            try (SharedReadOnlyBuffer buffer = files.map(NAME, BYTES, bytes -> {
                 filled[0] = true;
                 fill(bytes);
             })) {

@@ -28,10 +28,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.aeron.DataPlaneCounters.Counter;
-import org.steelworks.core.aeron.LinkFaults.Fate;
+import org.steelworks.core.aeron.LinkFaults.Fault;
 import org.steelworks.core.aeron.SendListener.Outcome;
 import org.steelworks.core.frame.FrameKey;
-import org.steelworks.core.frame.FrameRefusal;
+import org.steelworks.core.frame.FrameRejection;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.core.testkit.InterruptAfter;
 import org.steelworks.core.testkit.SeedExtension;
@@ -122,7 +122,7 @@ class DataPlaneTest {
 
         assertThat(receiver.has(reduced(0))).isFalse();
         assertThat(receiver.abandoned()).containsExactly(reduced(0));
-        assertThat(receiver.plane().counters().refused(FrameRefusal.MOVED)).isOne();
+        assertThat(receiver.plane().counters().refused(FrameRejection.MOVED)).isOne();
         assertThat(receiver.received(reduced(1))).isEqualTo(payload);
         receiver.requestMissing(sender);
         await("the request", () -> !sender.requests().isEmpty(), sender, receiver);
@@ -138,7 +138,7 @@ class DataPlaneTest {
         start("force-udp = " + udp);
         LossyLink link = new LossyLink(
                 random,
-                Map.of(Fate.DROP, 0.05, Fate.DUPLICATE, 0.05, Fate.DELAY, 0.05, Fate.CORRUPT, 0.05),
+                Map.of(Fault.DROP, 0.05, Fault.DUPLICATE, 0.05, Fault.DELAY, 0.05, Fault.CORRUPT, 0.05),
                 TimeUnit.MILLISECONDS.toNanos(2));
         TestPeer sender = station("a", 1, link);
         TestPeer receiver = station("b", 2, LinkFaults.NONE);
@@ -169,10 +169,12 @@ class DataPlaneTest {
             assertThat(receiver.received(reduced(i))).isEqualTo(payload);
         }
         DataPlaneCounters counters = receiver.plane().counters();
-        assertThat(counters.refused(FrameRefusal.CHECKSUM)).isPositive().isLessThanOrEqualTo(link.drawn(Fate.CORRUPT));
+        assertThat(counters.refused(FrameRejection.CHECKSUM))
+                .isPositive()
+                .isLessThanOrEqualTo(link.drawn(Fault.CORRUPT));
         assertThat(counters.get(Counter.DUPLICATE_FRAMES)).isPositive();
         assertThat(sender.plane().counters().get(Counter.ITEMS_OUT)).isGreaterThan(items);
-        assertThat(link.drawn(Fate.DROP)).isPositive();
+        assertThat(link.drawn(Fault.DROP)).isPositive();
     }
 
     @ParameterizedTest
@@ -224,9 +226,9 @@ class DataPlaneTest {
         await("the wanted item", () -> receiver.has(reduced(3)), sender, receiver);
 
         DataPlaneCounters counters = receiver.plane().counters();
-        assertThat(counters.refused(FrameRefusal.OTHER_RUN)).isEqualTo(1);
-        assertThat(counters.refused(FrameRefusal.STALE)).isEqualTo(1);
-        assertThat(counters.refused(FrameRefusal.UNWANTED)).isEqualTo(2);
+        assertThat(counters.refused(FrameRejection.OTHER_RUN)).isEqualTo(1);
+        assertThat(counters.refused(FrameRejection.STALE)).isEqualTo(1);
+        assertThat(counters.refused(FrameRejection.UNWANTED)).isEqualTo(2);
         assertThat(counters.get(Counter.ITEMS_IN)).isEqualTo(1);
     }
 
@@ -271,7 +273,7 @@ class DataPlaneTest {
         sender.send(receiver, reduced(0), validPayload);
         await(
                 "the encrypted item",
-                () -> receiver.has(reduced(0)) && receiver.plane().counters().refused(FrameRefusal.SEAL) > 0,
+                () -> receiver.has(reduced(0)) && receiver.plane().counters().refused(FrameRejection.SEAL) > 0,
                 sender,
                 receiver,
                 outsider);
@@ -323,7 +325,7 @@ class DataPlaneTest {
         await(
                 "the sound item beside garbage",
                 () -> receiver.has(reduced(0))
-                        && receiver.plane().counters().refused(FrameRefusal.FOREIGN) == forged
+                        && receiver.plane().counters().refused(FrameRejection.FOREIGN) == forged
                         && driver.invalidPackets() > before,
                 sender,
                 receiver);

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.aeron.DataPlaneCounters.Counter;
 import org.steelworks.core.frame.FrameEncoder;
 import org.steelworks.core.frame.FrameKey;
-import org.steelworks.core.frame.FrameRefusal;
+import org.steelworks.core.frame.FrameRejection;
 import org.steelworks.core.frame.LocationFrame;
 
 class FrameReceiverTest {
@@ -82,7 +82,7 @@ class FrameReceiverTest {
 
         assertThat(complete).containsExactly(key(1, 0));
         assertThat(counters.get(Counter.DUPLICATE_FRAMES)).isEqualTo(1);
-        assertThat(counters.refused(FrameRefusal.UNWANTED)).isEqualTo(6);
+        assertThat(counters.refused(FrameRejection.UNWANTED)).isEqualTo(6);
     }
 
     @Test
@@ -90,7 +90,7 @@ class FrameReceiverTest {
         receiver.accept(RUN, 1);
         receiveChunk(key(1, 0), TOTAL, 0, 10);
         receiveChunk(key(1, 0), TOTAL + 1, 10, 11);
-        assertThat(counters.refused(FrameRefusal.CONFLICT)).isEqualTo(1);
+        assertThat(counters.refused(FrameRejection.CONFLICT)).isEqualTo(1);
 
         receiveChunk(key(1, 0), TOTAL, 10, 10);
         assertThat(complete).containsExactly(key(1, 0));
@@ -117,12 +117,12 @@ class FrameReceiverTest {
         receiver.accept(RUN, 2);
         receiveChunk(key(1, 0), TOTAL, 10, 10);
         assertThat(abandoned).containsExactly(key(1, 0));
-        assertThat(counters.refused(FrameRefusal.STALE)).isEqualTo(1);
+        assertThat(counters.refused(FrameRejection.STALE)).isEqualTo(1);
 
         receiver.leave(RUN);
         receiveChunk(key(2, 0), TOTAL, 10, 10);
         assertThat(abandoned).containsExactly(key(1, 0), key(2, 0));
-        assertThat(counters.refused(FrameRefusal.OTHER_RUN)).isEqualTo(1);
+        assertThat(counters.refused(FrameRejection.OTHER_RUN)).isEqualTo(1);
         assertThat(complete).isEmpty();
     }
 
@@ -138,7 +138,7 @@ class FrameReceiverTest {
         assertThat(sink.last).isEqualTo(item);
         assertThat(receiver.partialItems()).isZero();
         assertThat(receiveLocation(key(1, 0), memory.find(item, 0, TOTAL))).isFalse();
-        assertThat(counters.refused(FrameRefusal.UNWANTED)).isOne();
+        assertThat(counters.refused(FrameRejection.UNWANTED)).isOne();
     }
 
     @Test
@@ -154,7 +154,7 @@ class FrameReceiverTest {
         assertThat(complete).isEmpty();
         assertThat(abandoned).containsExactly(key(1, 0));
         assertThat(receiver.partialItems()).isZero();
-        assertThat(counters.refused(FrameRefusal.MOVED)).isOne();
+        assertThat(counters.refused(FrameRejection.MOVED)).isOne();
     }
 
     @Test
@@ -163,12 +163,16 @@ class FrameReceiverTest {
         LocationFrame location = memory.find(shared(), 0, TOTAL);
 
         for (long offset : new long[] {(location.offset() + 1) << 20, 1L << 32, Long.MAX_VALUE}) {
-            LocationFrame beyond =
-                    new LocationFrame(location.pid(), location.processStartTicks(), location.fileNumber(), offset, location.fileVersion());
+            LocationFrame beyond = new LocationFrame(
+                    location.pid(),
+                    location.processStartTicks(),
+                    location.fileNumber(),
+                    offset,
+                    location.fileVersion());
             assertThat(receiveLocation(key(1, 0), beyond)).isFalse();
         }
 
-        assertThat(counters.refused(FrameRefusal.MOVED)).isEqualTo(3);
+        assertThat(counters.refused(FrameRejection.MOVED)).isEqualTo(3);
     }
 
     @Test

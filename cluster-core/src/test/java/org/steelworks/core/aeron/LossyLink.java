@@ -8,23 +8,23 @@ import org.steelworks.core.frame.FrameKey;
 /** Injects seeded random faults into a link's chunks. Used only on the data-plane thread. */
 public final class LossyLink implements LinkFaults {
     private final Random random;
-    private final Map<Fate, Double> probabilities;
+    private final Map<Fault, Double> probabilities;
     private final long delayNs;
-    private final Map<Fate, Integer> drawn = new EnumMap<>(Fate.class);
+    private final Map<Fault, Integer> drawn = new EnumMap<>(Fault.class);
 
     /**
      * @param probabilities the probability of each fate, summing to at most 1; other chunks pass unchanged
      * @param delayNs how long delayed chunks are held
      */
-    public LossyLink(Random random, Map<Fate, Double> probabilities, long delayNs) {
+    public LossyLink(Random random, Map<Fault, Double> probabilities, long delayNs) {
         this.random = random;
         this.probabilities = new EnumMap<>(probabilities);
         this.delayNs = delayNs;
     }
 
     @Override
-    public Fate faultFor(PeerId peer, FrameKey key, long payloadOffset) {
-        Fate fate = draw();
+    public Fault faultFor(PeerId peer, FrameKey key, long payloadOffset) {
+        Fault fate = draw();
         drawn.merge(fate, 1, Integer::sum);
         return fate;
     }
@@ -35,18 +35,18 @@ public final class LossyLink implements LinkFaults {
     }
 
     /** How often a fate was drawn. */
-    public int drawn(Fate fate) {
+    public int drawn(Fault fate) {
         return drawn.getOrDefault(fate, 0);
     }
 
-    private Fate draw() {
+    private Fault draw() {
         double remaining = random.nextDouble();
-        for (Map.Entry<Fate, Double> share : probabilities.entrySet()) {
+        for (Map.Entry<Fault, Double> share : probabilities.entrySet()) {
             remaining -= share.getValue();
             if (remaining < 0) {
                 return share.getKey();
             }
         }
-        return Fate.PASS;
+        return Fault.PASS;
     }
 }

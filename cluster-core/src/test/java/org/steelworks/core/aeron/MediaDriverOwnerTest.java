@@ -78,7 +78,7 @@ class MediaDriverOwnerTest {
     @Faults(44)
     void shouldReportTheRequiredSpaceIfTooLittleIsFree() {
         assertThatThrownBy(() -> start(1L << 60))
-                .isInstanceOf(MediaDriverRefused.class)
+                .isInstanceOf(MediaDriverStartException.class)
                 .hasMessageContaining(folder.toString())
                 .hasMessageContaining("need 1099511627776 MiB")
                 .hasMessageContaining("--shm-size");
@@ -104,14 +104,14 @@ class MediaDriverOwnerTest {
         Path absent = folder.resolve("absent");
 
         assertThatThrownBy(() -> MediaDriverOwner.start(TestPeer.settings(absent), "node-1", 1))
-                .isInstanceOf(MediaDriverRefused.class)
+                .isInstanceOf(MediaDriverStartException.class)
                 .hasMessageContaining("steel.aeron.folder");
     }
 
     @Test
     void shouldDecideByUserProcessAndHeartbeat() {
-        DriverFolderRule.Name name = DriverFolderRule.Name.parse("steel-1000-node-7-12-345-678");
-        assertThat(name).isEqualTo(new DriverFolderRule.Name(1000, "node-7-12", 345, 678));
+        DriverFolderRule.FolderName name = DriverFolderRule.FolderName.parse("steel-1000-node-7-12-345-678");
+        assertThat(name).isEqualTo(new DriverFolderRule.FolderName(1000, "node-7-12", 345, 678));
         assertThat(name).hasToString("steel-1000-node-7-12-345-678");
 
         assertThat(decide(name, 1001, OptionalLong.empty(), true, false))
@@ -126,12 +126,12 @@ class MediaDriverOwnerTest {
                 .isFalse();
         assertThat(decide(name, 1000, OptionalLong.of(678), false, false).remove())
                 .isTrue();
-        assertThat(DriverFolderRule.Name.parse("steel-x-node-1-2")).isNull();
-        assertThat(DriverFolderRule.Name.parse("aeron-root")).isNull();
+        assertThat(DriverFolderRule.FolderName.parse("steel-x-node-1-2")).isNull();
+        assertThat(DriverFolderRule.FolderName.parse("aeron-root")).isNull();
     }
 
     private static DriverFolderRule.Decision decide(
-            DriverFolderRule.Name name, long uid, OptionalLong start, boolean visible, boolean freshHeartbeat) {
+            DriverFolderRule.FolderName name, long uid, OptionalLong start, boolean visible, boolean freshHeartbeat) {
         return DriverFolderRule.decide(name, uid, new DriverFolderRule.Evidence(start, visible, freshHeartbeat));
     }
 

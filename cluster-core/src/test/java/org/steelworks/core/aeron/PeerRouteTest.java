@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.aeron.DataPlaneCounters.Counter;
 import org.steelworks.core.frame.FrameKey;
-import org.steelworks.core.frame.FrameRefusal;
+import org.steelworks.core.frame.FrameRejection;
 import org.steelworks.core.testkit.InterruptAfter;
 
 /** Workers of different machines, with a real media driver and real sockets. */
@@ -70,7 +70,7 @@ class PeerRouteTest {
         restarted.plane().accept(RUN, GENERATION + 1);
         restarted.expect(key(2), ITEM);
         a.send(restarted, key(2), bytes(ITEM, 2));
-        await("the refusal", () -> restarted.plane().counters().refused(FrameRefusal.STALE) == 1, a, restarted);
+        await("the refusal", () -> restarted.plane().counters().refused(FrameRejection.STALE) == 1, a, restarted);
         assertThat(restarted.has(key(2))).isFalse();
     }
 
@@ -113,7 +113,7 @@ class PeerRouteTest {
 
     @Test
     void shouldGiveUpAPartialItemWhenAnotherSenderCompletesIt() {
-        LinkFaults losesTheEnd = (peer, key, offset) -> offset > 0 ? LinkFaults.Fate.DROP : LinkFaults.Fate.PASS;
+        LinkFaults losesTheEnd = (peer, key, offset) -> offset > 0 ? LinkFaults.Fault.DROP : LinkFaults.Fault.PASS;
         TestPeer lossy =
                 TestPeer.worker("c", 3, 0, TestPeer.settings(folder, "tcp = off"), driver.driverFolder(), losesTheEnd);
         open.add(lossy);

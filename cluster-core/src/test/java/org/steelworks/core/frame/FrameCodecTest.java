@@ -58,7 +58,7 @@ class FrameCodecTest {
         UnsafeBuffer buffer = new UnsafeBuffer(bytes, 16, 150);
         buffer.putBytes(8, golden);
 
-        assertThat(decoder.decode(buffer, 8, golden.length)).isEqualTo(FrameRefusal.NONE);
+        assertThat(decoder.decode(buffer, 8, golden.length)).isEqualTo(FrameRejection.NONE);
         assertThat(decoder.key()).isEqualTo(KEY);
         assertThat(decoder.totalLength()).isEqualTo(TOTAL);
         assertThat(decoder.payloadOffset()).isEqualTo(OFFSET);
@@ -72,35 +72,35 @@ class FrameCodecTest {
         UnsafeBuffer buffer = new UnsafeBuffer(new byte[FrameEncoder.HEADER_LENGTH + 1]);
         new FrameEncoder().encode(buffer, 0, key, 1, 0, 1);
 
-        assertThat(decoder.decode(buffer, 0, buffer.capacity())).isEqualTo(FrameRefusal.NONE);
+        assertThat(decoder.decode(buffer, 0, buffer.capacity())).isEqualTo(FrameRejection.NONE);
         assertThat(decoder.key()).isEqualTo(key);
     }
 
     @Test
     void shouldSayWhyAFrameIsRefused() {
-        assertThat(decode(new byte[79])).isEqualTo(FrameRefusal.SHORT);
-        assertThat(decode(new byte[80])).isEqualTo(FrameRefusal.FOREIGN);
-        assertThat(decode(changed(2, 2))).isEqualTo(FrameRefusal.FOREIGN);
-        assertThat(decode(changed(6, 1))).isEqualTo(FrameRefusal.VERSION);
-        assertThat(decode(changed(0, 80))).isEqualTo(FrameRefusal.VERSION);
-        assertThat(decode(changed(8, 0))).isEqualTo(FrameRefusal.CHECKSUM);
-        assertThat(decode(changed(24, 8))).isEqualTo(FrameRefusal.CHECKSUM);
-        assertThat(decode(changed(90, 0))).isEqualTo(FrameRefusal.CHECKSUM);
+        assertThat(decode(new byte[79])).isEqualTo(FrameRejection.SHORT);
+        assertThat(decode(new byte[80])).isEqualTo(FrameRejection.FOREIGN);
+        assertThat(decode(changed(2, 2))).isEqualTo(FrameRejection.FOREIGN);
+        assertThat(decode(changed(6, 1))).isEqualTo(FrameRejection.VERSION);
+        assertThat(decode(changed(0, 80))).isEqualTo(FrameRejection.VERSION);
+        assertThat(decode(changed(8, 0))).isEqualTo(FrameRejection.CHECKSUM);
+        assertThat(decode(changed(24, 8))).isEqualTo(FrameRejection.CHECKSUM);
+        assertThat(decode(changed(90, 0))).isEqualTo(FrameRejection.CHECKSUM);
     }
 
     @Test
     void shouldRefuseContradictingLengthsAndKindsThoughTheChecksumHolds() {
-        assertThat(decodeForged(12, (byte) 0)).isEqualTo(FrameRefusal.KIND);
-        assertThat(decodeForged(12, (byte) 9)).isEqualTo(FrameRefusal.KIND);
-        assertThat(decodeForged(12, (byte) 255)).isEqualTo(FrameRefusal.KIND);
-        assertThat(decodeWithLengths(TOTAL, 988, 13)).isEqualTo(FrameRefusal.BOUNDS);
-        assertThat(decodeWithLengths(TOTAL, -1, 13)).isEqualTo(FrameRefusal.BOUNDS);
-        assertThat(decodeWithLengths(TOTAL, 0, 12)).isEqualTo(FrameRefusal.BOUNDS);
-        assertThat(decodeWithLengths(TOTAL, 0, -13)).isEqualTo(FrameRefusal.BOUNDS);
-        assertThat(decodeWithLengths(-1, 0, 13)).isEqualTo(FrameRefusal.BOUNDS);
-        assertThat(decodeWithLengths(Long.MIN_VALUE, 0, 13)).isEqualTo(FrameRefusal.BOUNDS);
-        assertThat(decodeWithLengths(Long.MAX_VALUE, Long.MAX_VALUE - 13, 13)).isEqualTo(FrameRefusal.BOUNDS);
-        assertThat(decodeWithLengths(TOTAL, 987, 13)).isEqualTo(FrameRefusal.NONE);
+        assertThat(decodeForged(12, (byte) 0)).isEqualTo(FrameRejection.KIND);
+        assertThat(decodeForged(12, (byte) 9)).isEqualTo(FrameRejection.KIND);
+        assertThat(decodeForged(12, (byte) 255)).isEqualTo(FrameRejection.KIND);
+        assertThat(decodeWithLengths(TOTAL, 988, 13)).isEqualTo(FrameRejection.BOUNDS);
+        assertThat(decodeWithLengths(TOTAL, -1, 13)).isEqualTo(FrameRejection.BOUNDS);
+        assertThat(decodeWithLengths(TOTAL, 0, 12)).isEqualTo(FrameRejection.BOUNDS);
+        assertThat(decodeWithLengths(TOTAL, 0, -13)).isEqualTo(FrameRejection.BOUNDS);
+        assertThat(decodeWithLengths(-1, 0, 13)).isEqualTo(FrameRejection.BOUNDS);
+        assertThat(decodeWithLengths(Long.MIN_VALUE, 0, 13)).isEqualTo(FrameRejection.BOUNDS);
+        assertThat(decodeWithLengths(Long.MAX_VALUE, Long.MAX_VALUE - 13, 13)).isEqualTo(FrameRejection.BOUNDS);
+        assertThat(decodeWithLengths(TOTAL, 987, 13)).isEqualTo(FrameRejection.NONE);
     }
 
     /** A receiver allocates a control message's full length at its first chunk, so that length must be bounded. */
@@ -111,14 +111,14 @@ class FrameCodecTest {
         int entries = 65_534;
 
         assertThat(decodeWithTotalLength(report, entries * (28 + 17 + 16 + 8 + 8)))
-                .isEqualTo(FrameRefusal.NONE);
-        assertThat(decodeWithTotalLength(report, Integer.MAX_VALUE)).isEqualTo(FrameRefusal.BOUNDS);
-        assertThat(decodeWithTotalLength(request, entries * 45)).isEqualTo(FrameRefusal.NONE);
-        assertThat(decodeWithTotalLength(request, Integer.MAX_VALUE)).isEqualTo(FrameRefusal.BOUNDS);
-        assertThat(decodeWithTotalLength(KEY, Integer.MAX_VALUE)).isEqualTo(FrameRefusal.NONE);
+                .isEqualTo(FrameRejection.NONE);
+        assertThat(decodeWithTotalLength(report, Integer.MAX_VALUE)).isEqualTo(FrameRejection.BOUNDS);
+        assertThat(decodeWithTotalLength(request, entries * 45)).isEqualTo(FrameRejection.NONE);
+        assertThat(decodeWithTotalLength(request, Integer.MAX_VALUE)).isEqualTo(FrameRejection.BOUNDS);
+        assertThat(decodeWithTotalLength(KEY, Integer.MAX_VALUE)).isEqualTo(FrameRejection.NONE);
     }
 
-    private FrameRefusal decodeWithTotalLength(FrameKey key, int total) {
+    private FrameRejection decodeWithTotalLength(FrameKey key, int total) {
         UnsafeBuffer buffer = new UnsafeBuffer(new byte[FrameEncoder.HEADER_LENGTH + 1]);
         new FrameEncoder().encode(buffer, 0, key, total, 0, 1);
         return decoder.decode(buffer, 0, buffer.capacity());
@@ -131,27 +131,27 @@ class FrameCodecTest {
         buffer.putBytes(FrameEncoder.HEADER_LENGTH, location, 0, LocationFrame.LENGTH);
         new FrameEncoder().encodeLocation(buffer, 0, KEY, TOTAL);
 
-        assertThat(decoder.decode(buffer, 0, buffer.capacity())).isEqualTo(FrameRefusal.NONE);
+        assertThat(decoder.decode(buffer, 0, buffer.capacity())).isEqualTo(FrameRejection.NONE);
         assertThat(decoder.isPlace()).isTrue();
         assertThat(decoder.key()).isEqualTo(KEY);
         assertThat(decoder.totalLength()).isEqualTo(TOTAL);
 
         byte[] golden = HexFormat.of().parseHex(GOLDEN);
-        assertThat(decode(golden)).isEqualTo(FrameRefusal.NONE);
+        assertThat(decode(golden)).isEqualTo(FrameRejection.NONE);
         assertThat(decoder.isPlace()).isFalse();
-        assertThat(decodeForged(13, (byte) 1)).as("a place of 13 bytes").isEqualTo(FrameRefusal.BOUNDS);
-        assertThat(decodeForged(13, (byte) 2)).isEqualTo(FrameRefusal.KIND);
-        assertThat(decodeForged(13, (byte) 255)).isEqualTo(FrameRefusal.KIND);
+        assertThat(decodeForged(13, (byte) 1)).as("a place of 13 bytes").isEqualTo(FrameRejection.BOUNDS);
+        assertThat(decodeForged(13, (byte) 2)).isEqualTo(FrameRejection.KIND);
+        assertThat(decodeForged(13, (byte) 255)).isEqualTo(FrameRejection.KIND);
     }
 
     @Test
     void shouldAllowAnEmptyChunkOnlyForAnEmptyItem() {
         UnsafeBuffer buffer = new UnsafeBuffer(new byte[FrameEncoder.HEADER_LENGTH]);
         new FrameEncoder().encode(buffer, 0, KEY, 0, 0, 0);
-        assertThat(decoder.decode(buffer, 0, buffer.capacity())).isEqualTo(FrameRefusal.NONE);
+        assertThat(decoder.decode(buffer, 0, buffer.capacity())).isEqualTo(FrameRejection.NONE);
 
         new FrameEncoder().encode(buffer, 0, KEY, 5, 2, 0);
-        assertThat(decoder.decode(buffer, 0, buffer.capacity())).isEqualTo(FrameRefusal.BOUNDS);
+        assertThat(decoder.decode(buffer, 0, buffer.capacity())).isEqualTo(FrameRejection.BOUNDS);
     }
 
     @Test
@@ -160,7 +160,7 @@ class FrameCodecTest {
         for (int bit = 0; bit < golden.length * 8; bit++) {
             byte[] flipped = golden.clone();
             flipped[bit / 8] ^= (byte) (1 << bit % 8);
-            assertThat(decode(flipped)).as("bit %d", bit).isNotEqualTo(FrameRefusal.NONE);
+            assertThat(decode(flipped)).as("bit %d", bit).isNotEqualTo(FrameRejection.NONE);
         }
     }
 
@@ -172,11 +172,11 @@ class FrameCodecTest {
             random.nextBytes(bytes);
             int kept = random.nextInt(golden.length);
             System.arraycopy(golden, 0, bytes, 0, Math.min(kept, bytes.length));
-            assertThat(decode(bytes)).isNotEqualTo(FrameRefusal.NONE);
+            assertThat(decode(bytes)).isNotEqualTo(FrameRejection.NONE);
         }
     }
 
-    private FrameRefusal decode(byte[] bytes) {
+    private FrameRejection decode(byte[] bytes) {
         return decoder.decode(new UnsafeBuffer(bytes), 0, bytes.length);
     }
 
@@ -190,12 +190,12 @@ class FrameCodecTest {
      * Changes a byte and corrects the checksum, as an attacker could, so that only field validation can reject the
      * frame.
      */
-    private FrameRefusal decodeForged(int offset, byte value) {
+    private FrameRejection decodeForged(int offset, byte value) {
         byte[] frame = changed(offset, value);
         return decode(withValidChecksum(frame));
     }
 
-    private FrameRefusal decodeWithLengths(long total, long offset, int chunk) {
+    private FrameRejection decodeWithLengths(long total, long offset, int chunk) {
         byte[] frame = HexFormat.of().parseHex(GOLDEN);
         UnsafeBuffer buffer = new UnsafeBuffer(frame);
         buffer.putLong(40, total, ByteOrder.LITTLE_ENDIAN);

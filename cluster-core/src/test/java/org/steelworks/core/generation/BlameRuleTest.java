@@ -4,12 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.steelworks.core.generation.BlameRule.Complaint;
+import org.steelworks.core.generation.BlameRule.TimeoutReport;
 
 class BlameRuleTest {
     @Test
     void shouldExcludeAMemberThatReachesNoPeer() {
-        BlameRule rule = BlameRule.decide(3, List.of(new Complaint(0, List.of(2)), new Complaint(1, List.of(2))), 1);
+        BlameRule rule =
+                BlameRule.decide(3, List.of(new TimeoutReport(0, List.of(2)), new TimeoutReport(1, List.of(2))), 1);
 
         assertThat(rule.excluded()).contains(2);
         assertThat(rule.reason().english()).contains("member 2");
@@ -17,7 +18,7 @@ class BlameRuleTest {
 
     @Test
     void shouldRetryABrokenLinkBeforeExcludingOneEnd() {
-        List<Complaint> complaints = List.of(new Complaint(0, List.of(1)));
+        List<TimeoutReport> complaints = List.of(new TimeoutReport(0, List.of(1)));
 
         assertThat(BlameRule.decide(2, complaints, 1).excluded()).isEmpty();
         assertThat(BlameRule.decide(2, complaints, BlameRule.REPAIR_ROUNDS).excluded())
@@ -26,9 +27,11 @@ class BlameRuleTest {
 
     @Test
     void shouldExcludeNobodyIfNoPeerIsReportedMissing() {
-        assertThat(BlameRule.decide(4, List.of(new Complaint(1, List.of())), 9).excluded())
+        assertThat(BlameRule.decide(4, List.of(new TimeoutReport(1, List.of())), 9)
+                        .excluded())
                 .isEmpty();
-        assertThat(BlameRule.decide(4, List.of(new Complaint(1, List.of(1))), 9).excluded())
+        assertThat(BlameRule.decide(4, List.of(new TimeoutReport(1, List.of(1))), 9)
+                        .excluded())
                 .isEmpty();
     }
 }

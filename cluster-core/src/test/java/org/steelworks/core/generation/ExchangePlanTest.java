@@ -117,7 +117,8 @@ class ExchangePlanTest {
             for (int member = 0; member < members; member++) {
                 List<Integer> receivers = new ArrayList<>(exchange.weightsReceivers(member, 0));
                 assertThat(receivers).noneMatch(receiver -> generation.holds(receiver, 0));
-                assertThat(exchange.reducedGradientReceivers(member, 0)).allMatch(receiver -> generation.holds(receiver, 0));
+                assertThat(exchange.reducedGradientReceivers(member, 0))
+                        .allMatch(receiver -> generation.holds(receiver, 0));
                 receivers.addAll(exchange.reducedGradientReceivers(member, 0));
                 for (int receiver : receivers) {
                     receiveCounts.merge(receiver, 1, Integer::sum);

@@ -379,7 +379,7 @@ class JobSchedulerActorTest {
         await(JobState.RUNNING);
 
         run.replyTo().tell(new RunUpdate.Regrouped(5, List.of("a/w0", "b/w0"), "cpu"));
-        run.replyTo().tell(new RunUpdate.Continues(10, 3));
+        run.replyTo().tell(new RunUpdate.ResumedFrom(10, 3));
         views.awaitAssert(DEADLINE, () -> assertThat(figures()).containsExactly(10L, 5L, 2L, 3L));
 
         kit.shutdownTestKit();
@@ -387,7 +387,7 @@ class JobSchedulerActorTest {
         RunRequest again = launched();
         assertThat(figures()).endsWith(5L, 2L, 3L);
         again.replyTo().tell(new RunUpdate.Regrouped(6, List.of("a/w0"), "cpu"));
-        again.replyTo().tell(new RunUpdate.Continues(10, 4));
+        again.replyTo().tell(new RunUpdate.ResumedFrom(10, 4));
         again.replyTo().tell(new RunUpdate.Finished(20));
         await(JobState.SUCCEEDED);
         assertThat(figures()).containsExactly(20L, 6L, 1L, 7L);

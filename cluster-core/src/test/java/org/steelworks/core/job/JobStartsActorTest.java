@@ -121,7 +121,7 @@ class JobStartsActorTest {
 
     private void report(RunRequest run, RunUpdate update) {
         run.replyTo().tell(update);
-        awaitRecorded(Runs.Updated.class);
+        awaitRecorded(ActiveRuns.Updated.class);
     }
 
     private String failure() {

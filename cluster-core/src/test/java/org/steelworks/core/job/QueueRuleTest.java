@@ -28,7 +28,7 @@ class QueueRuleTest {
                         new Waiting(B, 5, 2, 1, 1, null),
                         new Waiting(C, 0, 3, 1, 1, null)),
                 new Capacity(2, 2, 0, 10),
-                new Shares());
+                new WorkerQuotaUsage());
 
         assertThat(decision.grants()).containsExactly(new Grant(B, 1), new Grant(A, 1));
         assertThat(reasonTexts(decision)).containsEntry(C, "the job needs 1 worker, 0 of 2 are free");
@@ -39,7 +39,7 @@ class QueueRuleTest {
         Decision decision = QueueRule.decide(
                 List.of(new Waiting(A, 0, 1, 1, 3, null), new Waiting(B, 0, 2, 1, 8, null)),
                 new Capacity(6, 5, 1, 10),
-                new Shares());
+                new WorkerQuotaUsage());
 
         assertThat(decision.grants()).containsExactly(new Grant(A, 3), new Grant(B, 2));
     }
@@ -49,7 +49,7 @@ class QueueRuleTest {
         Decision decision = QueueRule.decide(
                 List.of(new Waiting(A, 3, 1, 4, 4, null), new Waiting(B, 0, 2, 1, 1, null)),
                 new Capacity(4, 2, 1, 10),
-                new Shares());
+                new WorkerQuotaUsage());
 
         assertThat(decision.grants()).isEmpty();
         assertThat(reasonTexts(decision))
@@ -62,7 +62,7 @@ class QueueRuleTest {
         Decision decision = QueueRule.decide(
                 List.of(new Waiting(A, 9, 1, 8, 8, null), new Waiting(B, 0, 2, 1, 1, null)),
                 new Capacity(2, 2, 0, 10),
-                new Shares());
+                new WorkerQuotaUsage());
 
         assertThat(decision.grants()).containsExactly(new Grant(B, 1));
         assertThat(reasonTexts(decision))
@@ -75,7 +75,7 @@ class QueueRuleTest {
         Decision decision = QueueRule.decide(
                 List.of(new Waiting(A, 0, 1, 0, 0, null), new Waiting(B, 0, 2, 0, 0, null)),
                 new Capacity(0, 0, 1, 2),
-                new Shares());
+                new WorkerQuotaUsage());
 
         assertThat(decision.grants()).containsExactly(new Grant(A, 0));
         assertThat(reasonTexts(decision)).containsEntry(B, "the job waits for a run to end: 2 may run at once");
@@ -86,19 +86,27 @@ class QueueRuleTest {
         List<QueueRule.Running> runs =
                 List.of(new QueueRule.Running(A, 0, 1, 1, 8, null), new QueueRule.Running(B, 5, 2, 2, 3, null));
         Capacity capacity = new Capacity(7, 4, 2, 10);
-        Decision idle = QueueRule.decide(List.of(), capacity, new Shares());
+        Decision idle = QueueRule.decide(List.of(), capacity, new WorkerQuotaUsage());
         List<Waiting> large = List.of(new Waiting(C, 0, 3, 5, 5, null));
         List<Waiting> tooLarge = List.of(new Waiting(C, 0, 3, 9, 9, null));
 
-        assertThat(QueueRule.scaleUp(runs, idle, List.of(), capacity, new Shares()))
+        assertThat(QueueRule.scaleUp(runs, idle, List.of(), capacity, new WorkerQuotaUsage()))
                 .as("by priority, up to the maximum")
                 .containsExactly(new Grant(B, 3), new Grant(A, 4));
         assertThat(QueueRule.scaleUp(
-                        runs, QueueRule.decide(large, capacity, new Shares()), large, capacity, new Shares()))
+                        runs,
+                        QueueRule.decide(large, capacity, new WorkerQuotaUsage()),
+                        large,
+                        capacity,
+                        new WorkerQuotaUsage()))
                 .as("a job waits for workers")
                 .isEmpty();
         assertThat(QueueRule.scaleUp(
-                        runs, QueueRule.decide(tooLarge, capacity, new Shares()), tooLarge, capacity, new Shares()))
+                        runs,
+                        QueueRule.decide(tooLarge, capacity, new WorkerQuotaUsage()),
+                        tooLarge,
+                        capacity,
+                        new WorkerQuotaUsage()))
                 .as("a job waits that the cluster is too small for")
                 .hasSize(2);
     }
@@ -113,7 +121,7 @@ class QueueRuleTest {
                 new QueueRule.Running(new JobId("r"), 9, 0, 1, 8, ada),
                 new QueueRule.Running(new JobId("s"), 0, 0, 1, 8, bob));
         Capacity capacity = new Capacity(10, 8, 2, 10);
-        Shares shares = new Shares().add(ada, 1).add(bob, 1);
+        WorkerQuotaUsage shares = new WorkerQuotaUsage().add(ada, 1).add(bob, 1);
 
         Decision decision = QueueRule.decide(queue, capacity, shares);
 
@@ -156,7 +164,7 @@ class QueueRuleTest {
                     null));
         }
 
-        Decision decision = QueueRule.decide(queue, new Capacity(workers, free, running, 3), new Shares());
+        Decision decision = QueueRule.decide(queue, new Capacity(workers, free, running, 3), new WorkerQuotaUsage());
 
         String granted = queue.stream()
                 .map(job -> decision.grants().stream()

@@ -35,9 +35,9 @@ class ReleasedJournalActorTest {
         JournalSchema.ensure(settings.database());
         ActorTestKit kit = ActorTestKit.create("jobs", settings.pekkoConfig().withFallback(root));
         try {
-            TestProbe<JobJournal.Answer> owner = kit.createTestProbe(JobJournal.Answer.class);
-            kit.spawn(
-                    JobJournal.create(new JobJournal.Opening(0, List.of(), false), owner.getRef(), Clock.systemUTC()));
+            TestProbe<JobJournal.Reply> owner = kit.createTestProbe(JobJournal.Reply.class);
+            kit.spawn(JobJournal.create(
+                    new JobJournal.OpenOptions(0, List.of(), false), owner.getRef(), Clock.systemUTC()));
 
             JobTable table = ((JobJournal.Opened) owner.receiveMessage(Duration.ofSeconds(20))).table();
 

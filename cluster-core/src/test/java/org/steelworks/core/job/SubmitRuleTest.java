@@ -71,7 +71,7 @@ class SubmitRuleTest {
     @Test
     void shouldDetectDuplicatesAndAcceptNewSubmissions() {
         assertThat(SubmitRule.precheck(table(), submit("used", "text", "/busy", "first"), SETTINGS))
-                .isEqualTo(new SubmitRule.Repeated(new JobId("pretrain-0001")));
+                .isEqualTo(new SubmitRule.Duplicate(new JobId("pretrain-0001")));
         assertThat(SubmitRule.precheck(table(), submit("k".repeat(200), "text", null, null), SETTINGS))
                 .isNull();
         assertThat(SubmitRule.precheck(table(), submit(null, "text", "/busy", "first"), SETTINGS))
@@ -147,7 +147,9 @@ class SubmitRuleTest {
         JobTable table = table();
         JobOwner ada = new JobOwner("ada", 2, 0);
         assertThat(asked(table, ada)).isInstanceOf(SubmitRule.New.class);
-        assertThat(asked(table, ada.forPipelineStages())).as("counts with its pipeline").isInstanceOf(SubmitRule.New.class);
+        assertThat(asked(table, ada.forPipelineStages()))
+                .as("counts with its pipeline")
+                .isInstanceOf(SubmitRule.New.class);
         assertThat(asked(table, ada)).isInstanceOf(SubmitRule.New.class);
 
         assertThat(((SubmitRule.Refuse) asked(table, ada)).answer())

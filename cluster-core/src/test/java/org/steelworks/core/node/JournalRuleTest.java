@@ -5,56 +5,57 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.steelworks.core.node.JournalRule.Control;
+import org.steelworks.core.node.JournalRule.ControlNode;
 
 class JournalRuleTest {
-    private static String refusal(String node, String journal, List<Control> others) {
-        return JournalRule.rejectionReason(new Control(node, journal, "", false), others);
+    private static String refusal(String node, String journal, List<ControlNode> others) {
+        return JournalRule.rejectionReason(new ControlNode(node, journal, "", false), others);
     }
 
     @Test
     void shouldRefuseTheYoungerOfTwoControlNodesWithJournalsOfTheirOwn() {
-        assertThat(refusal("beta", "beta", List.of(new Control("alpha", "alpha", "", true))))
+        assertThat(refusal("beta", "beta", List.of(new ControlNode("alpha", "alpha", "", true))))
                 .contains("alpha")
                 .contains("beta")
                 .contains("steel.jobs.database.kind")
                 .contains("postgresql");
-        assertThat(refusal("alpha", "alpha", List.of(new Control("beta", "beta", "", false))))
+        assertThat(refusal("alpha", "alpha", List.of(new ControlNode("beta", "beta", "", false))))
                 .as("the older one stays")
                 .isEmpty();
     }
 
     @Test
     void shouldRejectMixingSharedAndPrivateJournals() {
-        assertThat(refusal("beta", "shared", List.of(new Control("alpha", "alpha", "", true))))
+        assertThat(refusal("beta", "shared", List.of(new ControlNode("alpha", "alpha", "", true))))
                 .isNotEmpty();
     }
 
     @Test
     void shouldAcceptSharedOrUnreportedJournals() {
-        assertThat(refusal("beta", "shared", List.of(new Control("alpha", "shared", "", true))))
+        assertThat(refusal("beta", "shared", List.of(new ControlNode("alpha", "shared", "", true))))
                 .isEmpty();
-        assertThat(refusal("beta", "beta", List.of(new Control("alpha", "", "", true))))
+        assertThat(refusal("beta", "beta", List.of(new ControlNode("alpha", "", "", true))))
                 .isEmpty();
         assertThat(refusal("beta", "beta", List.of())).isEmpty();
     }
 
     @Test
     void shouldRejectTheYoungerNodeIfJobFoldersDiffer() {
-        Control younger = new Control("beta", "shared", "b2", false);
+        ControlNode younger = new ControlNode("beta", "shared", "b2", false);
 
-        assertThat(JournalRule.rejectionReason(younger, List.of(new Control("alpha", "shared", "a1", true))))
+        assertThat(JournalRule.rejectionReason(younger, List.of(new ControlNode("alpha", "shared", "a1", true))))
                 .startsWith("control nodes alpha and beta have different folders under steel.jobs.dir");
-        assertThat(JournalRule.rejectionReason(younger, List.of(new Control("alpha", "shared", "b2", true))))
+        assertThat(JournalRule.rejectionReason(younger, List.of(new ControlNode("alpha", "shared", "b2", true))))
                 .isEmpty();
-        assertThat(JournalRule.rejectionReason(younger, List.of(new Control("alpha", "shared", "", true))))
+        assertThat(JournalRule.rejectionReason(younger, List.of(new ControlNode("alpha", "shared", "", true))))
                 .as("it has a folder of its own")
                 .isEmpty();
     }
 
     private static String refusal(String own, String other) {
         return JournalRule.rejectionReason(
-                new Control("beta", "shared", own, false), List.of(new Control("alpha", "shared", other, true)));
+                new ControlNode("beta", "shared", own, false),
+                List.of(new ControlNode("alpha", "shared", other, true)));
     }
 
     @Test

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.generation.Fingerprint;
-import org.steelworks.core.spec.ClusterSpec.OtherMachines;
+import org.steelworks.core.spec.ClusterSpec.FingerprintMismatchPolicy;
 
 class ChapterRuleTest {
     private static final Fingerprint TWO = new Fingerprint(Map.of("threads", "2"));
@@ -15,35 +15,38 @@ class ChapterRuleTest {
 
     @Test
     void shouldNotSwitchFingerprintUnlessRequested() {
-        assertThat(ChapterRule.decide(false, OtherMachines.WAIT, 0, List.of(TWO), LONG_WAIT_NS))
+        assertThat(ChapterRule.decide(false, FingerprintMismatchPolicy.WAIT, 0, List.of(TWO), LONG_WAIT_NS))
                 .isInstanceOf(ChapterRule.Stay.class)
                 .extracting(ChapterRule.Decision::reason)
                 .asString()
                 .contains("--new-chapter");
-        assertThat(ChapterRule.decide(true, OtherMachines.CHAPTER, 0, List.of(), LONG_WAIT_NS))
+        assertThat(ChapterRule.decide(true, FingerprintMismatchPolicy.CHAPTER, 0, List.of(), LONG_WAIT_NS))
                 .isInstanceOf(ChapterRule.Stay.class);
     }
 
     @Test
     void shouldNotBeginAChapterWhileAMatchingWorkerExists() {
         for (boolean asked : new boolean[] {true, false}) {
-            assertThat(ChapterRule.decide(asked, OtherMachines.CHAPTER, 1, List.of(TWO, TWO, TWO), LONG_WAIT_NS))
+            assertThat(ChapterRule.decide(
+                            asked, FingerprintMismatchPolicy.CHAPTER, 1, List.of(TWO, TWO, TWO), LONG_WAIT_NS))
                     .isInstanceOf(ChapterRule.Stay.class);
         }
     }
 
     @Test
     void shouldWaitForMatchingWorkersToReturn() {
-        assertThat(ChapterRule.decide(true, OtherMachines.WAIT, 0, List.of(TWO), ChapterRule.REQUESTED_WAIT_NS - 1))
+        assertThat(ChapterRule.decide(
+                        true, FingerprintMismatchPolicy.WAIT, 0, List.of(TWO), ChapterRule.REQUESTED_WAIT_NS - 1))
                 .isInstanceOf(ChapterRule.Stay.class);
-        assertThat(ChapterRule.decide(true, OtherMachines.WAIT, 0, List.of(TWO), ChapterRule.REQUESTED_WAIT_NS))
+        assertThat(ChapterRule.decide(
+                        true, FingerprintMismatchPolicy.WAIT, 0, List.of(TWO), ChapterRule.REQUESTED_WAIT_NS))
                 .isInstanceOf(ChapterRule.Begin.class);
-        assertThat(ChapterRule.decide(false, OtherMachines.CHAPTER, 0, List.of(TWO), LONG_WAIT_NS - 1))
+        assertThat(ChapterRule.decide(false, FingerprintMismatchPolicy.CHAPTER, 0, List.of(TWO), LONG_WAIT_NS - 1))
                 .isInstanceOf(ChapterRule.Stay.class)
                 .extracting(ChapterRule.Decision::reason)
                 .asString()
                 .contains("within 60 s");
-        assertThat(ChapterRule.decide(false, OtherMachines.CHAPTER, 0, List.of(TWO), LONG_WAIT_NS))
+        assertThat(ChapterRule.decide(false, FingerprintMismatchPolicy.CHAPTER, 0, List.of(TWO), LONG_WAIT_NS))
                 .isInstanceOf(ChapterRule.Begin.class);
     }
 
@@ -54,7 +57,7 @@ class ChapterRuleTest {
     }
 
     private static Fingerprint chosenFingerprint(List<Fingerprint> others) {
-        return ((ChapterRule.Begin) ChapterRule.decide(true, OtherMachines.WAIT, 0, others, LONG_WAIT_NS))
+        return ((ChapterRule.Begin) ChapterRule.decide(true, FingerprintMismatchPolicy.WAIT, 0, others, LONG_WAIT_NS))
                 .fingerprint();
     }
 }

@@ -20,11 +20,11 @@ import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reward.AnsweredPrompt;
-import org.steelworks.core.run.machine.Doubt;
+import org.steelworks.core.run.machine.PendingRollback;
 import org.steelworks.core.run.machine.RunNotice;
 
 /** In-memory run storage that outlives coordinators. Writes are durable at once unless the test holds them back. */
-final class MemoryPorts implements RunPorts {
+final class MemoryPorts implements RunStorage {
     /** The simulated disk that successive coordinators of a run share. */
     static final class Disk {
         final TreeMap<Long, Decision> ledger = new TreeMap<>();
@@ -34,9 +34,9 @@ final class MemoryPorts implements RunPorts {
         final List<Runnable> held = new ArrayList<>();
         DataPlace place = DataPlace.NONE;
         Chapter chapter = Chapter.first(null);
-        Doubt doubt;
+        PendingRollback doubt;
         boolean dataWait;
-        DataEffect effect = new DataEffect("blocks more", "");
+        DataChangeSummary effect = new DataChangeSummary("blocks more", "");
         boolean hold;
         int flushes;
         long differsAt = -1;
@@ -119,7 +119,7 @@ final class MemoryPorts implements RunPorts {
             if (disk.recordFailure != null) {
                 done.completeExceptionally(new java.io.IOException(disk.recordFailure));
             } else if (disk.differsAt == last.step()) {
-                done.complete(new Differs("step " + last.step() + " does not repeat the ledger"));
+                done.complete(new ReplayMismatch("step " + last.step() + " does not repeat the ledger"));
             } else if (disk.hold) {
                 disk.held.add(write);
             } else {
@@ -137,7 +137,7 @@ final class MemoryPorts implements RunPorts {
     }
 
     @Override
-    public CompletionStage<DataEffect> scheduleDataChanges(DataPlace place) {
+    public CompletionStage<DataChangeSummary> scheduleDataChanges(DataPlace place) {
         synchronized (disk) {
             disk.place = place;
             disk.dataWait = false;

@@ -42,7 +42,7 @@ import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.run.machine.CoordinatorMachine;
-import org.steelworks.core.run.machine.Doubt;
+import org.steelworks.core.run.machine.PendingRollback;
 import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.RunSpec;
@@ -168,7 +168,7 @@ class RunCoordinatorActorTest {
     private RunUpdate awaitRollback() {
         return parent.fishForMessage(
                         DEADLINE,
-                        update -> update instanceof RunUpdate.Continues continues && continues.lostSteps() > 0
+                        update -> update instanceof RunUpdate.ResumedFrom continues && continues.lostSteps() > 0
                                 ? FishingOutcomes.complete()
                                 : FishingOutcomes.continueAndIgnore())
                 .get(0);
@@ -248,7 +248,7 @@ class RunCoordinatorActorTest {
         slow.linkFailure = "nothing arrives";
         awaitRunning(1);
 
-        coordinator.tell(new RunCoordinator.DataWait());
+        coordinator.tell(new RunCoordinator.DataChangePending());
         assertThat(awaitRunning(2).members()).hasSize(2);
 
         slow.complain();
@@ -266,7 +266,7 @@ class RunCoordinatorActorTest {
         advance(4);
         awaitRecorded(3);
 
-        coordinator.tell(new RunCoordinator.DataWait());
+        coordinator.tell(new RunCoordinator.DataChangePending());
 
         awaitRunning(2);
         GenerationPlan plan = read(() -> disk.generations.get(disk.generations.size() - 1));
@@ -282,7 +282,7 @@ class RunCoordinatorActorTest {
         kit.stop(coordinator, DEADLINE);
         synchronized (disk) {
             disk.dataWait = true;
-            disk.effect = new RunPorts.DataEffect("", "other weights");
+            disk.effect = new RunStorage.DataChangeSummary("", "other weights");
         }
         launch(2, 2);
         awaitRunning(3);
@@ -388,7 +388,7 @@ class RunCoordinatorActorTest {
         launch(2, 2);
 
         await().atMost(DEADLINE).until(() -> status().members().size() == 2 && status().generation() > 1);
-        assertThat(awaitRollback()).isEqualTo(new RunUpdate.Continues(0, 3));
+        assertThat(awaitRollback()).isEqualTo(new RunUpdate.ResumedFrom(0, 3));
         assertThat(read(() -> disk.events.stream().map(RunNotice::type).toList()))
                 .containsOnlyOnce(RunNotice.Type.ROLLBACK);
         advance(LAST);
@@ -425,7 +425,7 @@ class RunCoordinatorActorTest {
         awaitRunning(1);
         advance(4);
         awaitRecorded(3);
-        coordinator.tell(new RunCoordinator.Asked(new RunCommand.Stop()));
+        coordinator.tell(new RunCoordinator.SchedulerCommand(new RunCommand.Stop()));
         assertThat(awaitEnd()).isEqualTo(new RunUpdate.Stopped(4));
         kit.stop(coordinator, DEADLINE);
         workers.forEach(worker -> worker.leave(kit));
@@ -458,7 +458,7 @@ class RunCoordinatorActorTest {
 
         await().atMost(DEADLINE).until(() -> first.eventLog.toString().contains("enter 4 from 4"));
         ScriptedWorker old = worker(FINGERPRINT);
-        coordinator.tell(new RunCoordinator.Asked(new RunCommand.Scale(3)));
+        coordinator.tell(new RunCoordinator.SchedulerCommand(new RunCommand.Scale(3)));
         await().atMost(DEADLINE).until(() -> old.eventLog.toString().contains("'threads' is '1', the run has '2'"));
         advance(LAST);
         assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST));
@@ -491,7 +491,7 @@ class RunCoordinatorActorTest {
                 .isEqualTo(Base.initial());
         assertThat(read(() -> disk.events.stream().map(RunNotice::type).toList()))
                 .containsOnlyOnce(RunNotice.Type.DIFFERS, RunNotice.Type.CHAPTER, RunNotice.Type.ROLLBACK);
-        assertThat(awaitRollback()).isEqualTo(new RunUpdate.Continues(0, 3));
+        assertThat(awaitRollback()).isEqualTo(new RunUpdate.ResumedFrom(0, 3));
         advance(LAST);
         assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST));
         assertThat(read(() -> List.copyOf(disk.ledger.keySet()))).containsExactly(1L, 2L, 3L, 4L, 5L, 6L, 7L, 8L, 9L);
@@ -543,7 +543,7 @@ class RunCoordinatorActorTest {
         advance(4);
         awaitRecorded(3);
 
-        coordinator.tell(new RunCoordinator.Asked(new RunCommand.Stop()));
+        coordinator.tell(new RunCoordinator.SchedulerCommand(new RunCommand.Stop()));
         assertThat(awaitEnd()).isEqualTo(new RunUpdate.Stopped(4));
         assertThat(read(() -> disk.checkpoints)).containsExactly(4L);
         kit.stop(coordinator, DEADLINE);
@@ -565,7 +565,7 @@ class RunCoordinatorActorTest {
         advance(4);
         awaitRecorded(3);
 
-        coordinator.tell(new RunCoordinator.Asked(new RunCommand.Suspend()));
+        coordinator.tell(new RunCoordinator.SchedulerCommand(new RunCommand.Suspend()));
         assertThat(awaitEnd()).isEqualTo(new RunUpdate.Stopped(4));
         assertThat(read(() -> disk.checkpoints)).containsExactly(4L);
         kit.stop(coordinator, DEADLINE);
@@ -588,7 +588,7 @@ class RunCoordinatorActorTest {
         kit.stop(coordinator, DEADLINE);
         synchronized (disk) {
             disk.checkpoints.add(3L);
-            disk.doubt = new Doubt(3, Reason.plain("a.bin is damaged"), List.of());
+            disk.doubt = new PendingRollback(3, Reason.plain("a.bin is damaged"), List.of());
         }
 
         launch(2, 2);
@@ -601,7 +601,7 @@ class RunCoordinatorActorTest {
     @Test
     void shouldRollBackAfterShardDamageWhenTheFingerprintIsUnknown() {
         synchronized (disk) {
-            disk.doubt = new Doubt(0, Reason.plain("a.bin is damaged"), List.of());
+            disk.doubt = new PendingRollback(0, Reason.plain("a.bin is damaged"), List.of());
         }
         launch(2, 1);
         worker(FINGERPRINT);
@@ -679,7 +679,7 @@ class RunCoordinatorActorTest {
         awaitRunning(1);
         assertThat(status().claimed()).isEqualTo(2);
 
-        coordinator.tell(new RunCoordinator.Asked(new RunCommand.Scale(3)));
+        coordinator.tell(new RunCoordinator.SchedulerCommand(new RunCommand.Scale(3)));
         // the third one enters after a step
         AtomicLong step = new AtomicLong();
         await().atMost(DEADLINE).pollInterval(Duration.ofMillis(500)).until(() -> {
@@ -687,7 +687,7 @@ class RunCoordinatorActorTest {
             return status().members().size() == 3;
         });
 
-        coordinator.tell(new RunCoordinator.Asked(new RunCommand.Scale(1)));
+        coordinator.tell(new RunCoordinator.SchedulerCommand(new RunCommand.Scale(1)));
         await().atMost(DEADLINE).until(() -> status().members().size() == 1);
         assertThat(status().claimed()).isEqualTo(1);
     }

@@ -150,7 +150,9 @@ class SlotTableTest {
 
         slots.keptOut(a, Reason.plain("a firewall"), SECOND);
         assertThat(slots.waitReason(1).english()).endsWith("refused: " + worker(0) + ": a firewall");
-        assertThat(slots.refusalsIfAllRefused().english()).as("it may be mended").isEmpty();
+        assertThat(slots.refusalsIfAllRefused().english())
+                .as("it may be mended")
+                .isEmpty();
         assertThat(slots.toClaim(1, 60 * SECOND)).isEmpty();
         assertThat(slots.toClaim(1, 61 * SECOND)).containsExactly(a);
 

@@ -195,8 +195,8 @@ final class SimCoordinator implements CoordinatorPort {
     String describe() {
         return machine == null
                 ? "coordinator dead"
-                : "coordinator " + machine.phase() + " number " + machine.generationNumber() + " accepted " + machine.lastAcceptedStep()
-                        + " last event " + lastEvent;
+                : "coordinator " + machine.phase() + " number " + machine.generationNumber() + " accepted "
+                        + machine.lastAcceptedStep() + " last event " + lastEvent;
     }
 
     // ---- from workers and nodes
@@ -532,7 +532,9 @@ final class SimCoordinator implements CoordinatorPort {
                 .toList();
         long newest = responsive.stream().mapToLong(StepMachine::decided).max().orElse(-1);
         BitSet covered = new BitSet();
-        responsive.stream().filter(member -> member.decided() == newest).forEach(member -> covered.or(member.heldBuckets()));
+        responsive.stream()
+                .filter(member -> member.decided() == newest)
+                .forEach(member -> covered.or(member.heldBuckets()));
         return covered.cardinality() < world.values.buckets ? -1 : newest;
     }
 

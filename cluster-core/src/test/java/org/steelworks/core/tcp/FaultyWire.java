@@ -68,7 +68,8 @@ final class FaultyWire implements AutoCloseable {
                 to.close();
             }
             case FLIP -> to.getOutputStream().write(in.read() ^ 4);
-            case REPEAT -> to.getOutputStream().write(captured(), Handshake.REQUEST_BYTES, faultOffset - Handshake.REQUEST_BYTES);
+            case REPEAT ->
+                to.getOutputStream().write(captured(), Handshake.REQUEST_BYTES, faultOffset - Handshake.REQUEST_BYTES);
         }
         if (fault == Fault.FLIP || fault == Fault.REPEAT) {
             pass(in, to, Long.MAX_VALUE, 0);

@@ -56,7 +56,7 @@ class TcpTransportTest {
     void shouldCarryItemsOfAnyLengthOnSeveralThreadsAndSkipUnwantedOnes(String secret) throws IOException {
         Endpoint receiver = new Endpoint(secret, 3);
         TcpLink link = opened(new Endpoint(secret, 3), receiver.port);
-        int[] lengths = {0, 1, RecordSeal.TAG_BYTES, RecordHeader.MAX_BODY, RecordHeader.MAX_BODY + 1, ITEM_BYTES};
+        int[] lengths = {0, 1, RecordCipher.TAG_BYTES, RecordHeader.MAX_BODY, RecordHeader.MAX_BODY + 1, ITEM_BYTES};
 
         for (int i = 0; i < lengths.length; i++) {
             send(link, key(-1 - i), bytes(lengths[i], 99));
@@ -190,13 +190,13 @@ class TcpTransportTest {
     void shouldChangeTheKeyAfterItsRecordsAndRejectAMovedRecord() throws IOException {
         List<SecretKeySpec> secrets = secrets("a");
         List<Long> epochs = new ArrayList<>();
-        RecordSeal.Keys keys = (secret, epoch) -> {
+        RecordCipher.KeyDeriver keys = (secret, epoch) -> {
             epochs.add(epoch);
             return new SecretKeySpec(ByteBuffer.allocate(32).putLong(epoch).array(), "AES");
         };
-        RecordSeal seal = new RecordSeal(() -> secrets, keys);
+        RecordCipher seal = new RecordCipher(() -> secrets, keys);
         RecordHeader header = new RecordHeader(key(1), 0, 0, 0, 0);
-        long last = RecordSeal.RECORDS_PER_KEY - 1;
+        long last = RecordCipher.RECORDS_PER_KEY - 1;
         byte[] encoded = {};
         for (long number = last - 1; number <= last + 2; number++) {
             seal.encryptBody(number, ByteBuffer.allocate(0), ByteBuffer.allocate(0));

@@ -30,7 +30,7 @@ import org.steelworks.core.testkit.SeedExtension;
  */
 @ExtendWith(SeedExtension.class)
 class WrongRecordTest implements Fuzzed, TcpSink {
-    private static final int FIELDS = RecordHeader.LENGTH - RecordSeal.TAG_BYTES;
+    private static final int FIELDS = RecordHeader.LENGTH - RecordCipher.TAG_BYTES;
     private static final int LENGTH_AT = 12;
     private static final int CHECKSUM_AT = 60;
     private static final int MAX_ITEM = 1 << 16;
@@ -82,12 +82,12 @@ class WrongRecordTest implements Fuzzed, TcpSink {
         return new MalformedInputs(List.of(sample), null, MAX_MEMORY, reader);
     }
 
-    private static RecordSeal seal() {
-        return new RecordSeal(() -> KEYS, (secret, epoch) -> secret);
+    private static RecordCipher seal() {
+        return new RecordCipher(() -> KEYS, (secret, epoch) -> secret);
     }
 
     /** Adds valid checksums or tags to any headers and bodies, so that wrong fields reach the code behind those checks. */
-    private static byte[] onWire(byte[] records, RecordSeal seal) {
+    private static byte[] onWire(byte[] records, RecordCipher seal) {
         ByteBuffer in = ByteBuffer.wrap(records);
         ByteBuffer out = ByteBuffer.allocate(2 * records.length);
         for (long number = 0; in.remaining() >= FIELDS; number++) {
@@ -113,9 +113,9 @@ class WrongRecordTest implements Fuzzed, TcpSink {
         return Arrays.copyOf(out.array(), out.position());
     }
 
-    private void receive(byte[] bytes, RecordSeal seal) throws Exception {
+    private void receive(byte[] bytes, RecordCipher seal) throws Exception {
         closed = new CompletableFuture<>();
-        Incoming incoming = new Incoming(thread, new Arrivals(this, Runnable::run, 1), seal);
+        InboundConnection incoming = new InboundConnection(thread, new IncomingTransfers(this, Runnable::run, 1), seal);
         try (SocketChannel sender = SocketChannel.open(listener.getLocalAddress())) {
             SocketChannel socket = listener.accept();
             sender.configureBlocking(false);
@@ -128,7 +128,7 @@ class WrongRecordTest implements Fuzzed, TcpSink {
         assertThat(granted.getAndSet(0)).isZero();
     }
 
-    private void watch(Incoming incoming) {
+    private void watch(InboundConnection incoming) {
         thread.execute(incoming, () -> {
             if (incoming.isClosed()) {
                 closed.complete(null);

@@ -6,7 +6,7 @@ package org.steelworks.data.clean;
  */
 public non-sealed interface Deduplicator extends Operator {
     /**
-     * Returns the length of a signature that starts with {@code first}. Only {@link Likeness.Verified} signatures vary
+     * Returns the length of a signature that starts with {@code first}. Only {@link MatchCriterion.Verified} signatures vary
      * in length.
      */
     int signatureLongs(long first);
@@ -14,5 +14,5 @@ public non-sealed interface Deduplicator extends Operator {
     /** Computes the signature, which depends only on {@code text}. */
     long[] signature(String text);
 
-    Likeness similarity();
+    MatchCriterion similarity();
 }

@@ -12,8 +12,8 @@ import com.fasterxml.jackson.core.io.NumberOutput;
 public record StatisticRange(String statistic, String minName, double min, String maxName, double max) {
     public StatisticRange {
         if (!(min <= max)) {
-            throw new IllegalArgumentException(minName + " " + formatNumber(min) + " is above " + maxName + " " + formatNumber(max)
-                    + ", so nothing could pass: lower the minimum or raise the maximum");
+            throw new IllegalArgumentException(minName + " " + formatNumber(min) + " is above " + maxName + " "
+                    + formatNumber(max) + ", so nothing could pass: lower the minimum or raise the maximum");
         }
     }
 

@@ -28,13 +28,14 @@ public final class FeedAgent implements AutoCloseable {
 
     private final FeedInbox inbox;
     private final FeedCounters counters = new FeedCounters();
-    private final FeedDuty dutyCycle;
+    private final FeedDutyCycle dutyCycle;
     private final AgentRunner runner;
 
     private FeedAgent(Function<ChunkSink, DataPlane> planeFactory, IdleStrategy idle, FeedLimits limits) {
         this.inbox = new FeedInbox(limits.commandQueueCapacity());
-        this.dutyCycle = new FeedDuty(planeFactory, inbox, limits, counters);
-        this.runner = new AgentRunner(idle, e -> LOG.error("the feed agent ended: {}", e.toString(), e), null, dutyCycle);
+        this.dutyCycle = new FeedDutyCycle(planeFactory, inbox, limits, counters);
+        this.runner =
+                new AgentRunner(idle, e -> LOG.error("the feed agent ended: {}", e.toString(), e), null, dutyCycle);
     }
 
     /**
@@ -64,7 +65,7 @@ public final class FeedAgent implements AutoCloseable {
      *     source is not read again.
      * @return false if the command queue is full, in which case nothing changes
      */
-    public boolean serve(FeedOrder assignment, Consumer<String> onFailure) {
+    public boolean serve(FeedAssignment assignment, Consumer<String> onFailure) {
         return inbox.offer(new FeedInbox.Serve(assignment, onFailure));
     }
 

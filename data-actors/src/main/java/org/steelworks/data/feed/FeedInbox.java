@@ -14,7 +14,7 @@ final class FeedInbox {
     sealed interface Command {}
 
     /** @param failed receives the reason if serving fails */
-    record Serve(FeedOrder order, Consumer<String> failed) implements Command {}
+    record Serve(FeedAssignment order, Consumer<String> failed) implements Command {}
 
     /** @param done completed once sending has stopped */
     record Stop(RunId run, CompletableFuture<Void> done) implements Command {}

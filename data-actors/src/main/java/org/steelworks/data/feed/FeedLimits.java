@@ -10,14 +10,19 @@ package org.steelworks.data.feed;
  * @param commandQueueCapacity the capacity of the agent's command queue
  * @param readerThreads the number of shard reader threads for all runs. Each has at most one file open.
  */
-public record FeedLimits(int maxBuffers, long maxBufferBytes, int stepsPerMember, int commandQueueCapacity, int readerThreads) {
+public record FeedLimits(
+        int maxBuffers, long maxBufferBytes, int stepsPerMember, int commandQueueCapacity, int readerThreads) {
     /** Allows 64 MiB per run. Workers prefetch fewer than 8 steps. */
     public static final FeedLimits STANDARD = new FeedLimits(64, 64L << 20, 8, 256, 32);
 
     public FeedLimits {
-        if (maxBuffers < 1 || maxBufferBytes < 1 || stepsPerMember < 1 || commandQueueCapacity < 1 || readerThreads < 1) {
-            throw new IllegalArgumentException("feed limits must be at least 1, got " + maxBuffers + ", " + maxBufferBytes
-                    + ", " + stepsPerMember + ", " + commandQueueCapacity + " and " + readerThreads);
+        if (maxBuffers < 1
+                || maxBufferBytes < 1
+                || stepsPerMember < 1
+                || commandQueueCapacity < 1
+                || readerThreads < 1) {
+            throw new IllegalArgumentException("feed limits must be at least 1, got " + maxBuffers + ", "
+                    + maxBufferBytes + ", " + stepsPerMember + ", " + commandQueueCapacity + " and " + readerThreads);
         }
     }
 

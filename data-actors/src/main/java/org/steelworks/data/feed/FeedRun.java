@@ -19,7 +19,7 @@ import org.steelworks.data.feed.FeedMember.LeafRequest;
  * quota, so a stalled member cannot block others. Not thread-safe.
  */
 final class FeedRun {
-    private final FeedOrder order;
+    private final FeedAssignment order;
     private final Consumer<String> failureHandler;
     private final LeafReader reader;
     private final FeedCounters counters;
@@ -34,7 +34,7 @@ final class FeedRun {
     private volatile boolean retired;
 
     FeedRun(
-            FeedOrder order,
+            FeedAssignment order,
             Consumer<String> failureHandler,
             FeedLimits limits,
             FeedCounters counters,
@@ -50,7 +50,7 @@ final class FeedRun {
         this.buffersPerMember = Math.max(1, buffers.count() / Math.max(1, members.size()));
     }
 
-    FeedOrder order() {
+    FeedAssignment order() {
         return order;
     }
 
@@ -70,7 +70,8 @@ final class FeedRun {
     /** Queues a member's requests. A range larger than the queue is truncated to its earliest leaves. */
     void onCredit(int sender, CreditFrame credit) {
         LeafRange leaves = credit.leaves();
-        boolean mixesValidationAndTraining = credit.firstStep() == FeedOrder.VALIDATION_STEP && credit.endStep() > credit.firstStep() + 1;
+        boolean mixesValidationAndTraining =
+                credit.firstStep() == FeedAssignment.VALIDATION_STEP && credit.endStep() > credit.firstStep() + 1;
         if (mixesValidationAndTraining || leaves.to() > order.leaves(credit.firstStep())) {
             counters.add(Counter.MALFORMED);
             return;

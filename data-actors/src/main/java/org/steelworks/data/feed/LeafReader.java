@@ -57,11 +57,14 @@ final class LeafReader implements AutoCloseable {
         destination.limit(addresses.size() * blockBytes);
         List<CompletableFuture<?>> tasks = new ArrayList<>();
         for (int first = 0; first < addresses.size(); first += blocksPerTask) {
-            List<BlockAddress> taskAddresses = addresses.subList(first, Math.min(first + blocksPerTask, addresses.size()));
-            var ids = destination.slice(first * blockBytes, taskAddresses.size() * blockBytes)
+            List<BlockAddress> taskAddresses =
+                    addresses.subList(first, Math.min(first + blocksPerTask, addresses.size()));
+            var ids = destination
+                    .slice(first * blockBytes, taskAddresses.size() * blockBytes)
                     .order(ByteOrder.LITTLE_ENDIAN)
                     .asIntBuffer();
-            tasks.add(Futures.supply(readerPool, () -> isStillNeeded.getAsBoolean() ? ids.put(source.read(taskAddresses)) : ids));
+            tasks.add(Futures.supply(
+                    readerPool, () -> isStillNeeded.getAsBoolean() ? ids.put(source.read(taskAddresses)) : ids));
         }
         Thread agent = Thread.currentThread();
         var unused = CompletableFuture.allOf(tasks.toArray(CompletableFuture<?>[]::new))

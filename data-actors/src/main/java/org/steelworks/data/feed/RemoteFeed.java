@@ -71,7 +71,7 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
             implements Event {}
 
     /** The node's reply to {@link Add} or {@link Check}, or its hashing progress. */
-    record Answered(ActorRef<Command> from, ShardSupervisor.Answer answer) implements Event {}
+    record ForwardedReply(ActorRef<Command> from, ShardSupervisor.Answer answer) implements Event {}
 
     private final ActorRef<FeedHost.Command> host;
     private final FeedHost.Feed openRequest;
@@ -119,7 +119,8 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
         super(context);
         this.host = host;
         this.node = node;
-        this.openRequest = new FeedHost.Feed(request, fencingToken, context.messageAdapter(ShardSupervisor.Answer.class, Reply::new));
+        this.openRequest = new FeedHost.Feed(
+                request, fencingToken, context.messageAdapter(ShardSupervisor.Answer.class, Reply::new));
         this.parent = parent;
         this.nanoClock = nanoClock;
         this.lastTickNs = nanoClock.getAsLong();
@@ -162,7 +163,7 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
                     && checked.number() == check.number()) {
                 check = null;
             }
-            parent.tell(new Answered(getContext().getSelf(), answer));
+            parent.tell(new ForwardedReply(getContext().getSelf(), answer));
         }
         return this;
     }

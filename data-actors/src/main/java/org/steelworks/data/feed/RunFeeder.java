@@ -36,7 +36,7 @@ import org.steelworks.data.shard.ShardListing;
  * an unnecessary failover is harmless. Nodes that lacked shards may have received them since. They are therefore
  * retried periodically while the run has no feed, and once more before the run fails.
  *
- * <p>The owner receives {@link Ready} once. Only {@link Waits} and {@link Failed} can precede it. After {@link Moved},
+ * <p>The owner receives {@link Ready} once. Only {@link Waiting} and {@link Failed} can precede it. After {@link FailedOver},
  * the next generation must use the new source. {@link Failed} and {@link Damaged} are final.
  */
 public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
@@ -60,19 +60,20 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
     private static final Duration TICK = Duration.ofSeconds(1);
 
     /** A message to the feeder. */
-    public sealed interface Command permits Serve, Offer, Keep, Check, Hosts, ChildEvent, Gone, Tick {}
+    public sealed interface Command
+            permits Serve, Offer, CommitAddition, Check, Hosts, ChildEvent, ChildTerminated, Tick {}
 
     /** Serves this generation. */
     public record Serve(ShardSupervisor.Serve order) implements Command {}
 
     /**
-     * Opens shards that may be added to the run. Send one offer at a time. The reply is {@link Offered} or
-     * {@link NotOffered}.
+     * Opens shards that may be added to the run. Send one offer at a time. The reply is {@link OfferAccepted} or
+     * {@link OfferRejected}.
      */
     public record Offer(ShardRequest.Added added) implements Command {}
 
     /** Adds the last offered shards to the run. */
-    public record Keep(ShardRequest.Added added, List<ListedShard> shards) implements Command {}
+    public record CommitAddition(ShardRequest.Added added, List<ListedShard> shards) implements Command {}
 
     /**
      * Verifies a shard's checksum again. Send one check at a time. The reply is sent only if the shard is intact.
@@ -89,7 +90,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
 
     private record ChildEvent(RemoteFeed.Event event) implements Command {}
 
-    private record Gone(ActorRef<RemoteFeed.Command> child) implements Command {}
+    private record ChildTerminated(ActorRef<RemoteFeed.Command> child) implements Command {}
 
     private record Tick() implements Command {}
 
@@ -110,10 +111,10 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
     public record Ready(ShardListing listing, Source source) implements Report {}
 
     /** Another node will feed the run, starting with the next generation that uses its endpoint. */
-    public record Moved(Source source) implements Report {}
+    public record FailedOver(Source source) implements Report {}
 
     /** Why the run currently has no feed. An empty reason means that the wait is over. */
-    public record Waits(Reason reason) implements Report {}
+    public record Waiting(Reason reason) implements Report {}
 
     /** No node can serve the run's data. The failure is permanent. */
     public record Failed(String reason) implements Report {}
@@ -122,11 +123,11 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
     public record Damaged(String node, ShardDamage damage) implements Report {}
 
     /** The offered shards are open and may be added. */
-    public record Offered(ShardRequest.Added added, List<ListedShard> shards, List<PackedWith> packed)
+    public record OfferAccepted(ShardRequest.Added added, List<ListedShard> shards, List<PackedWith> packed)
             implements Report {}
 
     /** The offered shards could not be opened. */
-    public record NotOffered(ShardRequest.Added added, String reason) implements Report {}
+    public record OfferRejected(ShardRequest.Added added, String reason) implements Report {}
 
     /**
      * The coordinator's node.
@@ -135,7 +136,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
      * @param name the node's name
      * @param joinable whether other nodes may join its cluster
      */
-    public record OwnNode(ActorRef<FeedHost.Command> host, String name, boolean joinable) {}
+    public record LocalNode(ActorRef<FeedHost.Command> host, String name, boolean joinable) {}
 
     /** The state of one candidate node. */
     private static final class Candidate {
@@ -159,14 +160,14 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
     }
 
     private final long fencingToken;
-    private final OwnNode local;
+    private final LocalNode local;
     private final ActorRef<Report> owner;
     private final LongSupplier nanoClock;
     private final ActorRef<RemoteFeed.Event> events;
     private final long startNs;
     private final Map<ActorRef<RemoteFeed.Command>, Candidate> candidates = new LinkedHashMap<>();
     private final Set<ActorRef<FeedHost.Command>> contactedHosts = new HashSet<>();
-    private final List<Keep> additions = new ArrayList<>();
+    private final List<CommitAddition> additions = new ArrayList<>();
     private ShardRequest request;
     private ActorRef<RemoteFeed.Command> localChild;
     private ActorRef<RemoteFeed.Command> activeFeed;
@@ -193,14 +194,15 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
      *
      * @param fencingToken the fencing number of the scheduler that started the coordinator
      */
-    public static Behavior<Command> create(ShardRequest request, long fencingToken, OwnNode local, ActorRef<Report> owner) {
+    public static Behavior<Command> create(
+            ShardRequest request, long fencingToken, LocalNode local, ActorRef<Report> owner) {
         return create(request, fencingToken, local, owner, System::nanoTime);
     }
 
     static Behavior<Command> create(
-            ShardRequest request, long fencingToken, OwnNode local, ActorRef<Report> owner, LongSupplier nanoClock) {
-        return Behaviors.setup(context ->
-                Behaviors.withTimers(timers -> new RunFeeder(context, timers, request, fencingToken, local, owner, nanoClock)));
+            ShardRequest request, long fencingToken, LocalNode local, ActorRef<Report> owner, LongSupplier nanoClock) {
+        return Behaviors.setup(context -> Behaviors.withTimers(
+                timers -> new RunFeeder(context, timers, request, fencingToken, local, owner, nanoClock)));
     }
 
     private RunFeeder(
@@ -208,7 +210,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
             TimerScheduler<Command> timers,
             ShardRequest request,
             long fencingToken,
-            OwnNode local,
+            LocalNode local,
             ActorRef<Report> owner,
             LongSupplier nanoClock) {
         super(context);
@@ -231,12 +233,12 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
         return newReceiveBuilder()
                 .onMessage(Hosts.class, this::onHosts)
                 .onMessage(ChildEvent.class, this::onChildEvent)
-                .onMessage(Gone.class, this::onChildTerminated)
+                .onMessage(ChildTerminated.class, this::onChildTerminated)
                 .onMessage(Tick.class, this::onTick)
                 .onMessage(Serve.class, this::onServe)
                 .onMessage(Offer.class, this::onOffer)
                 .onMessage(Check.class, this::onCheck)
-                .onMessage(Keep.class, this::onCommitAddition)
+                .onMessage(CommitAddition.class, this::onCommitAddition)
                 .build();
     }
 
@@ -257,11 +259,14 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
     private ActorRef<RemoteFeed.Command> addCandidate(ActorRef<FeedHost.Command> host, String name, boolean isLocal) {
         ActorRef<RemoteFeed.Command> child =
                 getContext().spawnAnonymous(RemoteFeed.create(host, name, request, fencingToken, events, nanoClock));
-        getContext().watchWith(child, new Gone(child));
+        getContext().watchWith(child, new ChildTerminated(child));
         candidates.put(
                 child,
                 new Candidate(
-                        host, isLocal, additions.size(), new RemoteFeed.Status(child, name, NodeStatus.ASKED, "", null)));
+                        host,
+                        isLocal,
+                        additions.size(),
+                        new RemoteFeed.Status(child, name, NodeStatus.ASKED, "", null)));
         if (pendingOffer != null) {
             child.tell(new RemoteFeed.Add(pendingOffer));
         }
@@ -280,7 +285,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
                         .info("{} does not feed run {}: {}", status.node(), request.run(), status.reason());
             }
             candidate.status = status;
-        } else if (event.event() instanceof RemoteFeed.Answered answered) {
+        } else if (event.event() instanceof RemoteFeed.ForwardedReply answered) {
             if (answered.answer() instanceof ShardSupervisor.Added added) {
                 candidate.addReplies.put(added.added(), added);
             } else if (answered.answer() instanceof ShardSupervisor.AddFailed failed) {
@@ -299,7 +304,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
         return this;
     }
 
-    private Behavior<Command> onChildTerminated(Gone terminated) {
+    private Behavior<Command> onChildTerminated(ChildTerminated terminated) {
         Candidate candidate = candidates.remove(terminated.child());
         if (candidate == null) {
             return this;
@@ -335,13 +340,13 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
         }
         FeedRule.Retry retryOptions =
                 new FeedRule.Retry(nanoClock.getAsLong() - lastRetryNs >= RETRY_INTERVAL_NS, ready && !finalRetryDone);
-        FeedRule.Decision decision =
-                FeedRule.decide(statuses, children.indexOf(activeFeed), failoverReason, request.begins(), joinOutlook(), retryOptions);
-        if (decision instanceof FeedRule.Take select) {
+        FeedRule.Decision decision = FeedRule.decide(
+                statuses, children.indexOf(activeFeed), failoverReason, request.begins(), joinOutlook(), retryOptions);
+        if (decision instanceof FeedRule.SwitchTo select) {
             select(children.get(select.seat()), select.reason());
-        } else if (decision instanceof FeedRule.AskOwn) {
+        } else if (decision instanceof FeedRule.OpenOnCoordinator) {
             localChild = addCandidate(local.host(), local.name(), true);
-        } else if (decision instanceof FeedRule.AskAgain retry) {
+        } else if (decision instanceof FeedRule.RetryNodes retry) {
             retryPending = !retry.last();
             finalRetryDone |= retry.last();
             retryNodes();
@@ -403,8 +408,8 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
         NodeStatus effectiveStatus = status.standing();
         String reason = status.reason();
         boolean opened = effectiveStatus == NodeStatus.HAS || effectiveStatus == NodeStatus.SILENT;
-        for (Keep addition :
-                opened ? additions.subList(candidate.initialAdditions, additions.size()) : List.<Keep>of()) {
+        for (CommitAddition addition :
+                opened ? additions.subList(candidate.initialAdditions, additions.size()) : List.<CommitAddition>of()) {
             ShardSupervisor.Answer answer = candidate.addReplies.get(addition.added());
             if (answer == null) {
                 effectiveStatus = effectiveStatus == NodeStatus.HAS ? NodeStatus.ASKED : effectiveStatus;
@@ -453,7 +458,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
         if (serve != null) {
             child.tell(new RemoteFeed.Serve(serve));
         }
-        owner.tell(ready ? new Moved(source) : new Ready(listing, source));
+        owner.tell(ready ? new FailedOver(source) : new Ready(listing, source));
         ready = true;
     }
 
@@ -478,7 +483,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
     private void waits(Reason reason) {
         if (!reason.equals(waits)) {
             waits = reason;
-            owner.tell(new Waits(reason));
+            owner.tell(new Waiting(reason));
         }
     }
 
@@ -554,7 +559,8 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
             return;
         }
         Candidate activeCandidate = activeFeed == null ? null : candidates.get(activeFeed);
-        ShardSupervisor.Answer activeReply = activeCandidate == null ? null : activeCandidate.addReplies.get(pendingOffer);
+        ShardSupervisor.Answer activeReply =
+                activeCandidate == null ? null : activeCandidate.addReplies.get(pendingOffer);
         if (activeReply instanceof ShardSupervisor.Added added) {
             acceptOffer(added);
             return;
@@ -578,23 +584,28 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
         if (!awaitingReply) {
             ShardRequest.Added refused = pendingOffer;
             pendingOffer = null;
-            owner.tell(new NotOffered(
-                    refused, rejections.isEmpty() ? "no node feeds the run at present" : rejectionMessage(activeReply, rejections)));
+            owner.tell(new OfferRejected(
+                    refused,
+                    rejections.isEmpty()
+                            ? "no node feeds the run at present"
+                            : rejectionMessage(activeReply, rejections)));
         }
     }
 
     /** Lists every node's reason, because the shards may have been meant for a node other than the feeding one. */
     private static String rejectionMessage(ShardSupervisor.Answer activeReply, List<String> rejections) {
         boolean onlyActiveNodeFailed = rejections.size() == 1 && activeReply instanceof ShardSupervisor.AddFailed;
-        return onlyActiveNodeFailed ? ((ShardSupervisor.AddFailed) activeReply).reason() : String.join("; ", rejections);
+        return onlyActiveNodeFailed
+                ? ((ShardSupervisor.AddFailed) activeReply).reason()
+                : String.join("; ", rejections);
     }
 
     private void acceptOffer(ShardSupervisor.Added added) {
         pendingOffer = null;
-        owner.tell(new Offered(added.added(), added.shards(), added.packed()));
+        owner.tell(new OfferAccepted(added.added(), added.shards(), added.packed()));
     }
 
-    private Behavior<Command> onCommitAddition(Keep commit) {
+    private Behavior<Command> onCommitAddition(CommitAddition commit) {
         additions.add(commit);
         request = request.with(commit.added(), commit.shards());
         updateSelection();

@@ -18,6 +18,7 @@ import org.steelworks.core.spec.DataSpec;
 import org.steelworks.data.growth.ListedShard;
 import org.steelworks.data.order.SampleOrder;
 import org.steelworks.data.shard.BlockSource;
+import org.steelworks.data.shard.CandidateShards;
 import org.steelworks.data.shard.HashProgress;
 import org.steelworks.data.shard.ListingRule;
 import org.steelworks.data.shard.PackedWith;
@@ -25,7 +26,6 @@ import org.steelworks.data.shard.ShardCopies;
 import org.steelworks.data.shard.ShardDamage;
 import org.steelworks.data.shard.ShardListing;
 import org.steelworks.data.shard.ShardMixture;
-import org.steelworks.data.shard.ShardOffer;
 import org.steelworks.data.shard.ShardSet;
 import org.steelworks.data.shard.format.InvalidShard;
 
@@ -44,7 +44,7 @@ public final class RunShards implements AutoCloseable {
     private final ShardMixture validation;
 
     private final ShardListing listing;
-    private final FeedOrder.Validation validationBatches;
+    private final FeedAssignment.Validation validationBatches;
 
     private RunShards(
             ShardRequest request,
@@ -52,7 +52,7 @@ public final class RunShards implements AutoCloseable {
             ShardMixture trainShards,
             ShardMixture validation,
             ShardListing listing,
-            FeedOrder.Validation validationBatches) {
+            FeedAssignment.Validation validationBatches) {
         this.request = request;
         this.shardLocator = shardLocator;
         this.trainShards = trainShards;
@@ -80,7 +80,7 @@ public final class RunShards implements AutoCloseable {
 
     private static RunShards openLocal(ShardRequest request, ShardCopies shardLocator, HashProgress progress)
             throws IOException {
-        FeedOrder.leafBytes(request.sequenceLength() + 1, request.plan());
+        FeedAssignment.leafBytes(request.sequenceLength() + 1, request.plan());
         ShardMixture trainShards =
                 ShardMixture.open(TRAIN, localPaths(request.sets(), shardLocator), request.expectation(), progress);
         try {
@@ -105,7 +105,11 @@ public final class RunShards implements AutoCloseable {
     }
 
     private static RunShards withValidation(
-            ShardRequest request, ShardCopies shardLocator, ShardMixture trainShards, List<String> warnings, HashProgress progress)
+            ShardRequest request,
+            ShardCopies shardLocator,
+            ShardMixture trainShards,
+            List<String> warnings,
+            HashProgress progress)
             throws IOException {
         ShardRequest.Validation requested = request.validation();
         if (requested == null) {
@@ -115,16 +119,16 @@ public final class RunShards implements AutoCloseable {
         ShardMixture validation = ShardMixture.open(
                 VALIDATION,
                 localPaths(requested.sets(), shardLocator),
-                request.expectation(ShardSet.Arrangement.AS_PACKED),
+                request.expectation(ShardSet.ShardOrder.AS_PACKED),
                 progress);
         try {
             requireListingFits(concat(trainShards.listShards(), validation.listShards()));
             DataLedger ledger = validation.initialLedger().ledger();
             int batchCount = requested.batches(ledger.blocks());
             // Validation uses the first samples in packing order, interleaved according to the mixture weights.
-            FeedOrder.Validation validationBatches = batchCount == 0
+            FeedAssignment.Validation validationBatches = batchCount == 0
                     ? null
-                    : new FeedOrder.Validation(
+                    : new FeedAssignment.Validation(
                             new BlockSource(validation, ledger, SampleOrder.sequential(ledger), request.vocabSize()),
                             batchCount,
                             requested.sequences());
@@ -137,9 +141,17 @@ public final class RunShards implements AutoCloseable {
     }
 
     private static ShardListing listing(
-            ShardMixture trainShards, ShardRequest request, ShardCopies shardLocator, DataLedger validation, List<String> warnings)
+            ShardMixture trainShards,
+            ShardRequest request,
+            ShardCopies shardLocator,
+            DataLedger validation,
+            List<String> warnings)
             throws IOException {
-        return new ShardListing(trainShards.listShards(), packingInfo(request, shardLocator), validation, ListingRule.truncate(warnings));
+        return new ShardListing(
+                trainShards.listShards(),
+                packingInfo(request, shardLocator),
+                validation,
+                ListingRule.truncate(warnings));
     }
 
     private static void requireListingFits(List<List<ListedShard>> sets) throws InvalidShard {
@@ -203,7 +215,8 @@ public final class RunShards implements AutoCloseable {
         }
     }
 
-    private static void warnAboutUnlisted(ShardMixture trainShards, List<List<ListedShard>> listed, List<String> warnings) {
+    private static void warnAboutUnlisted(
+            ShardMixture trainShards, List<List<ListedShard>> listed, List<String> warnings) {
         Set<String> checksums = new HashSet<>();
         listed.forEach(set -> set.forEach(shard -> checksums.add(shard.entry().sha256())));
         for (ShardSet set : trainShards.sets()) {
@@ -257,9 +270,11 @@ public final class RunShards implements AutoCloseable {
      * @throws InvalidShard if they are missing, damaged, too many, or among the run's initial shards. The message names
      *     them.
      */
-    public ShardOffer candidateShards(ShardRequest.Added added) throws IOException {
-        List<Path> folders = request.initialPaths().stream().map(shardLocator::localPath).toList();
-        ShardOffer candidateShards = ShardOffer.open(localPaths(added, shardLocator), folders, request.expectation());
+    public CandidateShards candidateShards(ShardRequest.Added added) throws IOException {
+        List<Path> folders =
+                request.initialPaths().stream().map(shardLocator::localPath).toList();
+        CandidateShards candidateShards =
+                CandidateShards.open(localPaths(added, shardLocator), folders, request.expectation());
         try {
             requireListingFits(concat(trainShards.listShards(), List.of(candidateShards.listShards())));
             return candidateShards;
@@ -272,8 +287,9 @@ public final class RunShards implements AutoCloseable {
     /**
      * Returns an instance that also has the offered shards and owns all files. Do not close this instance afterwards.
      */
-    public RunShards with(int set, ShardOffer candidateShards) {
-        return new RunShards(request, shardLocator, trainShards.with(set, candidateShards), validation, listing, validationBatches);
+    public RunShards with(int set, CandidateShards candidateShards) {
+        return new RunShards(
+                request, shardLocator, trainShards.with(set, candidateShards), validation, listing, validationBatches);
     }
 
     /**
@@ -291,10 +307,11 @@ public final class RunShards implements AutoCloseable {
      *
      * @param source the source for the generation's ledger
      */
-    public FeedOrder order(long generation, List<Member> allShards, List<Endpoint> endpoints, BlockSource source) {
+    public FeedAssignment order(long generation, List<Member> allShards, List<Endpoint> endpoints, BlockSource source) {
         List<PeerId> peers =
                 allShards.stream().map(member -> new PeerId(member.toString())).toList();
-        return new FeedOrder(request.run(), generation, peers, endpoints, source, request.plan(), validationBatches);
+        return new FeedAssignment(
+                request.run(), generation, peers, endpoints, source, request.plan(), validationBatches);
     }
 
     @Override

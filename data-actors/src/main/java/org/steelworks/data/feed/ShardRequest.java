@@ -107,14 +107,14 @@ public record ShardRequest(
     }
 
     /** The requirements for the training shards. */
-    public ShardSet.Expectation expectation() {
+    public ShardSet.Requirements expectation() {
         return expectation(
-                order == DataSpec.Order.ORIGINAL ? ShardSet.Arrangement.AS_ORIGINAL : ShardSet.Arrangement.AS_PACKED);
+                order == DataSpec.Order.ORIGINAL ? ShardSet.ShardOrder.AS_ORIGINAL : ShardSet.ShardOrder.AS_PACKED);
     }
 
     /** The requirements for shards in the given arrangement. */
-    ShardSet.Expectation expectation(ShardSet.Arrangement arrangement) {
-        return new ShardSet.Expectation(sequenceLength + 1, padId, arrangement);
+    ShardSet.Requirements expectation(ShardSet.ShardOrder arrangement) {
+        return new ShardSet.Requirements(sequenceLength + 1, padId, arrangement);
     }
 
     /** Returns the paths of the training and validation sets from the recipe. */

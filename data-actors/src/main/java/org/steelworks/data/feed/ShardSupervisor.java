@@ -26,12 +26,12 @@ import org.steelworks.core.ledger.DataLedger;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.data.growth.ListedShard;
 import org.steelworks.data.shard.BlockSource;
+import org.steelworks.data.shard.CandidateShards;
 import org.steelworks.data.shard.HashProgress;
 import org.steelworks.data.shard.PackedWith;
 import org.steelworks.data.shard.ShardCopies;
 import org.steelworks.data.shard.ShardDamage;
 import org.steelworks.data.shard.ShardListing;
-import org.steelworks.data.shard.ShardOffer;
 import org.steelworks.data.shard.format.InvalidShard;
 
 /**
@@ -92,9 +92,9 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
 
     private record ProgressDue(HashProgress progress) implements Command {}
 
-    private record ShardsRefused(String reason) implements Command {}
+    private record ShardsOpenFailed(String reason) implements Command {}
 
-    private record Offered(ShardRequest.Added added, ShardOffer offer, String refusal) implements Command {}
+    private record AdditionOpened(ShardRequest.Added added, CandidateShards offer, String refusal) implements Command {}
 
     private record FeedStopped(String reason) implements Command {}
 
@@ -179,7 +179,7 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
     private HashProgress hashProgress = new HashProgress();
     private Open openCommand;
     private CompletableFuture<RunShards> openFuture;
-    private CompletableFuture<ShardOffer> addFuture;
+    private CompletableFuture<CandidateShards> addFuture;
     private RunShards shards;
     private BlockSource source;
     private DataLedger sourceLedger;
@@ -213,14 +213,14 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
                 .onMessage(Open.class, this::onOpen)
                 .onMessage(Serve.class, this::onServe)
                 .onMessage(Add.class, this::onAdd)
-                .onMessage(Offered.class, this::onAdditionOpened)
+                .onMessage(AdditionOpened.class, this::onAdditionOpened)
                 .onMessage(Check.class, this::onCheck)
                 .onMessage(Verified.class, this::onVerified)
                 .onMessage(ProgressDue.class, this::onProgressDue)
                 .onMessage(Ping.class, this::onPing)
                 .onMessage(Stop.class, this::onStop)
                 .onMessage(ShardsOpen.class, this::onShardsOpen)
-                .onMessage(ShardsRefused.class, this::onShardsOpenFailed)
+                .onMessage(ShardsOpenFailed.class, this::onShardsOpenFailed)
                 .onMessage(FeedStopped.class, this::onFeedStopped)
                 .onMessage(ServingStopped.class, this::onServingStopped)
                 .onSignal(PostStop.class, signal -> onPostStop())
@@ -264,7 +264,8 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
         getContext()
                 .pipeToSelf(
                         openFuture,
-                        (opened, error) -> error == null ? new ShardsOpen(opened) : new ShardsRefused(reason(error)));
+                        (opened, error) ->
+                                error == null ? new ShardsOpen(opened) : new ShardsOpenFailed(reason(error)));
     }
 
     private Behavior<Command> onProgressDue(ProgressDue due) {
@@ -297,7 +298,8 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
     }
 
     private void sendOpened() {
-        openCommand.replyTo()
+        openCommand
+                .replyTo()
                 .tell(new Opened(
                         run(),
                         node,
@@ -307,7 +309,7 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
                         shards.repaired()));
     }
 
-    private Behavior<Command> onShardsOpenFailed(ShardsRefused refused) {
+    private Behavior<Command> onShardsOpenFailed(ShardsOpenFailed refused) {
         if (state == State.CLOSING) {
             return closeAndStop();
         }
@@ -380,10 +382,12 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
         RunShards current = shards;
         addFuture = Futures.supply(blockingExecutor, () -> current.candidateShards(next));
         getContext()
-                .pipeToSelf(addFuture, (offer, error) -> new Offered(next, offer, error == null ? null : reason(error)));
+                .pipeToSelf(
+                        addFuture,
+                        (offer, error) -> new AdditionOpened(next, offer, error == null ? null : reason(error)));
     }
 
-    private Behavior<Command> onAdditionOpened(Offered offered) {
+    private Behavior<Command> onAdditionOpened(AdditionOpened offered) {
         addFuture = null;
         if (state != State.OPEN) {
             if (offered.offer() != null) {
@@ -441,7 +445,8 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
             self.tell(new FeedStopped(e.getMessage()));
             return;
         }
-        FeedOrder order = shards.order(serveCommand.generation(), serveCommand.members(), serveCommand.endpoints(), source);
+        FeedAssignment order =
+                shards.order(serveCommand.generation(), serveCommand.members(), serveCommand.endpoints(), source);
         if (!agent.serve(order, reason -> self.tell(new FeedStopped(reason)))) {
             self.tell(new FeedStopped("the feed of this node has a full command queue; check its disk"));
         }
@@ -459,7 +464,8 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
     }
 
     private void reportFailure() {
-        openCommand.replyTo()
+        openCommand
+                .replyTo()
                 .tell(shards.damage()
                         .<Answer>map(damage -> new Damaged(run(), damage))
                         .orElse(new FeedFailed(run(), failure)));
@@ -516,7 +522,7 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
     /** Closes a pending addition as soon as it has been opened. */
     private void closeOffer() {
         if (addFuture != null) {
-            var unused = addFuture.thenAccept(ShardOffer::close);
+            var unused = addFuture.thenAccept(CandidateShards::close);
             addFuture = null;
         }
     }
@@ -526,7 +532,9 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
     }
 
     private void transition(State next, String reason) {
-        getContext().getLog().debug("shards of {}: {} -> {}, {}", openCommand == null ? "no run" : run(), state, next, reason);
+        getContext()
+                .getLog()
+                .debug("shards of {}: {} -> {}, {}", openCommand == null ? "no run" : run(), state, next, reason);
         state = next;
     }
 }

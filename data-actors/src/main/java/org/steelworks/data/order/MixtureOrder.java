@@ -44,7 +44,7 @@ final class MixtureOrder implements SampleOrder {
 
     @Override
     public LongStream samplesOf(Set<Long> blocks, long first, long end) {
-        if (orders.get(0) instanceof OriginalOrder) {
+        if (orders.get(0) instanceof SteelLlmOrder) {
             // Steel-LLM's order selects datasets at random instead of by the schedule.
             return SampleOrder.super.samplesOf(blocks, first, end);
         }

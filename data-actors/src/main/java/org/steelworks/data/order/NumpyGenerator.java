@@ -77,7 +77,9 @@ final class NumpyGenerator {
 
     private void step() {
         long low = stateLow * MULTIPLIER_LOW;
-        long high = unsignedMultiplyHigh(stateLow, MULTIPLIER_LOW) + stateHigh * MULTIPLIER_LOW + stateLow * MULTIPLIER_HIGH;
+        long high = unsignedMultiplyHigh(stateLow, MULTIPLIER_LOW)
+                + stateHigh * MULTIPLIER_LOW
+                + stateLow * MULTIPLIER_HIGH;
         stateHigh = high;
         stateLow = low;
         add(incrementHigh, incrementLow);

@@ -19,7 +19,7 @@ import org.steelworks.core.spec.DataSpec;
  * (sets), each sample is the next one from the dataset that the mixture selects. Each dataset has its own order, and
  * starts a new epoch (pass) when it is exhausted, so the sequence is infinite.
  */
-public sealed interface SampleOrder permits SegmentOrder, OriginalOrder, MixtureOrder {
+public sealed interface SampleOrder permits SegmentOrder, SteelLlmOrder, MixtureOrder {
 
     /** Returns the block for a 0-based sample index. */
     long blockOf(long sample);
@@ -73,8 +73,8 @@ public sealed interface SampleOrder permits SegmentOrder, OriginalOrder, Mixture
                     + ", which Steel-LLM's order does not support: use order: permuted");
         }
         LongFunction<Mixture.Draw> draws =
-                ledger.sets().size() == 1 ? ledger.mixture()::at : new OriginalDraws(seed, ledger)::at;
-        return mixed(ledger, set -> new OriginalOrder(seed, set), draws);
+                ledger.sets().size() == 1 ? ledger.mixture()::at : new SteelLlmMixtureSampler(seed, ledger)::at;
+        return mixed(ledger, set -> new SteelLlmOrder(seed, set), draws);
     }
 
     private static SampleOrder mixed(

@@ -15,7 +15,7 @@ import org.steelworks.core.ledger.SetLedger;
 final class SegmentOrder implements SampleOrder {
 
     /** Maps position i of an epoch to one of n elements. */
-    interface PassOrder {
+    interface EpochOrder {
         long elementAt(long n, long key, long epoch, long i);
     }
 
@@ -23,11 +23,11 @@ final class SegmentOrder implements SampleOrder {
     private final long[] firstEpochLength;
     private final long[] blocksBefore;
     private final long[] cumulativeBlocks;
-    private final PassOrder epochOrder;
-    private final PassOrder inverse;
+    private final EpochOrder epochOrder;
+    private final EpochOrder inverse;
 
     /** @param inverse maps an element to its position in an epoch */
-    SegmentOrder(SetLedger set, PassOrder epochOrder, PassOrder inverse) {
+    SegmentOrder(SetLedger set, EpochOrder epochOrder, EpochOrder inverse) {
         this.inverse = inverse;
         this.segments = set.segments();
         this.epochOrder = epochOrder;
@@ -67,7 +67,11 @@ final class SegmentOrder implements SampleOrder {
         if (offsetInSegment >= firstEpochLength[segment]) {
             long totalBlocks = cumulativeBlocks[segment];
             long offsetAfterFirstEpoch = offsetInSegment - firstEpochLength[segment];
-            return epochOrder.elementAt(totalBlocks, current.key(), 1 + offsetAfterFirstEpoch / totalBlocks, offsetAfterFirstEpoch % totalBlocks);
+            return epochOrder.elementAt(
+                    totalBlocks,
+                    current.key(),
+                    1 + offsetAfterFirstEpoch / totalBlocks,
+                    offsetAfterFirstEpoch % totalBlocks);
         }
         long element = epochOrder.elementAt(firstEpochLength[segment], current.key(), 0, offsetInSegment);
         return element < current.carried()
@@ -104,16 +108,25 @@ final class SegmentOrder implements SampleOrder {
                 matches.accept(sample);
             }
         };
-        LongConsumer inFirstEpoch =
-                element -> inRange.accept(start + inverse.elementAt(firstEpochLength[segment], current.key(), 0, element));
+        LongConsumer inFirstEpoch = element ->
+                inRange.accept(start + inverse.elementAt(firstEpochLength[segment], current.key(), 0, element));
         if (block >= blocksBefore[segment]) {
             inFirstEpoch.accept(current.carried() + block - blocksBefore[segment]);
         } else {
-            findSamples(segment - 1, block, start, start + current.carried(), sample -> inFirstEpoch.accept(sample - start));
+            findSamples(
+                    segment - 1,
+                    block,
+                    start,
+                    start + current.carried(),
+                    sample -> inFirstEpoch.accept(sample - start));
         }
         long secondEpochStart = start + firstEpochLength[segment];
-        for (long epoch = Math.max(0, (first - secondEpochStart) / totalBlocks); secondEpochStart + epoch * totalBlocks < end; epoch++) {
-            inRange.accept(secondEpochStart + epoch * totalBlocks + inverse.elementAt(totalBlocks, current.key(), 1 + epoch, block));
+        for (long epoch = Math.max(0, (first - secondEpochStart) / totalBlocks);
+                secondEpochStart + epoch * totalBlocks < end;
+                epoch++) {
+            inRange.accept(secondEpochStart
+                    + epoch * totalBlocks
+                    + inverse.elementAt(totalBlocks, current.key(), 1 + epoch, block));
         }
     }
 }

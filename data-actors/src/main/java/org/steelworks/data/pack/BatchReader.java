@@ -68,7 +68,8 @@ final class BatchReader implements Closeable {
 
     private boolean openNextFile() throws IOException {
         while (nextToDetect < files.size() && !formatDetections.isFull()) {
-            InputPosition start = nextToDetect == startPosition.file() ? startPosition : InputPosition.startOf(nextToDetect);
+            InputPosition start =
+                    nextToDetect == startPosition.file() ? startPosition : InputPosition.startOf(nextToDetect);
             formatDetections.submit(() -> new FileTasks(files.get(start.file()), start, encoder));
             nextToDetect++;
         }

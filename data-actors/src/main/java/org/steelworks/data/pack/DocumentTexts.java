@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.steelworks.data.document.Reject;
 import org.steelworks.data.read.format.FieldRule;
-import org.steelworks.data.read.input.FormatScan;
+import org.steelworks.data.read.input.FormatDetector;
 
 /** Reads the same documents as packing does, without tokenizing them. Not thread-safe. */
 public final class DocumentTexts {
@@ -41,8 +41,10 @@ public final class DocumentTexts {
             long fileStartBytes = bytesDone;
             try {
                 PackInput.open(file, FieldRule.TEXT)
-                        .forEach(row -> handleRow(row, texts), read -> progress.read(Math.min(fileStartBytes + read, total), total));
-            } catch (FormatScan.NotRead e) {
+                        .forEach(
+                                row -> handleRow(row, texts),
+                                read -> progress.read(Math.min(fileStartBytes + read, total), total));
+            } catch (FormatDetector.UnsupportedFile e) {
                 reject(new Reject(file.name(), 0, "the file was not read: " + e.getMessage(), ""));
             } catch (IOException e) {
                 throw new IOException(

@@ -14,7 +14,7 @@ import org.steelworks.data.read.LineSource;
 import org.steelworks.data.read.OpenRecords;
 import org.steelworks.data.read.RawFile;
 import org.steelworks.data.read.format.RawFormat;
-import org.steelworks.data.read.input.FormatScan;
+import org.steelworks.data.read.input.FormatDetector;
 import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.read.record.RecordSource;
 import org.steelworks.text.encoding.Encoding;
@@ -50,9 +50,10 @@ final class FileTasks implements Closeable {
         this.recordsToSkip = from.records();
         try {
             input = encoder.usesSteelLlmRules()
-                    ? new PackInput(file, new FormatScan.Detection(RawFormat.JSONL, Container.LINES, Encoding.UTF_8))
+                    ? new PackInput(
+                            file, new FormatDetector.Detection(RawFormat.JSONL, Container.LINES, Encoding.UTF_8))
                     : PackInput.open(file, encoder.rules().fields());
-        } catch (FormatScan.NotRead e) {
+        } catch (FormatDetector.UnsupportedFile e) {
             unreadableReason = "the file was not read: " + e.getMessage();
         }
     }

@@ -69,7 +69,8 @@ record InputFiles(List<Input> files, List<String> notes) {
         return new InputFiles(List.copyOf(inputs), List.copyOf(notes));
     }
 
-    private static List<Path> candidates(Path root, Predicate<String> nameFilter, List<String> notes) throws IOException {
+    private static List<Path> candidates(Path root, Predicate<String> nameFilter, List<String> notes)
+            throws IOException {
         if (Files.isRegularFile(root)) {
             return List.of(root);
         }

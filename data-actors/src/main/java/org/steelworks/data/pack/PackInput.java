@@ -8,7 +8,7 @@ import org.steelworks.data.read.Container;
 import org.steelworks.data.read.OpenRecords;
 import org.steelworks.data.read.format.FieldRule;
 import org.steelworks.data.read.format.RawFormat;
-import org.steelworks.data.read.input.FormatScan;
+import org.steelworks.data.read.input.FormatDetector;
 import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.read.record.RawParser;
 import org.steelworks.data.read.record.RawRecord;
@@ -17,11 +17,11 @@ import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.record.RecordParser;
 import org.steelworks.data.read.record.RecordSource;
 import org.steelworks.data.read.record.TextField;
-import org.steelworks.data.read.unit.TextFiles;
+import org.steelworks.data.read.unit.TextFileOptions;
 import org.steelworks.text.encoding.Encoding;
 
 /** Reads the texts of one input file, with the same readers as preprocessing. */
-record PackInput(InputFiles.Input file, FormatScan.Detection detection) {
+record PackInput(InputFiles.Input file, FormatDetector.Detection detection) {
     static final int MAX_LINE_BYTES = 1 << 29;
 
     private static final int REPORT_EVERY_ROWS = 256;
@@ -33,10 +33,11 @@ record PackInput(InputFiles.Input file, FormatScan.Detection detection) {
     /** A row's text, or the reason why it was rejected. The other component is null. */
     record Row(String text, Reject reject) {}
 
-    static PackInput open(InputFiles.Input file, FieldRule fields) throws IOException, FormatScan.NotRead {
-        FormatScan.Detection detection = fields == FieldRule.WANJUAN
-                ? new FormatScan.Detection(RawFormat.WANJUAN, Container.LINES, Encoding.UTF_8)
-                : new FormatScan(file.name(), file.path(), TextField.TEXT, TextFiles.DEFAULT, MAX_LINE_BYTES).detect();
+    static PackInput open(InputFiles.Input file, FieldRule fields) throws IOException, FormatDetector.UnsupportedFile {
+        FormatDetector.Detection detection = fields == FieldRule.WANJUAN
+                ? new FormatDetector.Detection(RawFormat.WANJUAN, Container.LINES, Encoding.UTF_8)
+                : new FormatDetector(file.name(), file.path(), TextField.TEXT, TextFileOptions.DEFAULT, MAX_LINE_BYTES)
+                        .detect();
         return new PackInput(file, detection);
     }
 
@@ -65,7 +66,11 @@ record PackInput(InputFiles.Input file, FormatScan.Detection detection) {
         ReadOptions options =
                 ReadOptions.whole(maxBytes, ReadingRules.CORRECTED).withEncoding(detection.encoding());
         return OpenRecords.open(
-                file.path(), file.name(), detection.container(), detection.format().columns(TextField.TEXT), options);
+                file.path(),
+                file.name(),
+                detection.container(),
+                detection.format().columns(TextField.TEXT),
+                options);
     }
 
     /** Returns the next record, or null at the end. Throws if corruption makes the rest of the file unreadable. */

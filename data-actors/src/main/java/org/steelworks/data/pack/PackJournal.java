@@ -37,7 +37,7 @@ final class PackJournal implements Closeable {
      * One line of the journal.
      *
      * @param options a digest of all settings that affect the output, excluding the input files
-     * @param inputs the digest of the input files, from {@link InputStamps}
+     * @param inputs the digest of the input files, from {@link InputDigests}
      * @param outputs a digest of the sizes and modification times of the shards' files
      * @param shards the shards completed since the previous line
      * @param remainder a note on how the leftover tokens were handled if the packing process has ended, otherwise empty
@@ -53,13 +53,13 @@ final class PackJournal implements Closeable {
     private final Path folder;
     private final FileChannel file;
     private final String options;
-    private final InputStamps inputs;
+    private final InputDigests inputs;
     private final List<Entry> entries = new ArrayList<>();
     private final OrderedTasks<Entry> sealing = new OrderedTasks<>("pack-seal", SEALING_THREADS);
     /** After a failure nothing more is appended, because the lines must have no gap. */
     private boolean failed;
 
-    PackJournal(ShardFolder out, String options, InputStamps inputs) throws IOException {
+    PackJournal(ShardFolder out, String options, InputDigests inputs) throws IOException {
         this.folder = out.staging();
         this.options = options;
         this.inputs = inputs;
@@ -94,7 +94,8 @@ final class PackJournal implements Closeable {
             if (bytes.get(end) == '\n') {
                 try {
                     Entry entry = JSON.readValue(
-                            new String(bytes.array(), validBytes, end - validBytes, StandardCharsets.UTF_8), Entry.class);
+                            new String(bytes.array(), validBytes, end - validBytes, StandardCharsets.UTF_8),
+                            Entry.class);
                     problem = problem(entry);
                     if (problem.isEmpty()) {
                         entries.add(entry);

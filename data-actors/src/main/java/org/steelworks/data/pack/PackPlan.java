@@ -9,26 +9,27 @@ import org.steelworks.data.shard.format.RemainderRule;
  * Assigns input files to packing processes, each of which writes its own series of shards. Steelworks' own rules use
  * one process. The Steel-LLM compatibility rules reproduce its split across several processes.
  */
-record PackPlan(List<Share> partitions, RemainderRule remainder) {
+record PackPlan(List<Partition> partitions, RemainderRule remainder) {
 
     /** The input files of one packing process, and the name prefix of its shards. */
-    record Share(String prefix, List<InputFiles.Input> files) {}
+    record Partition(String prefix, List<InputFiles.Input> files) {}
 
     static PackPlan of(List<InputFiles.Input> sorted, PackRules rules) {
         if (!(rules instanceof PackRules.Original steelLlmRules)) {
-            return new PackPlan(List.of(new Share("shard", sorted)), RemainderRule.KEEP_ONCE);
+            return new PackPlan(List.of(new Partition("shard", sorted)), RemainderRule.KEEP_ONCE);
         }
         List<InputFiles.Input> files = new ArrayList<>(sorted);
         new PythonRandom(PackRules.Original.FILE_ORDER_SEED).shuffle(files);
         int processes = Math.min(steelLlmRules.processes(), files.size());
-        List<Share> partitions = new ArrayList<>();
+        List<Partition> partitions = new ArrayList<>();
         for (int process = 0; process < processes; process++) {
             List<InputFiles.Input> processFiles = new ArrayList<>();
             for (int i = process; i < files.size(); i += processes) {
                 processFiles.add(files.get(i));
             }
-            partitions.add(new Share(steelLlmRules.set().prefix() + "_process" + process, processFiles));
+            partitions.add(new Partition(steelLlmRules.set().prefix() + "_process" + process, processFiles));
         }
-        return new PackPlan(partitions, processes == 1 ? RemainderRule.ORIGINAL_SINGLE : RemainderRule.ORIGINAL_MULTIPLE);
+        return new PackPlan(
+                partitions, processes == 1 ? RemainderRule.ORIGINAL_SINGLE : RemainderRule.ORIGINAL_MULTIPLE);
     }
 }

@@ -4,9 +4,9 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.steelworks.data.document.Reject;
+import org.steelworks.data.shard.ProvenanceFile;
+import org.steelworks.data.shard.ProvenanceWriter;
 import org.steelworks.data.shard.ShardWriter;
-import org.steelworks.data.shard.SourceFile;
-import org.steelworks.data.shard.SourceWriter;
 import org.steelworks.data.shard.format.Packer;
 import org.steelworks.data.shard.format.RemainderRule;
 
@@ -17,13 +17,13 @@ import org.steelworks.data.shard.format.RemainderRule;
 final class PackProcess {
 
     /** State shared by all processes of a packing job. */
-    record Shared(PackPlan plan, RejectLog quarantine, Tally tally, PackJournal journal, int groupRows) {}
+    record Shared(PackPlan plan, RejectLog quarantine, PackProgressTracker tally, PackJournal journal, int groupRows) {}
 
     private final Shared shared;
     private final int processIndex;
-    private final PackPlan.Share partition;
+    private final PackPlan.Partition partition;
     private final ShardWriter writer;
-    private final SourceWriter sources;
+    private final ProvenanceWriter sources;
     private final Packer packer;
     /**
      * The pending documents. Steel-LLM tokenizes rows in groups and drops the whole group on an error. Under the
@@ -38,7 +38,7 @@ final class PackProcess {
 
     private String stopReason = "";
 
-    PackProcess(Shared shared, int processIndex, ShardWriter writer, SourceWriter sources, Packer packer) {
+    PackProcess(Shared shared, int processIndex, ShardWriter writer, ProvenanceWriter sources, Packer packer) {
         this.shared = shared;
         this.processIndex = processIndex;
         this.partition = shared.plan().partitions().get(processIndex);
@@ -113,7 +113,7 @@ final class PackProcess {
         for (PackBatch.Document document : group) {
             try {
                 sources.add(
-                        new SourceFile.Source(file.name(), document.number()),
+                        new ProvenanceFile.Source(file.name(), document.number()),
                         packer.tokens(),
                         document.ids().length,
                         document.delimited());

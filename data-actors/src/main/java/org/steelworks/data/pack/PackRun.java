@@ -8,10 +8,10 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import org.steelworks.core.digest.Sha256;
 import org.steelworks.core.io.Disk;
+import org.steelworks.data.shard.ProvenanceWriter;
 import org.steelworks.data.shard.ShardFolder;
 import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.data.shard.ShardWriter;
-import org.steelworks.data.shard.SourceWriter;
 import org.steelworks.data.shard.format.Packer;
 import org.steelworks.data.shard.format.TokenType;
 import org.steelworks.text.tokens.InvalidTokenizer;
@@ -78,13 +78,13 @@ public final class PackRun {
     /** Returns a digest of the input files' names, sizes and times. */
     public static String inputStamp(PackSpec spec) throws IOException {
         InputFiles inputs = InputFiles.find(spec.inputs(), spec.rules() instanceof PackRules.Original);
-        return new InputStamps(PackPlan.of(inputs.files(), spec.rules())).all();
+        return new InputDigests(PackPlan.of(inputs.files(), spec.rules())).all();
     }
 
     private PackReport pack(Consumer<PackProgress> listener) throws IOException {
         String optionsDigest = Sha256.of(List.of(RULES_VERSION, spec.rules(), format, tokenizer.digest(), eosTokenId())
                 .toString());
-        InputStamps stamps = new InputStamps(plan);
+        InputDigests stamps = new InputDigests(plan);
         ShardFolder folder = ShardFolder.open(spec.out(), spec.tokenizer());
         try (PackJournal journal = new PackJournal(folder, optionsDigest, stamps)) {
             try {
@@ -92,7 +92,7 @@ public final class PackRun {
                 long writtenBytes = journal.shards().stream()
                         .mapToLong(shard -> shard.header().fileBytes())
                         .sum();
-                new PackSpace(spec, inputs, encoder, format.type())
+                new DiskSpaceCheck(spec, inputs, encoder, format.type())
                         .check(Disk.freeBytes(spec.out()), writtenBytes)
                         .ifPresent(notices);
                 PackReport report = write(folder, journal, listener);
@@ -117,9 +117,10 @@ public final class PackRun {
         Optional<String> problem = journal.recover();
         int finishedShards = journal.shards().size();
         if (finishedShards > 0) {
-            notices.accept(spec.out() + ": resuming the interrupted packing after " + finishedShards + " finished shards"
-                    + problem.map(reason -> "; later ones are packed again, because " + reason)
-                            .orElse(""));
+            notices.accept(
+                    spec.out() + ": resuming the interrupted packing after " + finishedShards + " finished shards"
+                            + problem.map(reason -> "; later ones are packed again, because " + reason)
+                                    .orElse(""));
         } else {
             problem.ifPresent(
                     reason -> notices.accept(spec.out() + ": the interrupted packing starts again, because " + reason));
@@ -145,7 +146,7 @@ public final class PackRun {
     private PackReport write(ShardFolder folder, PackJournal journal, Consumer<PackProgress> listener)
             throws IOException {
         ResumePoint resumePoint = journal.point();
-        Tally tally = new Tally(
+        PackProgressTracker tally = new PackProgressTracker(
                 inputs.bytes(), listener, resumePoint.counts(), journal.shards().size());
         int groupRows = spec.rules() instanceof PackRules.Original original ? original.groupRows() : 1;
         try (RejectLog quarantine = new RejectLog(folder.staging(), resumePoint)) {
@@ -171,18 +172,21 @@ public final class PackRun {
 
     private void process(ShardFolder folder, PackProcess.Shared shared, int process, ResumePoint from)
             throws IOException {
-        PackPlan.Share partition = plan.partitions().get(process);
+        PackPlan.Partition partition = plan.partitions().get(process);
         int finishedShards = shared.journal().shardCount(process);
         try (BatchReader reader = new BatchReader(partition.files(), from.position(), encoder, spec.parallelism());
                 ShardWriter writer = new ShardWriter(folder.staging(), partition.prefix(), format, finishedShards);
-                SourceWriter sources = writer.newSourceWriter(eosTokenId())) {
+                ProvenanceWriter sources = writer.newSourceWriter(eosTokenId())) {
             Packer packer = new Packer(spec.shardTokens(), writer, finishedShards, from.tokens());
             new PackProcess(shared, process, writer, sources, packer).run(reader, from.position());
         }
     }
 
     private int eosTokenId() throws InvalidTokenizer {
-        return tokenizer.specialTokens().eos().orElseThrow(() -> missingSpecialToken("eos_token", "ends each document"));
+        return tokenizer
+                .specialTokens()
+                .eos()
+                .orElseThrow(() -> missingSpecialToken("eos_token", "ends each document"));
     }
 
     /** Returns the pad token ID, or the EOS ID if the tokenizer has none, as with Llama and Mistral. */
@@ -195,7 +199,8 @@ public final class PackRun {
                 + "\" in tokenizer_config.json to a token of its vocabulary");
     }
 
-    private PackReport report(PackJournal journal, Tally.Counts counts, RejectLog quarantine) throws InvalidTokenizer {
+    private PackReport report(PackJournal journal, PackProgressTracker.Counts counts, RejectLog quarantine)
+            throws InvalidTokenizer {
         ShardIndex index = new ShardIndex(
                 spec.blockLength(),
                 tokenizer.digest(),

@@ -36,7 +36,8 @@ final class RejectLog implements AutoCloseable {
             try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE);
                     BufferedReader lines = Files.newBufferedReader(file)) {
                 channel.truncate(bytes);
-                for (String line : lines.lines().limit(PackReport.MAX_REPORTED_REJECTS).toList()) {
+                for (String line :
+                        lines.lines().limit(PackReport.MAX_REPORTED_REJECTS).toList()) {
                     firstRejects.add(JSON.readValue(line, Reject.class));
                 }
             }

@@ -11,7 +11,12 @@ package org.steelworks.data.pack;
  * @param quarantineBytes the length of {@code quarantine.jsonl} at this point
  */
 record ResumePoint(
-        int process, InputPosition position, long tokens, Tally.Counts counts, long rejected, long quarantineBytes) {
+        int process,
+        InputPosition position,
+        long tokens,
+        PackProgressTracker.Counts counts,
+        long rejected,
+        long quarantineBytes) {
     static final ResumePoint START =
-            new ResumePoint(0, InputPosition.startOf(0), 0, new Tally.Counts(0, 0, 0, 0), 0, 0);
+            new ResumePoint(0, InputPosition.startOf(0), 0, new PackProgressTracker.Counts(0, 0, 0, 0), 0, 0);
 }

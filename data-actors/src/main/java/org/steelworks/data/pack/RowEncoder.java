@@ -7,7 +7,7 @@ import java.util.List;
 import org.steelworks.data.read.format.FieldRule;
 import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.read.record.RawParser;
-import org.steelworks.data.shard.SourceWriter;
+import org.steelworks.data.shard.ProvenanceWriter;
 import org.steelworks.text.StrictUtf8;
 import org.steelworks.text.tokens.Tokenizer;
 
@@ -30,7 +30,8 @@ record RowEncoder(PackRules rules, Tokenizer tokenizer, int eos) {
             // The parser accepts a byte order mark in line 1, which must be the file's first line.
             RawLine numbered = fromStart
                     ? line
-                    : new RawLine(line.number() + 1, line.index(), line.bytes(), line.problem(), line.laterRecordsLost());
+                    : new RawLine(
+                            line.number() + 1, line.index(), line.bytes(), line.problem(), line.laterRecordsLost());
             rows.add(
                     usesSteelLlmRules()
                             ? encodeLikeSteelLlm(line)
@@ -51,7 +52,7 @@ record RowEncoder(PackRules rules, Tokenizer tokenizer, int eos) {
     }
 
     private PackBatch.Row document(long lineNumber, int[] ids) {
-        return new PackBatch.Document(lineNumber, ids, ids != null && SourceWriter.isDelimited(ids, eos));
+        return new PackBatch.Document(lineNumber, ids, ids != null && ProvenanceWriter.isDelimited(ids, eos));
     }
 
     private PackBatch.Row encodeLikeSteelLlm(RawLine line) {

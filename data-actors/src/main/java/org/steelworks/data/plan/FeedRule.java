@@ -61,17 +61,17 @@ public final class FeedRule {
     public record Keep(Reason reason) implements Decision {}
 
     /** Switch to the candidate with this index. */
-    public record Take(int seat, Reason reason) implements Decision {}
+    public record SwitchTo(int seat, Reason reason) implements Decision {}
 
     /** Ask the coordinator's node to open the shards. */
-    public record AskOwn(Reason reason) implements Decision {}
+    public record OpenOnCoordinator(Reason reason) implements Decision {}
 
     /**
      * Retry all nodes that lack shards.
      *
      * @param last whether this is the final attempt before the run fails
      */
-    public record AskAgain(boolean last, Reason reason) implements Decision {}
+    public record RetryNodes(boolean last, Reason reason) implements Decision {}
 
     /** No node can feed the run yet. */
     public record Wait(Reason reason) implements Decision {}
@@ -106,7 +106,7 @@ public final class FeedRule {
         }
         int next = findNodeWithShards(candidates);
         if (next >= 0) {
-            return new Take(
+            return new SwitchTo(
                     next,
                     (currentNode == null ? failoverReason : lossReason(currentNode))
                             .and(selectionReason(
@@ -121,7 +121,7 @@ public final class FeedRule {
             return waitOrRetry(ReasonCode.FEED_AWAITS_NODES.of(), candidates, retry);
         }
         if (unasked) {
-            return new AskOwn(withReasons(ReasonCode.NO_DATA_NODE_HAS_SHARDS.of(), candidates));
+            return new OpenOnCoordinator(withReasons(ReasonCode.NO_DATA_NODE_HAS_SHARDS.of(), candidates));
         }
         if (currentNode != null && currentNode.status() == NodeStatus.SILENT) {
             return waitOrRetry(
@@ -131,12 +131,12 @@ public final class FeedRule {
             return waitOrRetry(ReasonCode.FEED_AWAITS_SHARDS.of(noFeedReason(candidates)), candidates, retry);
         }
         return retry.beforeFailing() && anyLacksShards(candidates)
-                ? new AskAgain(true, noFeedReason(candidates))
+                ? new RetryNodes(true, noFeedReason(candidates))
                 : new Fail(noFeedReason(candidates));
     }
 
     private static Decision waitOrRetry(Reason reason, List<Candidate> candidates, Retry retry) {
-        return retry.due() && anyLacksShards(candidates) ? new AskAgain(false, reason) : new Wait(reason);
+        return retry.due() && anyLacksShards(candidates) ? new RetryNodes(false, reason) : new Wait(reason);
     }
 
     private static boolean anyLacksShards(List<Candidate> candidates) {

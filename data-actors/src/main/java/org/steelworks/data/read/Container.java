@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 import org.steelworks.data.read.format.RawFormat;
 import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.text.encoding.Encoding;
-import org.steelworks.text.encoding.Transcoded;
+import org.steelworks.text.encoding.TranscodingInputStream;
 
 /** How records are laid out in a raw file. */
 public enum Container {
@@ -87,7 +87,8 @@ public enum Container {
         }
         String text = text(start);
         if (format == RawFormat.AUTO
-                && (WARC_FILE.matcher(lowerName).find() || WARC_HEADER.matcher(text).lookingAt())) {
+                && (WARC_FILE.matcher(lowerName).find()
+                        || WARC_HEADER.matcher(text).lookingAt())) {
             return WARC;
         }
         return text.startsWith("[") ? ARRAY : MULTILINE_OBJECT.matcher(text).lookingAt() ? VALUES : LINES;
@@ -126,7 +127,7 @@ public enum Container {
     }
 
     private static byte[] start(String name, Path path, Encoding encoding) throws IOException {
-        try (InputStream in = Transcoded.of(RawFile.openUntilCorruption(name, path), encoding)) {
+        try (InputStream in = TranscodingInputStream.of(RawFile.openUntilCorruption(name, path), encoding)) {
             return in.readNBytes(PROBE_BYTES);
         }
     }

@@ -66,7 +66,9 @@ final class DocumentSource implements RecordSource {
             DamagedLines parts = DamagedLines.of(chunk);
             byte[] document = parts.text();
             RawLine record = new RawLine(startLine, documents, document, "", false);
-            parts.lines().forEach(line -> damaged.add(new Damaged(startLine + line.offset(), line.bytes(), INVALID_LINE_MESSAGE)));
+            parts.lines()
+                    .forEach(line ->
+                            damaged.add(new Damaged(startLine + line.offset(), line.bytes(), INVALID_LINE_MESSAGE)));
             dropFirst(end, chunk);
             if (!isBlank(document)) {
                 documents++;

@@ -67,7 +67,8 @@ public final class FormatDetection {
     /** The format of a table with these columns. */
     public static Optional<RawFormat> ofColumns(List<String> columns, TextField field) {
         RawFormat dataSet = field.columns().stream().anyMatch(columns::contains) ? null : dataSetOf(columns::contains);
-        boolean hasGenericTextColumn = columns.stream().anyMatch(new WantedColumns(RawFormat.RECORDS.columns(field))::includes);
+        boolean hasGenericTextColumn =
+                columns.stream().anyMatch(new ColumnSelection(RawFormat.RECORDS.columns(field))::includes);
         return Optional.ofNullable(dataSet != null ? dataSet : hasGenericTextColumn ? RawFormat.RECORDS : null);
     }
 

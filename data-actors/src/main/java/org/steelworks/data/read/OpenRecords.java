@@ -27,7 +27,7 @@ import org.steelworks.data.read.sheet.SheetSource;
 import org.steelworks.data.read.sheet.TableLayout;
 import org.steelworks.data.read.sheet.WorkbookSource;
 import org.steelworks.text.encoding.Encoding;
-import org.steelworks.text.encoding.Transcoded;
+import org.steelworks.text.encoding.TranscodingInputStream;
 
 /**
  * An open file and its records.
@@ -75,8 +75,9 @@ public record OpenRecords(RecordSource records, LongSupplier bytesRead) {
     private static OpenRecords openOfficeDocument(Path path, ReadOptions options) throws IOException {
         try {
             OfficeText document = OfficeReader.shared().read(path);
-            return new OpenRecords(documentSource(document.text(), options).withExtractionErrors(document.warnings()), () -> 0);
-        } catch (OfficeReader.NoText e) {
+            return new OpenRecords(
+                    documentSource(document.text(), options).withExtractionErrors(document.warnings()), () -> 0);
+        } catch (OfficeReader.ExtractionFailed e) {
             return unreadable(e.getMessage(), options);
         }
     }
@@ -94,7 +95,7 @@ public record OpenRecords(RecordSource records, LongSupplier bytesRead) {
                 return new OpenRecords(WorkbookSource.open(path, layout, options.maxRecordBytes()), () -> 0);
             }
             if (container == Container.ARROW) {
-                return openArrow(path, new WantedColumns(columns), options);
+                return openArrow(path, new ColumnSelection(columns), options);
             }
             TableSource table = TableSource.open(path, columns, options);
             return new OpenRecords(table, table::bytesRead);
@@ -103,7 +104,8 @@ public record OpenRecords(RecordSource records, LongSupplier bytesRead) {
         }
     }
 
-    private static OpenRecords openArrow(Path path, WantedColumns selectedColumns, ReadOptions options) throws IOException {
+    private static OpenRecords openArrow(Path path, ColumnSelection selectedColumns, ReadOptions options)
+            throws IOException {
         ArrowSource table = ArrowSource.open(path, selectedColumns::includes, options.maxRecordBytes());
         try {
             selectedColumns.check(table.names());
@@ -168,7 +170,7 @@ public record OpenRecords(RecordSource records, LongSupplier bytesRead) {
             return RawFile.decompressedResumable(name, raw);
         }
         InputStream decompressed = RawFile.decompressed(name, raw);
-        return container == Container.HTML ? decompressed : Transcoded.of(decompressed, options.encoding());
+        return container == Container.HTML ? decompressed : TranscodingInputStream.of(decompressed, options.encoding());
     }
 
     private static RecordSource openHtmlPage(InputStream content, ReadOptions options) throws IOException {

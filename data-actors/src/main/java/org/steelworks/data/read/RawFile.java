@@ -212,7 +212,7 @@ public final class RawFile {
                 String problem = "the compressed data is damaged ("
                         + (e instanceof EOFException || e.getMessage() == null ? "it ends too early" : e.getMessage())
                         + "); copy or download the file again; ";
-                long resumeOffset = resumable && in instanceof GzipMembers members ? members.resume() : -1;
+                long resumeOffset = resumable && in instanceof RecoverableGzipStream members ? members.resume() : -1;
                 if (resumeOffset >= 0) {
                     throw new DamagedInput(problem + "reading continued at byte " + resumeOffset, true);
                 }
@@ -233,7 +233,9 @@ public final class RawFile {
             if (lowerName.endsWith(".zip")) {
                 return new ZippedFile(compressed);
             }
-            return lowerName.endsWith(".xz") ? new XZInputStream(compressed, XZ_MEMORY_LIMIT_KIB) : new GzipMembers(compressed);
+            return lowerName.endsWith(".xz")
+                    ? new XZInputStream(compressed, XZ_MEMORY_LIMIT_KIB)
+                    : new RecoverableGzipStream(compressed);
         }
 
         @Override

@@ -25,7 +25,7 @@ final class TableColumn implements TableCells {
     private final PrimitiveTypeName primitiveType;
     private final boolean isJson;
     private final int maxDefinitionLevel;
-    private final ColumnPages pages;
+    private final ParquetPageReader pages;
     private final ColumnReader values;
 
     /** Opens a flat column, which has one primitive value per row. */
@@ -64,7 +64,7 @@ final class TableColumn implements TableCells {
         this.primitiveType = primitiveType(chunk);
         this.isJson = element.getConverted_type() == ConvertedType.JSON;
         this.maxDefinitionLevel = maxDefinitionLevel;
-        this.pages = new ColumnPages(file, chunk, maxPageBytes);
+        this.pages = new ParquetPageReader(file, chunk, maxPageBytes);
         PrimitiveType type = new PrimitiveType(
                 optional ? Repetition.OPTIONAL : Repetition.REQUIRED, primitiveType, element.getType_length(), name);
         this.values = new ColumnReaderImpl(

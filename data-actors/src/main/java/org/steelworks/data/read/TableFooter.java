@@ -96,8 +96,8 @@ record TableFooter(FileMetaData metadata, List<Column> columns) {
             boolean isFlat = !element.isSetNum_children() || element.getNum_children() == 0;
             boolean notRepeated = element.getRepetition_type() != FieldRepetitionType.REPEATED;
             int subtreeEnd = subtreeEnd(schema, index, 1);
-            columns.add(
-                    new Column(element.getName(), isFlat && notRepeated, List.copyOf(schema.subList(index, subtreeEnd))));
+            columns.add(new Column(
+                    element.getName(), isFlat && notRepeated, List.copyOf(schema.subList(index, subtreeEnd))));
             index = subtreeEnd;
         }
         return columns;

@@ -75,7 +75,7 @@ final class TableSource implements RecordSource {
     }
 
     private static List<TableFooter.Column> columns(TableFooter footer, List<String> columnNames) throws DamagedInput {
-        WantedColumns selection = new WantedColumns(columnNames);
+        ColumnSelection selection = new ColumnSelection(columnNames);
         selection.check(footer.names());
         return footer.columns().stream()
                 .filter(column -> selection.includes(column.name()))
@@ -90,7 +90,7 @@ final class TableSource implements RecordSource {
                 if (chunk.getMeta_data() == null) {
                     throw new DamagedInput("the Parquet file keeps its data elsewhere, or encrypted");
                 }
-                start = Math.min(start, ColumnPages.start(chunk.getMeta_data()));
+                start = Math.min(start, ParquetPageReader.start(chunk.getMeta_data()));
             }
             long clampedStart = Math.max(0, Math.min(start, fileBytes - 1));
             if (clampedStart >= options.start() && clampedStart < options.end()) {
@@ -169,7 +169,8 @@ final class TableSource implements RecordSource {
         List<TableCells> readers = new ArrayList<>();
         for (TableFooter.Column column : columns) {
             if (!column.isFlat()) {
-                readers.add(new NestedCells(file, column, path -> chunk(group, path), createdBy, maxPageBytes()));
+                readers.add(
+                        new NestedColumnReader(file, column, path -> chunk(group, path), createdBy, maxPageBytes()));
                 continue;
             }
             ColumnMetaData chunk = chunk(group, List.of(column.name()));

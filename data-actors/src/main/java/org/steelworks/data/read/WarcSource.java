@@ -225,8 +225,7 @@ final class WarcSource implements RecordSource {
 
     /** Creates an error record with the URL as its excerpt. */
     private RawLine problem(String problem, boolean last) {
-        byte[] excerpt =
-                url.substring(0, Math.min(url.length(), MAX_URL_CHARS)).getBytes(StandardCharsets.UTF_8);
+        byte[] excerpt = url.substring(0, Math.min(url.length(), MAX_URL_CHARS)).getBytes(StandardCharsets.UTF_8);
         return new RawLine(records, documents++, excerpt, problem, last);
     }
 

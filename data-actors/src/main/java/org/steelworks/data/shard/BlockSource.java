@@ -79,13 +79,13 @@ public final class BlockSource {
 
     /** Returns the concatenated token IDs of the blocks. Each shard is opened once. */
     public int[] read(List<BlockAddress> blocks) throws IOException {
-        Map<Integer, List<ShardFile.Read>> byShard = new HashMap<>();
+        Map<Integer, List<ShardFile.BlockRead>> byShard = new HashMap<>();
         for (int i = 0; i < blocks.size(); i++) {
             byShard.computeIfAbsent(blocks.get(i).shard(), shard -> new ArrayList<>())
-                    .add(new ShardFile.Read(blocks.get(i).block(), i * blockLength));
+                    .add(new ShardFile.BlockRead(blocks.get(i).block(), i * blockLength));
         }
         int[] ids = new int[blocks.size() * blockLength];
-        for (Map.Entry<Integer, List<ShardFile.Read>> reads : byShard.entrySet()) {
+        for (Map.Entry<Integer, List<ShardFile.BlockRead>> reads : byShard.entrySet()) {
             shards.get(reads.getKey()).shard().read(reads.getValue(), ids);
         }
         for (int i = 0; i < blocks.size(); i++) {

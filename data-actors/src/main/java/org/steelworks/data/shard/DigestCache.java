@@ -121,7 +121,7 @@ public final class DigestCache {
          * Returns the cached value, computing it if absent. The value must depend only on the key and the file's
          * content.
          */
-        String getOrCompute(String key, Futures.Blocking<String> compute) throws IOException {
+        String getOrCompute(String key, Futures.IoSupplier<String> compute) throws IOException {
             String value = cachedValues.get(key);
             if (value == null) {
                 stampReliable &= stamp.isSettled(System.currentTimeMillis());

@@ -23,7 +23,8 @@ record FileStamp(long bytes, long modifiedNs, long changedNs, long inode) {
 
     /** @throws NoSuchFileException unless the path leads to a regular file */
     static FileStamp of(Path file) throws IOException {
-        Map<String, Object> attributes = Files.readAttributes(file, "unix:isRegularFile,size,lastModifiedTime,ctime,ino");
+        Map<String, Object> attributes =
+                Files.readAttributes(file, "unix:isRegularFile,size,lastModifiedTime,ctime,ino");
         if (!(Boolean) attributes.get("isRegularFile")) {
             throw new NoSuchFileException(file.toString());
         }

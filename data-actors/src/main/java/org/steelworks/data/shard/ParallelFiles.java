@@ -16,7 +16,7 @@ final class ParallelFiles {
             Math.max(2, Math.min(32, Runtime.getRuntime().availableProcessors()));
 
     /** The work for the file with this index. */
-    interface Work<T> {
+    interface FileTask<T> {
         T apply(int index) throws IOException;
     }
 
@@ -26,7 +26,7 @@ final class ParallelFiles {
      * Returns the results in order. On failure, throws the exception with the lowest index and cancels the remaining
      * work.
      */
-    static <T> List<T> map(int count, Work<T> work) throws IOException {
+    static <T> List<T> map(int count, FileTask<T> work) throws IOException {
         if (count == 1) {
             return List.of(work.apply(0));
         }

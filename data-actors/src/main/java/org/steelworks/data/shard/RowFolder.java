@@ -19,7 +19,7 @@ public final class RowFolder implements AutoCloseable {
 
     private final ShardFolder folder;
     private final ShardWriter writer;
-    private final SourceWriter sources;
+    private final ProvenanceWriter sources;
     private final List<ShardIndex.Shard> shards = new ArrayList<>();
     private final int rowLength;
     private final long rowsPerShard;
@@ -47,7 +47,7 @@ public final class RowFolder implements AutoCloseable {
      *
      * @param examples the input records in the row
      */
-    public void add(int[] row, List<SourceFile.Source> examples) throws IOException {
+    public void add(int[] row, List<ProvenanceFile.Source> examples) throws IOException {
         if (row.length != rowLength) {
             throw new IllegalArgumentException("a row has " + row.length + " numbers, those here have " + rowLength);
         }

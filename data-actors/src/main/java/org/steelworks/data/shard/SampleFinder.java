@@ -55,7 +55,8 @@ public final class SampleFinder implements AutoCloseable {
      * @param sources the input records in the sample, or empty if the shard has no source file
      */
     @SuppressWarnings("ArrayRecordComponent")
-    public record Found(long number, Path shard, long block, int[] numbers, List<SourceFile.Source> sources) {}
+    public record LocatedSample(
+            long number, Path shard, long block, int[] numbers, List<ProvenanceFile.Source> sources) {}
 
     /** @param roots the files and folders that contain the run's shards, including shards added during the run */
     public SampleFinder(DataRecord record, DataLedger ledger, SampleOrder order, int blockLength, List<Path> roots) {
@@ -93,16 +94,16 @@ public final class SampleFinder implements AutoCloseable {
     }
 
     /** @throws InvalidShard if the sample's shard is missing or has changed */
-    public Found find(long sample) throws IOException {
+    public LocatedSample find(long sample) throws IOException {
         long block = order.blockOf(sample);
         BlockAddress address = table.locate(block);
         ShardFile shard = shard(address);
-        return new Found(
+        return new LocatedSample(
                 sample,
                 shard.file(),
                 address.block(),
                 read(block).orElseThrow(),
-                SourceFile.sources(shard, address.block()));
+                ProvenanceFile.sources(shard, address.block()));
     }
 
     /** Returns a block's content, or empty if the run has no such block. Blocks are numbered in packing order. */
@@ -130,7 +131,7 @@ public final class SampleFinder implements AutoCloseable {
             return localFile(sha256);
         } catch (InvalidShard absent) {
             Path name = Path.of(namesByDigest.get(sha256));
-            Path sources = SourceFile.of(name);
+            Path sources = ProvenanceFile.of(name);
             fetcher.fetch(file -> file.endsWith(name) || file.endsWith(sources));
             files = null;
             return localFile(sha256);

@@ -29,8 +29,8 @@ public record ShardCopies(List<Copy> copies, Remote remote) {
             recipePath = recipePath.normalize();
             localPath = localPath.normalize();
             if (!recipePath.isAbsolute() || !localPath.isAbsolute()) {
-                throw new IllegalArgumentException(
-                        "a copy of " + recipePath + " at " + localPath + ": both must be absolute paths, recipes name folders so");
+                throw new IllegalArgumentException("a copy of " + recipePath + " at " + localPath
+                        + ": both must be absolute paths, recipes name folders so");
             }
         }
     }
@@ -66,7 +66,7 @@ public record ShardCopies(List<Copy> copies, Remote remote) {
      *     not match.
      */
     public <T> T fetchAndOpen(
-            List<String> paths, boolean digestsKnown, HashProgress progress, Futures.Blocking<T> opener)
+            List<String> paths, boolean digestsKnown, HashProgress progress, Futures.IoSupplier<T> opener)
             throws IOException {
         List<S3Url> urls =
                 paths.stream().filter(S3Url::isUrl).map(S3Url::parse).distinct().toList();
@@ -96,10 +96,13 @@ public record ShardCopies(List<Copy> copies, Remote remote) {
             boolean encloses = normalized.startsWith(copy.recipePath());
             if (encloses
                     && (closest == null
-                            || copy.recipePath().getNameCount() > closest.recipePath().getNameCount())) {
+                            || copy.recipePath().getNameCount()
+                                    > closest.recipePath().getNameCount())) {
                 closest = copy;
             }
         }
-        return closest == null ? path : closest.localPath().resolve(closest.recipePath().relativize(normalized));
+        return closest == null
+                ? path
+                : closest.localPath().resolve(closest.recipePath().relativize(normalized));
     }
 }

@@ -12,7 +12,8 @@ import java.nio.file.Path;
 public record ShardDamage(String file, String sha256, long foundMs) {
     static ShardDamage of(Path file, String id) {
         int separatorIndex = id.indexOf('@');
-        return new ShardDamage(file.toString(), id.substring(0, separatorIndex), Long.parseLong(id.substring(separatorIndex + 1)));
+        return new ShardDamage(
+                file.toString(), id.substring(0, separatorIndex), Long.parseLong(id.substring(separatorIndex + 1)));
     }
 
     /** Identifies the incident. */

@@ -36,7 +36,7 @@ public final class ShardFile implements AutoCloseable {
     private record Identity(String sha256, DigestCache cache, Optional<ShardDamage> earlierDamage) {}
 
     /** A block to read, and the offset in the destination array for its token IDs. */
-    record Read(long block, int offset) {}
+    record BlockRead(long block, int offset) {}
 
     private ShardFile(Path file, FileStamp stamp, ShardHeader header, int blockLength, Identity identity)
             throws InvalidShard {
@@ -68,8 +68,8 @@ public final class ShardFile implements AutoCloseable {
      */
     static ShardFile open(DigestCache.Entry entry, int blockLength, LongConsumer onBytesHashed) throws IOException {
         Path file = entry.file();
-        TokenType type = TokenType.valueOf(
-                entry.getOrCompute("type", () -> open(file, blockLength).header.type().name()));
+        TokenType type = TokenType.valueOf(entry.getOrCompute(
+                "type", () -> open(file, blockLength).header.type().name()));
         ShardHeader header = new ShardHeader(type, (entry.stamp().bytes() - ShardHeader.BYTES) / type.bytes());
         Identity identity = new Identity(entry.sha256(onBytesHashed), entry.cache(), entry.damage());
         return new ShardFile(file, entry.stamp(), header, blockLength, identity);
@@ -126,15 +126,15 @@ public final class ShardFile implements AutoCloseable {
      * @throws InvalidShard when the file was changed, replaced or removed since it was opened
      */
     public void read(long block, int[] destination, int offset) throws IOException {
-        read(List.of(new Read(block, offset)), destination);
+        read(List.of(new BlockRead(block, offset)), destination);
     }
 
-    void read(List<Read> reads, int[] destination) throws IOException {
+    void read(List<BlockRead> reads, int[] destination) throws IOException {
         requireIntact();
         readIfUnchanged(() -> {
             try (FileChannel channel = FileChannel.open(file)) {
                 ByteBuffer bytes = blockBuffer();
-                for (Read read : reads) {
+                for (BlockRead read : reads) {
                     read(channel, bytes, read, destination);
                 }
             }
@@ -146,7 +146,7 @@ public final class ShardFile implements AutoCloseable {
         return ByteBuffer.allocate(blockLength * header.type().bytes()).order(ByteOrder.LITTLE_ENDIAN);
     }
 
-    private void read(FileChannel channel, ByteBuffer bytes, Read read, int[] destination) throws IOException {
+    private void read(FileChannel channel, ByteBuffer bytes, BlockRead read, int[] destination) throws IOException {
         if (read.block() < 0 || read.block() >= blocks) {
             throw new IllegalArgumentException(file + ": block " + read.block() + " is not one of its " + blocks);
         }
@@ -164,7 +164,7 @@ public final class ShardFile implements AutoCloseable {
                 ByteBuffer bytes = blockBuffer();
                 int[] ids = new int[blockLength];
                 for (long count = blocks; count > 0; count--) {
-                    read(channel, bytes, new Read(count - 1, 0), ids);
+                    read(channel, bytes, new BlockRead(count - 1, 0), ids);
                     if (Arrays.stream(ids).anyMatch(id -> id != padId)) {
                         return count;
                     }
@@ -183,7 +183,8 @@ public final class ShardFile implements AutoCloseable {
      */
     public void verify(LongConsumer onBytesHashed) throws IOException {
         if (damage == null
-                && !sha256().equals(readIfUnchanged(() -> FileDigest.sha256(file, onBytesHashed.andThen(bytes -> requireOpen()))))) {
+                && !sha256().equals(readIfUnchanged(
+                        () -> FileDigest.sha256(file, onBytesHashed.andThen(bytes -> requireOpen()))))) {
             markDamaged();
         }
         requireIntact();
@@ -205,7 +206,7 @@ public final class ShardFile implements AutoCloseable {
     /**
      * Runs a read and then checks the file's size and timestamps, so that concurrently modified data is never returned.
      */
-    private <T> T readIfUnchanged(Futures.Blocking<T> read) throws IOException {
+    private <T> T readIfUnchanged(Futures.IoSupplier<T> read) throws IOException {
         while (true) {
             FileStamp before = stamp;
             T result;

@@ -94,10 +94,10 @@ public final class ShardFolder {
         return staging.resolve(JOURNAL);
     }
 
-    /** Returns the paths of a shard and of its provenance sidecar ({@link SourceFile}). */
+    /** Returns the paths of a shard and of its provenance sidecar ({@link ProvenanceFile}). */
     public static List<Path> files(Path folder, ShardIndex.Shard shard) {
         Path file = folder.resolve(shard.file());
-        return List.of(file, SourceFile.of(file));
+        return List.of(file, ProvenanceFile.of(file));
     }
 
     private List<Path> stagedFiles() throws IOException {

@@ -34,7 +34,7 @@ public final class ShardMixture implements AutoCloseable {
      *     it.
      */
     public static ShardMixture open(
-            String recipeKey, List<ShardSource> sources, ShardSet.Expectation expectation, HashProgress progress)
+            String recipeKey, List<ShardSource> sources, ShardSet.Requirements expectation, HashProgress progress)
             throws IOException {
         List<ShardSet> sets = new ArrayList<>();
         for (ShardSource source : sources) {
@@ -59,7 +59,7 @@ public final class ShardMixture implements AutoCloseable {
      * Like {@link #with(int, ShardSet)}. If the set already has all offered shards, closes the offer and returns this
      * mixture.
      */
-    public ShardMixture with(int set, ShardOffer offer) {
+    public ShardMixture with(int set, CandidateShards offer) {
         boolean alreadyPresent = offer.shards().members().stream()
                 .allMatch(member -> sets.get(set).contains(member.entry()));
         if (alreadyPresent) {

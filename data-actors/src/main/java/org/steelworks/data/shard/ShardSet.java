@@ -15,7 +15,7 @@ import org.steelworks.data.shard.format.InvalidShard;
  */
 public final class ShardSet implements AutoCloseable {
     /** Determines the order of the shards, and which blocks count as samples. */
-    public enum Arrangement {
+    public enum ShardOrder {
         /** In index order, or sorted by name. Trailing blocks that hold only padding are not samples. */
         AS_PACKED,
         /** Sorted by Steel-LLM's MD5 identity. Every block is a sample, as in its loader. */
@@ -29,7 +29,7 @@ public final class ShardSet implements AutoCloseable {
      * @param padId the padding token, needed only for folders without an index
      * @param arrangement the order of the shards
      */
-    public record Expectation(int blockLength, int padId, Arrangement arrangement) {}
+    public record Requirements(int blockLength, int padId, ShardOrder arrangement) {}
 
     /**
      * One shard of the set.
@@ -57,12 +57,12 @@ public final class ShardSet implements AutoCloseable {
      * @throws InvalidShard if a shard is missing, changed or corrupt, or has the wrong block length. The message names
      *     the shard.
      */
-    public static ShardSet open(List<Path> roots, Expectation expectation) throws IOException {
+    public static ShardSet open(List<Path> roots, Requirements expectation) throws IOException {
         return open(roots, expectation, new HashProgress());
     }
 
     /** Opens shards and reports the hashing progress. */
-    public static ShardSet open(List<Path> roots, Expectation expectation, HashProgress progress) throws IOException {
+    public static ShardSet open(List<Path> roots, Requirements expectation, HashProgress progress) throws IOException {
         ShardSetReader reader = new ShardSetReader(expectation, DigestCache.ofUser(), progress);
         for (Path root : roots) {
             reader.add(root);

@@ -15,15 +15,15 @@ import org.steelworks.data.shard.format.InvalidShard;
 final class ShardSetReader {
     private static final String EXTENSION = ".bin";
 
-    private final ShardSet.Expectation expectation;
+    private final ShardSet.Requirements expectation;
     private final DigestCache cache;
     private final HashProgress progress;
-    private final List<Found> openedShards = new ArrayList<>();
+    private final List<OpenedShard> openedShards = new ArrayList<>();
 
     /** @param originalIdentity the MD5 by which Steel-LLM sorts shards, or empty if that order is not used */
-    private record Found(ShardFile shard, long samples, String originalIdentity) {}
+    private record OpenedShard(ShardFile shard, long samples, String originalIdentity) {}
 
-    ShardSetReader(ShardSet.Expectation expectation, DigestCache cache, HashProgress progress) {
+    ShardSetReader(ShardSet.Requirements expectation, DigestCache cache, HashProgress progress) {
         this.expectation = expectation;
         this.cache = cache;
         this.progress = progress;
@@ -42,7 +42,8 @@ final class ShardSetReader {
                         .filter(entry -> !entry.isHashed())
                         .mapToLong(entry -> entry.stamp().bytes())
                         .sum());
-        openedShards.addAll(ParallelFiles.map(files.size(), i -> open(entries.get(i), hasIndex ? indexEntries.get(i) : null)));
+        openedShards.addAll(
+                ParallelFiles.map(files.size(), i -> open(entries.get(i), hasIndex ? indexEntries.get(i) : null)));
     }
 
     private DigestCache.Entry entry(Path file) throws IOException {
@@ -61,9 +62,9 @@ final class ShardSetReader {
     }
 
     List<ShardSet.Member> orderedMembers() {
-        Stream<Found> used = openedShards.stream().filter(candidate -> candidate.samples() != 0);
+        Stream<OpenedShard> used = openedShards.stream().filter(candidate -> candidate.samples() != 0);
         if (usesSteelLlmOrder()) {
-            used = used.sorted(Comparator.comparing(Found::originalIdentity)
+            used = used.sorted(Comparator.comparing(OpenedShard::originalIdentity)
                     .thenComparing(candidate -> candidate.shard().file().toString()));
         }
         return used.map(candidate -> new ShardSet.Member(
@@ -74,7 +75,7 @@ final class ShardSetReader {
     }
 
     private boolean usesSteelLlmOrder() {
-        return expectation.arrangement() == ShardSet.Arrangement.AS_ORIGINAL;
+        return expectation.arrangement() == ShardSet.ShardOrder.AS_ORIGINAL;
     }
 
     private List<ShardIndex.Shard> readIndexEntries(Path folder) throws IOException {
@@ -89,28 +90,32 @@ final class ShardSetReader {
     }
 
     /** @param indexEntry the shard's index entry, or null if there is no index */
-    private Found open(DigestCache.Entry entry, ShardIndex.Shard indexEntry) throws IOException {
+    private OpenedShard open(DigestCache.Entry entry, ShardIndex.Shard indexEntry) throws IOException {
         ShardFile shard = ShardFile.open(entry, expectation.blockLength(), progress::addHashedBytes);
         if (indexEntry != null && !shard.sha256().equals(indexEntry.sha256())) {
-            throw new InvalidShard(
-                    shard.file() + ": its content has sha256 " + shard.sha256() + ", but the index beside it says "
-                            + indexEntry.sha256() + ": it was changed after packing; copy it again or pack the text again");
+            throw new InvalidShard(shard.file() + ": its content has sha256 " + shard.sha256()
+                    + ", but the index beside it says " + indexEntry.sha256()
+                    + ": it was changed after packing; copy it again or pack the text again");
         }
-        Found opened = usesSteelLlmOrder()
-                ? new Found(shard, shard.blocks(), entry.getOrCompute("md5", () -> FileDigest.steelLlmSortKey(shard.file())))
-                : new Found(shard, nonPaddingBlocks(entry, shard, indexEntry), "");
+        OpenedShard opened = usesSteelLlmOrder()
+                ? new OpenedShard(
+                        shard,
+                        shard.blocks(),
+                        entry.getOrCompute("md5", () -> FileDigest.steelLlmSortKey(shard.file())))
+                : new OpenedShard(shard, nonPaddingBlocks(entry, shard, indexEntry), "");
         entry.save();
         return opened;
     }
 
-    private long nonPaddingBlocks(DigestCache.Entry entry, ShardFile shard, ShardIndex.Shard indexEntry) throws IOException {
+    private long nonPaddingBlocks(DigestCache.Entry entry, ShardFile shard, ShardIndex.Shard indexEntry)
+            throws IOException {
         int length = expectation.blockLength();
         if (indexEntry != null) {
             return (indexEntry.tokens() + length - 1) / length;
         }
         int pad = expectation.padId();
-        return Long.parseLong(
-                entry.getOrCompute("filled:" + length + ":" + pad, () -> Long.toString(shard.blocksBeforePadding(pad))));
+        return Long.parseLong(entry.getOrCompute(
+                "filled:" + length + ":" + pad, () -> Long.toString(shard.blocksBeforePadding(pad))));
     }
 
     private static List<Path> findUnindexedShards(Path root) throws IOException {

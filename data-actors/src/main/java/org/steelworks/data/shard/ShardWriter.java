@@ -16,7 +16,7 @@ import org.steelworks.data.shard.format.ShardHeader;
 import org.steelworks.data.shard.format.TokenType;
 
 /** Writes the shards of one packing process. The caller hashes and syncs them. Not thread-safe. */
-public final class ShardWriter implements Packer.Shards, AutoCloseable {
+public final class ShardWriter implements Packer.ShardSink, AutoCloseable {
     private static final int PADDING_TOKENS = 4096;
 
     /**
@@ -74,7 +74,8 @@ public final class ShardWriter implements Packer.Shards, AutoCloseable {
         try {
             openIfNeeded();
             boolean shrink = format.fit() && shardIndex == 0 && usedTokens < format.elements();
-            long roundedUpTokens = (usedTokens + format.blockLength() - 1) / format.blockLength() * format.blockLength();
+            long roundedUpTokens =
+                    (usedTokens + format.blockLength() - 1) / format.blockLength() * format.blockLength();
             long elements = shrink ? roundedUpTokens : format.elements();
             int[] padding = new int[(int) Math.min(elements - usedTokens, PADDING_TOKENS)];
             Arrays.fill(padding, format.padId());
@@ -86,7 +87,8 @@ public final class ShardWriter implements Packer.Shards, AutoCloseable {
             Disk.write(channel, header.encode());
             channel.close();
             channel = null;
-            sealed.add(new Sealed(folder.resolve(name(shardIndex)), header, elements / format.blockLength(), usedTokens));
+            sealed.add(
+                    new Sealed(folder.resolve(name(shardIndex)), header, elements / format.blockLength(), usedTokens));
             shardIndex++;
         } catch (IOException e) {
             throw writeError(e);
@@ -98,8 +100,9 @@ public final class ShardWriter implements Packer.Shards, AutoCloseable {
      *
      * @param eosTokenId the EOS token ID
      */
-    public SourceWriter newSourceWriter(int eosTokenId) {
-        return new SourceWriter(number -> folder.resolve(name((int) number)), format.elements(), eosTokenId, shardIndex);
+    public ProvenanceWriter newSourceWriter(int eosTokenId) {
+        return new ProvenanceWriter(
+                number -> folder.resolve(name((int) number)), format.elements(), eosTokenId, shardIndex);
     }
 
     /** Ends the series, and deletes a last shard that was not sealed. */

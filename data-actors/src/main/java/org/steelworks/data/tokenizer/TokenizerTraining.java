@@ -8,8 +8,8 @@ import java.util.List;
 import org.steelworks.data.document.Reject;
 import org.steelworks.data.pack.DocumentTexts;
 import org.steelworks.text.bpe.ByteLevelBpe;
+import org.steelworks.text.merges.BpeMergeLearner;
 import org.steelworks.text.merges.LearnedMerges;
-import org.steelworks.text.merges.MergeSearch;
 import org.steelworks.text.merges.WordCounts;
 
 /** Trains a tokenizer on the documents of files and writes its folder. */
@@ -30,10 +30,10 @@ public final class TokenizerTraining {
     public record Spec(List<Path> in, Path out, int size, long minFrequency, int threads) {
         public Spec {
             in = List.copyOf(in);
-            int minSize = BYTE_TOKENS + NewTokenizer.specialTokenCount();
+            int minSize = BYTE_TOKENS + TokenizerWriter.specialTokenCount();
             if (size < minSize || size > ByteLevelBpe.MAX_IDS) {
                 throw new IllegalArgumentException("--vocab-size " + size + ": a tokenizer of this kind has at least "
-                        + minSize + " tokens (256 bytes and " + NewTokenizer.specialTokenCount()
+                        + minSize + " tokens (256 bytes and " + TokenizerWriter.specialTokenCount()
                         + " special tokens) and at most "
                         + ByteLevelBpe.MAX_IDS);
             }
@@ -76,7 +76,7 @@ public final class TokenizerTraining {
         DocumentTexts texts = DocumentTexts.in(spec.in());
         long heapLimitedWordBytes = Runtime.getRuntime().maxMemory() / MEMORY_PER_BYTE;
         WordCounts words = new WordCounts(Math.min(MAX_WORD_BYTES, heapLimitedWordBytes));
-        try (ParallelCounting counting = new ParallelCounting(words, spec.threads())) {
+        try (ParallelWordCounter counting = new ParallelWordCounter(words, spec.threads())) {
             texts.forEach(counting::add, progress::reading);
             counting.finish();
         }
@@ -87,14 +87,14 @@ public final class TokenizerTraining {
                             : "; the first rejected input: "
                                     + texts.firstRejects().get(0)));
         }
-        int maxLearnedTokens = spec.size() - NewTokenizer.specialTokenCount();
-        LearnedMerges merges =
-                MergeSearch.run(words, maxLearnedTokens, spec.minFrequency(), tokens -> progress.merging(tokens, maxLearnedTokens));
-        NewTokenizer.write(spec.out(), merges.tokens(), merges.merges());
+        int maxLearnedTokens = spec.size() - TokenizerWriter.specialTokenCount();
+        LearnedMerges merges = BpeMergeLearner.run(
+                words, maxLearnedTokens, spec.minFrequency(), tokens -> progress.merging(tokens, maxLearnedTokens));
+        TokenizerWriter.write(spec.out(), merges.tokens(), merges.merges());
         return new Outcome(
                 words.documents(),
                 words.sampledDocuments(),
-                merges.tokens().size() + NewTokenizer.specialTokenCount(),
+                merges.tokens().size() + TokenizerWriter.specialTokenCount(),
                 texts.rejected(),
                 texts.firstRejects());
     }

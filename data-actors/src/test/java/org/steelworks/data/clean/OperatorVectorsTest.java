@@ -48,7 +48,11 @@ final class OperatorVectorsTest {
             })
     void shouldHashAsDataJuicer(String text, boolean lastShingle, String ignored, String hash) {
         SimHashDeduplicator deduplicator = new SimHashDeduplicator(
-                "space", 6, lastShingle, new TextNormalizer(true, ignored), new Likeness.Near(6, 4));
+                "space",
+                6,
+                lastShingle,
+                new TextNormalizer(true, ignored),
+                new MatchCriterion.WithinHammingDistance(6, 4));
         assertThat(Long.toUnsignedString(deduplicator.signature(text)[0])).isEqualTo(hash);
     }
 

@@ -26,7 +26,7 @@ import org.steelworks.core.aeron.AeronSettings;
 import org.steelworks.core.aeron.Endpoint;
 import org.steelworks.core.aeron.MediaDriverOwner;
 import org.steelworks.core.frame.FrameKey;
-import org.steelworks.core.frame.FrameRefusal;
+import org.steelworks.core.frame.FrameRejection;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.leaf.LeafRange;
@@ -113,7 +113,7 @@ class FeedAgentTest {
                 ShardCopies.NONE));
     }
 
-    private FeedOrder order(RunShards shards, long generation, List<Member> members, List<Endpoint> endpoints) {
+    private FeedAssignment order(RunShards shards, long generation, List<Member> members, List<Endpoint> endpoints) {
         BlockSource source = sources.computeIfAbsent(shards, opened -> {
             try {
                 return opened.source(ledger(opened));
@@ -132,7 +132,7 @@ class FeedAgentTest {
     private void serve(RunShards shards, long generation, FakeFeedWorker... members) {
         List<Endpoint> endpoints =
                 Arrays.stream(members).map(FakeFeedWorker::endpoint).toList();
-        FeedOrder order = order(
+        FeedAssignment order = order(
                 shards,
                 generation,
                 Arrays.stream(members).map(FakeFeedWorker::member).toList(),
@@ -224,7 +224,7 @@ class FeedAgentTest {
         worker.request(RUN, 1, 0, new LeafRange(0, 1), 1, 2);
         FakeFeedWorker.await("the first run alone", () -> !worker.arrivals().isEmpty(), worker);
         assertThat(worker.arrivals()).allMatch(key -> key.runTag() == RUN.tag());
-        assertThat(agent.dataPlaneCounters().refused(FrameRefusal.OTHER_RUN)).isEqualTo(1);
+        assertThat(agent.dataPlaneCounters().refused(FrameRejection.OTHER_RUN)).isEqualTo(1);
     }
 
     @Test
@@ -246,8 +246,8 @@ class FeedAgentTest {
         assertThat(one.request(RUN, 3, 0, new LeafRange(0, 4), 1, 2)).isTrue();
         FakeFeedWorker.await(
                 "three refusals",
-                () -> agent.dataPlaneCounters().refused(FrameRefusal.STALE) == 1
-                        && agent.dataPlaneCounters().refused(FrameRefusal.UNWANTED) == 2,
+                () -> agent.dataPlaneCounters().refused(FrameRejection.STALE) == 1
+                        && agent.dataPlaneCounters().refused(FrameRejection.UNWANTED) == 2,
                 one,
                 other);
 
@@ -330,7 +330,7 @@ class FeedAgentTest {
         worker.arrivals().clear();
         worker.request(RUN, 1, 0, new LeafRange(0, 1), 1, 2);
         FakeFeedWorker.await(
-                "a refused request", () -> agent.dataPlaneCounters().refused(FrameRefusal.OTHER_RUN) > 0, worker);
+                "a refused request", () -> agent.dataPlaneCounters().refused(FrameRejection.OTHER_RUN) > 0, worker);
         serve(shards, 2, worker);
         FakeFeedWorker.await("the same report", () -> failures.size() == 2, worker);
         assertThat(worker.arrivals()).isEmpty();
@@ -361,7 +361,7 @@ class FeedAgentTest {
         start(FeedLimits.STANDARD);
         RunShards shards = shards(RUN, PLAN, BLOCK, 8);
         FakeFeedWorker worker = station(0);
-        FeedOrder order = order(shards, 1, List.of(worker.member()), List.of(new Endpoint("machine-2", 9, "")));
+        FeedAssignment order = order(shards, 1, List.of(worker.member()), List.of(new Endpoint("machine-2", 9, "")));
         assertThat(agent.serve(order, failures::add)).isTrue();
         FakeFeedWorker.await("the report", () -> !failures.isEmpty(), worker);
         assertThat(failures).singleElement().asString().contains("machine-2").contains("has no udp address");
@@ -385,7 +385,7 @@ class FeedAgentTest {
                 .asString()
                 .contains("the media driver")
                 .contains("is lost");
-        FeedOrder later = order(shards, 2, List.of(), List.of());
+        FeedAssignment later = order(shards, 2, List.of(), List.of());
         assertThat(agent.serve(later, failures::add)).isTrue();
         await().atMost(30, TimeUnit.SECONDS).until(() -> failures.size() == 2);
         assertThat(agent.stopServing(RUN).toCompletableFuture()).succeedsWithin(10, TimeUnit.SECONDS);

@@ -128,7 +128,7 @@ class FeedMoveTest {
     private DataLedger grown() throws IOException {
         List<ListedShard> all = new ArrayList<>();
         DataLedger ledger = DataLedger.empty();
-        ShardSet.Expectation expectation = new ShardSet.Expectation(BLOCK, -1, ShardSet.Arrangement.AS_PACKED);
+        ShardSet.Requirements expectation = new ShardSet.Requirements(BLOCK, -1, ShardSet.ShardOrder.AS_PACKED);
         for (String part : List.of("shared", "shared-more")) {
             try (ShardSet set = ShardSet.open(List.of(folder.resolve(part)), expectation)) {
                 List<AppendRule.Candidate> shards = set.members().stream()

@@ -33,11 +33,11 @@ import org.steelworks.data.growth.DataRecord;
 import org.steelworks.data.growth.ListedShard;
 import org.steelworks.data.plan.FeedPlan;
 import org.steelworks.data.shard.BlockSource;
+import org.steelworks.data.shard.CandidateShards;
 import org.steelworks.data.shard.DigestCache;
 import org.steelworks.data.shard.ShardCopies;
 import org.steelworks.data.shard.ShardFiles;
 import org.steelworks.data.shard.ShardListing;
-import org.steelworks.data.shard.ShardOffer;
 import org.steelworks.data.shard.format.TokenType;
 
 /** Nodes with media drivers of their own that feed one run over UDP, each from its own copy of the shards. */
@@ -183,7 +183,7 @@ class RunFeederActorTest {
         later.withShards();
         first.lose();
 
-        RunFeeder.Source second = next(RunFeeder.Moved.class).source();
+        RunFeeder.Source second = next(RunFeeder.FailedOver.class).source();
         assertThat(nodeOf(second)).isSameAs(later);
         assertThat(second.reason().english()).startsWith("data-1 left the cluster; training data comes from data-2");
         later.lose();
@@ -198,32 +198,32 @@ class RunFeederActorTest {
         kit.spawn(RunFeeder.create(
                 request(),
                 1,
-                new RunFeeder.OwnNode(coordinatorNode.host, coordinatorNode.name, true),
+                new RunFeeder.LocalNode(coordinatorNode.host, coordinatorNode.name, true),
                 reports.ref(),
                 clock::get));
-        String reason = next(RunFeeder.Waits.class).reason().english();
+        String reason = next(RunFeeder.Waiting.class).reason().english();
         while (!reason.contains("has read its shards")) {
-            reason = next(RunFeeder.Waits.class).reason().english();
+            reason = next(RunFeeder.Waiting.class).reason().english();
         }
-        assertThat(next(RunFeeder.Waits.class).reason()).hasToString("the run waits for data nodes to join");
+        assertThat(next(RunFeeder.Waiting.class).reason()).hasToString("the run waits for data nodes to join");
 
         clock.addAndGet(RunFeeder.RETRY_INTERVAL_NS);
         reports.expectNoMessage(Duration.ofMillis(2500));
         later.withShards();
         clock.addAndGet(RunFeeder.RETRY_INTERVAL_NS);
 
-        assertThat(next(RunFeeder.Waits.class).reason().english()).isEmpty();
+        assertThat(next(RunFeeder.Waiting.class).reason().english()).isEmpty();
         assertThat(nodeOf(next(RunFeeder.Ready.class).source())).isSameAs(later);
     }
 
     private ActorRef<RunFeeder.Command> feeder(Node coordinatorNode, ShardRequest request) {
         return kit.spawn(RunFeeder.create(
-                request, 1, new RunFeeder.OwnNode(coordinatorNode.host, coordinatorNode.name, false), reports.ref()));
+                request, 1, new RunFeeder.LocalNode(coordinatorNode.host, coordinatorNode.name, false), reports.ref()));
     }
 
     private <T extends RunFeeder.Report> T next(Class<T> type) {
         RunFeeder.Report report = reports.receiveMessage(TIMEOUT);
-        while (report instanceof RunFeeder.Waits && type != RunFeeder.Waits.class) {
+        while (report instanceof RunFeeder.Waiting && type != RunFeeder.Waiting.class) {
             report = reports.receiveMessage(TIMEOUT);
         }
         assertThat(report).isInstanceOf(type);
@@ -308,7 +308,7 @@ class RunFeederActorTest {
         intact.expectMessage(TIMEOUT, new RunFeeder.Intact(sha256));
 
         nodes.get(1).lose();
-        assertThat(next(RunFeeder.Moved.class).source().node()).isEqualTo("data-2");
+        assertThat(next(RunFeeder.FailedOver.class).source().node()).isEqualTo("data-2");
         feeder.tell(new RunFeeder.Check(sha256, Set.of("data-1"), 1 << 30, intact.ref()));
         RunFeeder.Damaged damaged = next(RunFeeder.Damaged.class);
         assertThat(damaged.node()).isEqualTo("data-2");
@@ -333,7 +333,7 @@ class RunFeederActorTest {
         trained.addAll(step(1, 2));
         Node lost = nodeOf(ready.source());
         lost.lose();
-        RunFeeder.Source second = next(RunFeeder.Moved.class).source();
+        RunFeeder.Source second = next(RunFeeder.FailedOver.class).source();
         assertThat(second.reason().english())
                 .startsWith(lost.name + " left the cluster; training data comes from data-");
         serve(feeder, 2, second.endpoint(), ledger);
@@ -349,7 +349,7 @@ class RunFeederActorTest {
                     return broken.agent.dataPlaneCounters().refused() > 0;
                 },
                 worker);
-        RunFeeder.Source third = next(RunFeeder.Moved.class).source();
+        RunFeeder.Source third = next(RunFeeder.FailedOver.class).source();
         assertThat(third.reason().english()).contains(broken.name + " no longer feeds the run", "a.bin", "is gone now");
         serve(feeder, 3, third.endpoint(), ledger);
         trained.addAll(step(3, 4));
@@ -421,7 +421,7 @@ class RunFeederActorTest {
         ShardRequest.Added more =
                 new ShardRequest.Added(0, List.of(corpus().resolve("more").toString()));
         feeder.tell(new RunFeeder.Offer(more));
-        assertThat(next(RunFeeder.NotOffered.class).reason())
+        assertThat(next(RunFeeder.OfferRejected.class).reason())
                 .contains("data-1: ", "data-2: ", "more: there is no such file");
 
         Node feeding = nodeOf(ready.source());
@@ -431,10 +431,10 @@ class RunFeederActorTest {
                 .orElseThrow();
         other.withMore();
         feeder.tell(new RunFeeder.Offer(more));
-        RunFeeder.Offered offered = next(RunFeeder.Offered.class);
+        RunFeeder.OfferAccepted offered = next(RunFeeder.OfferAccepted.class);
         assertThat(offered.shards()).extracting(ListedShard::name).containsExactly("more/b.bin");
-        feeder.tell(new RunFeeder.Keep(more, offered.shards()));
-        RunFeeder.Source moved = next(RunFeeder.Moved.class).source();
+        feeder.tell(new RunFeeder.CommitAddition(more, offered.shards()));
+        RunFeeder.Source moved = next(RunFeeder.FailedOver.class).source();
         assertThat(nodeOf(moved)).as("the one that has the addition").isSameAs(other);
 
         DataRecord grown = record(ready.listing())
@@ -450,7 +450,7 @@ class RunFeederActorTest {
 
         Node late = addDataNode("data-9");
         other.lose();
-        assertThat(nodeOf(next(RunFeeder.Moved.class).source())).isSameAs(late);
+        assertThat(nodeOf(next(RunFeeder.FailedOver.class).source())).isSameAs(late);
     }
 
     @Test
@@ -464,7 +464,7 @@ class RunFeederActorTest {
         kit.spawn(RunFeeder.create(
                 request(),
                 1,
-                new RunFeeder.OwnNode(coordinatorNode.host, coordinatorNode.name, false),
+                new RunFeeder.LocalNode(coordinatorNode.host, coordinatorNode.name, false),
                 reports.ref(),
                 nowNs::get));
         FeedHost.Feed feedRequest = host.expectMessageClass(FeedHost.Feed.class, TIMEOUT);
@@ -486,7 +486,7 @@ class RunFeederActorTest {
             supervisor.expectMessageClass(ShardSupervisor.Ping.class, TIMEOUT);
             nowNs.addAndGet(1_000_000_000L);
         }
-        RunFeeder.Source source = next(RunFeeder.Moved.class).source();
+        RunFeeder.Source source = next(RunFeeder.FailedOver.class).source();
         assertThat(nodeOf(source)).isSameAs(data);
         assertThat(source.reason().english()).startsWith("data-0 does not answer; training data comes from data-1 now");
     }
@@ -501,7 +501,7 @@ class RunFeederActorTest {
         ActorRef<RunFeeder.Command> feeder = kit.spawn(RunFeeder.create(
                 request(),
                 1,
-                new RunFeeder.OwnNode(coordinatorNode.host, coordinatorNode.name, false),
+                new RunFeeder.LocalNode(coordinatorNode.host, coordinatorNode.name, false),
                 reports.ref(),
                 () -> 0));
         FeedHost.Feed feedRequest = host.expectMessageClass(FeedHost.Feed.class, TIMEOUT);
@@ -523,12 +523,12 @@ class RunFeederActorTest {
                         : FishingOutcomes.continueAndIgnore());
         List<ListedShard> shards = offered(unregistered, more);
         feedRequest.replyTo().tell(new ShardSupervisor.Added(RUN, more, shards, List.of()));
-        assertThat(next(RunFeeder.Offered.class).shards()).isEqualTo(shards);
-        feeder.tell(new RunFeeder.Keep(more, shards));
+        assertThat(next(RunFeeder.OfferAccepted.class).shards()).isEqualTo(shards);
+        feeder.tell(new RunFeeder.CommitAddition(more, shards));
 
         feeder.tell(new RunFeeder.Offer(more));
 
-        assertThat(next(RunFeeder.Offered.class).shards())
+        assertThat(next(RunFeeder.OfferAccepted.class).shards())
                 .as("its node has not answered again")
                 .isEqualTo(shards);
         // the other node answers again meanwhile
@@ -538,7 +538,7 @@ class RunFeederActorTest {
     private List<ListedShard> offered(Node node, ShardRequest.Added more) throws IOException {
         ShardCopies copies = new ShardCopies(List.of(new ShardCopies.Copy(corpus(), node.copy())));
         try (RunShards opened = RunShards.open(request(), copies);
-                ShardOffer offer = opened.candidateShards(more)) {
+                CandidateShards offer = opened.candidateShards(more)) {
             return offer.listShards();
         }
     }

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.aeron.AeronSettings;
 import org.steelworks.core.aeron.MediaDriverOwner;
-import org.steelworks.core.frame.FrameRefusal;
+import org.steelworks.core.frame.FrameRejection;
 import org.steelworks.core.generation.DataPlace;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.io.Disk;
@@ -222,7 +222,7 @@ class ShardSupervisorActorTest {
                 "a refused request",
                 () -> {
                     worker.request(RUN, 1, 0, new LeafRange(0, 1), 1, 2);
-                    return agent.dataPlaneCounters().refused(FrameRefusal.OTHER_RUN) > 0;
+                    return agent.dataPlaneCounters().refused(FrameRejection.OTHER_RUN) > 0;
                 },
                 worker);
         awaitClosed();

@@ -327,7 +327,7 @@ class MixtureOrderTest {
     }
 
     private static String drawn(long seed, List<Long> weights) {
-        OriginalDraws draws = new OriginalDraws(seed, DataLedger.empty(weights));
+        SteelLlmMixtureSampler draws = new SteelLlmMixtureSampler(seed, DataLedger.empty(weights));
         StringBuilder sets = new StringBuilder();
         for (int n = 0; n < 40; n++) {
             sets.append((char) ('a' + draws.at(n).set()));

@@ -117,7 +117,7 @@ class OriginalOrderGoldenTest {
     private static ShardSet open(String dataset, int blockLength) throws IOException {
         return ShardSet.open(
                 List.of(Goldens.path(STEP3 + "open/" + dataset)),
-                new ShardSet.Expectation(blockLength, 151_643, ShardSet.Arrangement.AS_ORIGINAL));
+                new ShardSet.Requirements(blockLength, 151_643, ShardSet.ShardOrder.AS_ORIGINAL));
     }
 
     private static DataLedger append(DataLedger ledger, List<AppendRule.Candidate> shards, long sample) {

@@ -194,7 +194,7 @@ class PackResumeTest {
         Files.writeString(in.resolve("a.jsonl"), ("{\"text\":\"" + "x".repeat(99) + "\"}\n").repeat(10_000));
         blocksPerShard = 1;
         try (Tokenizer tiny = Tokenizer.open(tokenizer)) {
-            PackSpace space = new PackSpace(
+            DiskSpaceCheck space = new DiskSpaceCheck(
                     spec("out"),
                     InputFiles.find(List.of(in), false),
                     new RowEncoder(rules, tiny, TinyTokenizer.EOS),

@@ -27,9 +27,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.data.read.format.FieldRule;
 import org.steelworks.data.shard.FileDigest;
+import org.steelworks.data.shard.ProvenanceFile;
 import org.steelworks.data.shard.ShardFile;
 import org.steelworks.data.shard.ShardIndex;
-import org.steelworks.data.shard.SourceFile;
 import org.steelworks.text.tokens.TinyTokenizer;
 import org.steelworks.text.tokens.Tokenizer;
 
@@ -348,7 +348,7 @@ class PackRunTest {
     @CsvSource({"7, 5, 30", "65, 64, 12", "33, 400, 3000"})
     void shouldNameTheRecordsOfEveryBlock(int block, int blocksPerShard, int maxLetters) throws IOException {
         Random random = new Random(block);
-        List<SourceFile.Source> ofToken = new ArrayList<>();
+        List<ProvenanceFile.Source> ofToken = new ArrayList<>();
         for (String file : List.of("a.jsonl", "b.jsonl")) {
             StringBuilder lines = new StringBuilder();
             for (int line = 1; line <= 12_000 / maxLetters; line++) {
@@ -359,7 +359,7 @@ class PackRunTest {
                                 ? (line % 2 == 0 ? "" : "{\"text\": null}")
                                 : "{\"text\": \"" + "x".repeat(letters) + "\"}");
                 lines.append('\n');
-                ofToken.addAll(Collections.nCopies(unusable ? 0 : letters + 1, new SourceFile.Source(file, line)));
+                ofToken.addAll(Collections.nCopies(unusable ? 0 : letters + 1, new ProvenanceFile.Source(file, line)));
             }
             Files.writeString(in.resolve(file), lines);
         }
@@ -374,8 +374,9 @@ class PackRunTest {
             Path file = folder.resolve("out").resolve(shard.file());
             try (ShardFile mapped = ShardFile.open(file, block)) {
                 for (int b = 0; b < mapped.blocks() && token < ofToken.size(); b++, token += block) {
-                    List<SourceFile.Source> expected = ofToken.subList(token, Math.min(token + block, ofToken.size()));
-                    assertThat(SourceFile.sources(mapped, b))
+                    List<ProvenanceFile.Source> expected =
+                            ofToken.subList(token, Math.min(token + block, ofToken.size()));
+                    assertThat(ProvenanceFile.sources(mapped, b))
                             .isEqualTo(expected.stream().distinct().toList());
                 }
             }

@@ -46,9 +46,9 @@ class FeedRuleTest {
     @Test
     void shouldPreferDataNodes() {
         assertThat(decide(-1, JoinOutlook.NONE, coordinator(UNASKED), data(1, LACKS), data(2, HAS)))
-                .satisfies(readsLike(new FeedRule.Take(2, Reason.plain("training data comes from data-2"))));
+                .satisfies(readsLike(new FeedRule.SwitchTo(2, Reason.plain("training data comes from data-2"))));
         assertThat(decide(-1, JoinOutlook.NONE, coordinator(HAS), data(1, HAS)))
-                .satisfies(readsLike(new FeedRule.Take(1, Reason.plain("training data comes from data-1"))));
+                .satisfies(readsLike(new FeedRule.SwitchTo(1, Reason.plain("training data comes from data-1"))));
         assertThat(decide(-1, JoinOutlook.NONE, data(1, ASKED), coordinator(UNASKED)))
                 .satisfies(
                         readsLike(new FeedRule.Wait(Reason.plain("the run waits until data-1 has read its shards"))));
@@ -56,14 +56,14 @@ class FeedRuleTest {
 
     @Test
     void shouldAskTheCoordinatorsNodeIfNoDataNodeHasTheShards() {
-        assertThat(decide(-1, JoinOutlook.NONE, coordinator(UNASKED))).isInstanceOf(FeedRule.AskOwn.class);
+        assertThat(decide(-1, JoinOutlook.NONE, coordinator(UNASKED))).isInstanceOf(FeedRule.OpenOnCoordinator.class);
         assertThat(decide(-1, JoinOutlook.MAY_COME, data(1, LACKS), coordinator(UNASKED)))
-                .satisfies(readsLike(new FeedRule.AskOwn(
+                .satisfies(readsLike(new FeedRule.OpenOnCoordinator(
                         Reason.plain("no data node has the run's shards: data-1: a.bin is missing"))));
         assertThat(decide(-1, JoinOutlook.AWAITED, coordinator(UNASKED)))
                 .satisfies(readsLike(new FeedRule.Wait(Reason.plain("the run waits for data nodes to join"))));
         assertThat(decide(-1, JoinOutlook.MAY_COME, data(1, LACKS), coordinator(HAS)))
-                .satisfies(readsLike(new FeedRule.Take(1, Reason.plain("training data comes from control"))));
+                .satisfies(readsLike(new FeedRule.SwitchTo(1, Reason.plain("training data comes from control"))));
     }
 
     @Test
@@ -71,13 +71,13 @@ class FeedRuleTest {
         assertThat(decide(0, JoinOutlook.MAY_COME, data(1, SILENT), data(2, HAS), coordinator(HAS)))
                 .satisfies(
                         readsLike(
-                                new FeedRule.Take(
+                                new FeedRule.SwitchTo(
                                         1,
                                         Reason.plain(
                                                 "data-1 does not answer; training data comes from data-2 now, which has the same shards"))));
         assertThat(decide(0, JoinOutlook.MAY_COME, data(1, BROKE), data(2, ASKED), coordinator(HAS)))
                 .as("rather than wait for one that still reads")
-                .satisfies(readsLike(new FeedRule.Take(
+                .satisfies(readsLike(new FeedRule.SwitchTo(
                         2,
                         Reason.plain(
                                 "data-1 no longer feeds the run: a.bin is missing; training data comes from control now, which has the"
@@ -91,19 +91,19 @@ class FeedRuleTest {
                         NO_RETRY))
                 .satisfies(
                         readsLike(
-                                new FeedRule.Take(
+                                new FeedRule.SwitchTo(
                                         0,
                                         Reason.plain(
                                                 "data-1 left the cluster; training data comes from data-2 now, which has the same shards"))));
         assertThat(decide(0, JoinOutlook.MAY_COME, data(1, ASKED), data(2, HAS), coordinator(HAS)))
                 .as("with an addition that the one has read and the other has not")
-                .satisfies(readsLike(new FeedRule.Take(
+                .satisfies(readsLike(new FeedRule.SwitchTo(
                         1,
                         Reason.plain(
                                 "data-1 has not opened the added shards yet; training data comes from data-2 now, which has the same"
                                         + " shards"))));
         assertThat(decide(0, JoinOutlook.MAY_COME, data(1, SILENT), coordinator(UNASKED)))
-                .isInstanceOf(FeedRule.AskOwn.class);
+                .isInstanceOf(FeedRule.OpenOnCoordinator.class);
     }
 
     @Test
@@ -134,12 +134,12 @@ class FeedRuleTest {
         String nobody = "no node has the run's shards: data-1: a.bin is missing; control: b.bin is missing";
         assertThat(FeedRule.decide(lacking, -1, Reason.NONE, false, JoinOutlook.MAY_COME, new Retry(true, false)))
                 .satisfies(readsLike(
-                        new FeedRule.AskAgain(false, Reason.plain("the run waits for a data node: " + nobody))));
+                        new FeedRule.RetryNodes(false, Reason.plain("the run waits for a data node: " + nobody))));
         assertThat(FeedRule.decide(lacking, -1, Reason.NONE, false, JoinOutlook.MAY_COME, new Retry(false, true)))
                 .as("not before it is due")
                 .isInstanceOf(FeedRule.Wait.class);
         assertThat(FeedRule.decide(lacking, -1, Reason.NONE, false, JoinOutlook.NONE, new Retry(false, true)))
-                .satisfies(readsLike(new FeedRule.AskAgain(true, Reason.plain(nobody))));
+                .satisfies(readsLike(new FeedRule.RetryNodes(true, Reason.plain(nobody))));
         assertThat(FeedRule.decide(lacking, -1, Reason.NONE, false, JoinOutlook.NONE, new Retry(true, false)))
                 .as("once is enough")
                 .isInstanceOf(FeedRule.Fail.class);
@@ -173,7 +173,7 @@ class FeedRuleTest {
                 .satisfies(
                         readsLike(new FeedRule.Wait(Reason.plain("the run waits until data-2 has read its shards"))));
         assertThat(FeedRule.decide(candidates, -1, Reason.NONE, false, JoinOutlook.MAY_COME, NO_RETRY))
-                .isInstanceOf(FeedRule.Take.class);
+                .isInstanceOf(FeedRule.SwitchTo.class);
     }
 
     /** Decisions are compared by their English text, so that the tests show what a user reads. */

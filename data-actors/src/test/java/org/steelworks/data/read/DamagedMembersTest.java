@@ -87,7 +87,9 @@ class DamagedMembersTest {
                     .as("byte %d", at)
                     .containsExactly(LINES.get(0), LINES.get(1), LINES.get(3), LINES.get(4));
             assertThat(problems(read)).singleElement().asString().contains("is damaged", "reading continued at byte");
-            assertThat(read.get(2).laterRecordsLost()).as("pack refuses such a file").isTrue();
+            assertThat(read.get(2).laterRecordsLost())
+                    .as("pack refuses such a file")
+                    .isTrue();
         }
     }
 
@@ -127,7 +129,8 @@ class DamagedMembersTest {
             out.write(content);
         }
 
-        try (GzipMembers in = new GzipMembers(new ByteArrayInputStream(Arrays.copyOf(bytes.toByteArray(), 4 << 20)))) {
+        try (RecoverableGzipStream in =
+                new RecoverableGzipStream(new ByteArrayInputStream(Arrays.copyOf(bytes.toByteArray(), 4 << 20)))) {
             assertThat(in.readAllBytes()).isEqualTo(content);
         }
     }

@@ -280,7 +280,7 @@ class TableSourceTest {
         ColumnMetaData column =
                 new ColumnMetaData().setCodec(CompressionCodec.UNCOMPRESSED).setTotal_compressed_size(page.size());
         try (FileChannel file = FileChannel.open(Files.write(folder.resolve("page"), page.toByteArray()))) {
-            assertThatThrownBy(new ColumnPages(file, column, 1000)::readDictionaryPage)
+            assertThatThrownBy(new ParquetPageReader(file, column, 1000)::readDictionaryPage)
                     .hasMessageContaining("more values than bytes");
         }
     }

@@ -115,7 +115,7 @@ class DigestCacheTest {
 
     private long bytesHashed() throws IOException {
         HashProgress progress = new HashProgress();
-        new ShardSetReader(new ShardSet.Expectation(5, -1, ShardSet.Arrangement.AS_PACKED), cache(), progress)
+        new ShardSetReader(new ShardSet.Requirements(5, -1, ShardSet.ShardOrder.AS_PACKED), cache(), progress)
                 .add(folder);
         assertThat(progress.state().bytes()).isEqualTo(progress.state().totalBytes());
         return progress.state().bytes();

@@ -103,7 +103,7 @@ class ShardMixtureTest {
         return ShardMixture.open(
                 "data.train",
                 Stream.of(sources).toList(),
-                new ShardSet.Expectation(4, PAD, ShardSet.Arrangement.AS_PACKED),
+                new ShardSet.Requirements(4, PAD, ShardSet.ShardOrder.AS_PACKED),
                 new HashProgress());
     }
 }

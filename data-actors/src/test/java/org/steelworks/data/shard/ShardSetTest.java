@@ -27,8 +27,8 @@ import org.steelworks.text.tokens.Tokenizer;
 
 class ShardSetTest {
     private static final int PAD = 9;
-    private static final ShardSet.Expectation BLOCKS_OF_4 =
-            new ShardSet.Expectation(4, PAD, ShardSet.Arrangement.AS_PACKED);
+    private static final ShardSet.Requirements BLOCKS_OF_4 =
+            new ShardSet.Requirements(4, PAD, ShardSet.ShardOrder.AS_PACKED);
 
     @TempDir
     private Path folder;
@@ -45,7 +45,7 @@ class ShardSetTest {
                     .containsExactly("d/a.bin", "d/b.bin", "sub/c.bin");
             assertThat(set.members()).extracting(m -> m.entry().blocks()).containsExactly(3L, 2L, 2L);
         }
-        ShardSet.Expectation original = new ShardSet.Expectation(4, PAD, ShardSet.Arrangement.AS_ORIGINAL);
+        ShardSet.Requirements original = new ShardSet.Requirements(4, PAD, ShardSet.ShardOrder.AS_ORIGINAL);
         try (ShardSet set = ShardSet.open(List.of(folder.resolve("d")), original)) {
             assertThat(set.members()).extracting(m -> m.entry().blocks()).containsExactlyInAnyOrder(3L, 2L, 3L);
             List<String> identities = new ArrayList<>();
@@ -68,7 +68,7 @@ class ShardSetTest {
                     .isEqualTo(5);
         }
         Files.delete(packed.resolve("index.json"));
-        ShardSet.Expectation tiny = new ShardSet.Expectation(4, TinyTokenizer.PAD, ShardSet.Arrangement.AS_PACKED);
+        ShardSet.Requirements tiny = new ShardSet.Requirements(4, TinyTokenizer.PAD, ShardSet.ShardOrder.AS_PACKED);
         try (ShardSet set = ShardSet.open(List.of(packed), tiny)) {
             assertThat(entries(set)).isEqualTo(indexed);
         }
@@ -124,7 +124,7 @@ class ShardSetTest {
     void shouldRefuseAnotherBlockLength() throws IOException {
         Path packed = pack("packed", "hello wonderful world", 4, 3);
         assertThatThrownBy(() -> ShardSet.open(
-                        List.of(packed), new ShardSet.Expectation(2, PAD, ShardSet.Arrangement.AS_PACKED)))
+                        List.of(packed), new ShardSet.Requirements(2, PAD, ShardSet.ShardOrder.AS_PACKED)))
                 .isInstanceOf(InvalidShard.class)
                 .hasMessageContaining("index.json")
                 .hasMessageContaining("blocks of 4 tokens, the recipe needs 2")

@@ -98,7 +98,9 @@ public final class ChineseConversion {
             } else {
                 out.append(c);
                 position++;
-                if (Character.isHighSurrogate(c) && position < chars.length && Character.isLowSurrogate(chars[position])) {
+                if (Character.isHighSurrogate(c)
+                        && position < chars.length
+                        && Character.isLowSurrogate(chars[position])) {
                     out.append(chars[position]);
                     position++;
                 }

@@ -9,7 +9,7 @@ final class InlineVerbatim {
 
     private static final int MAX_INLINE_CHARS = 400;
 
-    private enum Closer {
+    private enum ClosingDelimiter {
         BACKTICK("`"),
         BACKTICKS("``"),
         DOLLAR("$"),
@@ -22,12 +22,12 @@ final class InlineVerbatim {
 
         private final String text;
 
-        Closer(String text) {
+        ClosingDelimiter(String text) {
             this.text = text;
         }
     }
 
-    private static final int CLOSERS = Closer.values().length;
+    private static final int CLOSERS = ClosingDelimiter.values().length;
 
     private final String text;
     private final char[] chars;
@@ -52,7 +52,8 @@ final class InlineVerbatim {
             while (c != '\\' && at(i + runLength) == c) {
                 runLength++;
             }
-            int end = c == '`' ? codeSpanEnd(i, runLength) : c == '$' ? dollarMathEnd(i, runLength) : backslashMathEnd(i);
+            int end =
+                    c == '`' ? codeSpanEnd(i, runLength) : c == '$' ? dollarMathEnd(i, runLength) : backslashMathEnd(i);
             if (end > i && end <= to) {
                 verbatimChars.set(i, end);
                 i = end - 1;
@@ -64,7 +65,9 @@ final class InlineVerbatim {
     }
 
     private int codeSpanEnd(int i, int runLength) {
-        int end = runLength > 2 ? -1 : inlineSpanEnd(runLength == 1 ? Closer.BACKTICK : Closer.BACKTICKS, i + runLength);
+        int end = runLength > 2
+                ? -1
+                : inlineSpanEnd(runLength == 1 ? ClosingDelimiter.BACKTICK : ClosingDelimiter.BACKTICKS, i + runLength);
         return LineShape.isAlphanumeric(at(i - 1)) ? -1 : end;
     }
 
@@ -74,39 +77,39 @@ final class InlineVerbatim {
      */
     private int dollarMathEnd(int i, int runLength) {
         if (runLength > 1) {
-            int end = runLength == 2 ? displaySpanEnd(Closer.DOLLARS, i + runLength) : -1;
+            int end = runLength == 2 ? displaySpanEnd(ClosingDelimiter.DOLLARS, i + runLength) : -1;
             return at(end) == '$' ? -1 : end;
         }
-        int end = inlineSpanEnd(Closer.DOLLAR, i + 1);
+        int end = inlineSpanEnd(ClosingDelimiter.DOLLAR, i + 1);
         boolean formula = end > 0
                 && at(i + 1) > ' '
                 && at(end - 2) > ' '
                 && !LineShape.isAlphanumeric(at(i - 1))
                 && !Character.isDigit(at(end))
-                && next(Closer.END_TAG, i + 1) >= end;
+                && next(ClosingDelimiter.END_TAG, i + 1) >= end;
         return formula ? end : -1;
     }
 
     private int backslashMathEnd(int i) {
         return switch (at(i + 1)) {
-            case '(' -> inlineSpanEnd(Closer.PARENTHESIS, i + 2);
-            case '[' -> displaySpanEnd(Closer.BRACKET, i + 2);
-            default -> text.startsWith("begin{", i + 1) ? displaySpanEnd(Closer.ENVIRONMENT, i + 2) : -1;
+            case '(' -> inlineSpanEnd(ClosingDelimiter.PARENTHESIS, i + 2);
+            case '[' -> displaySpanEnd(ClosingDelimiter.BRACKET, i + 2);
+            default -> text.startsWith("begin{", i + 1) ? displaySpanEnd(ClosingDelimiter.ENVIRONMENT, i + 2) : -1;
         };
     }
 
     /** The position after the closer, if that is in the same line; otherwise -1. */
-    private int inlineSpanEnd(Closer closer, int from) {
+    private int inlineSpanEnd(ClosingDelimiter closer, int from) {
         int at = next(closer, from);
-        return at < next(Closer.LINE, from) && at - from <= MAX_INLINE_CHARS ? at + closer.text.length() : -1;
+        return at < next(ClosingDelimiter.LINE, from) && at - from <= MAX_INLINE_CHARS ? at + closer.text.length() : -1;
     }
 
-    private int displaySpanEnd(Closer closer, int from) {
+    private int displaySpanEnd(ClosingDelimiter closer, int from) {
         int at = next(closer, from);
         return at < chars.length && at - from <= MAX_DISPLAY_CHARS ? at + closer.text.length() : -1;
     }
 
-    private int next(Closer closer, int from) {
+    private int next(ClosingDelimiter closer, int from) {
         int k = closer.ordinal();
         if (next[k] < from) {
             int at = text.indexOf(closer.text, from);

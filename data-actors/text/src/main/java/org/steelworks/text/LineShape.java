@@ -215,7 +215,8 @@ final class LineShape {
         while (isAlphanumeric(at(identifierEnd)) || at(identifierEnd) == '_' || at(identifierEnd) == '.') {
             identifierEnd++;
         }
-        if ((identifierEnd > start && at(identifierEnd) == '=') || (first == '\\' && PythonCharacters.isAsciiLetter(at(start + 1)))) {
+        if ((identifierEnd > start && at(identifierEnd) == '=')
+                || (first == '\\' && PythonCharacters.isAsciiLetter(at(start + 1)))) {
             return true;
         }
         for (String prefix : CODE_STARTS) {

@@ -56,13 +56,14 @@ final class LinkSearch {
     private boolean findAnchor(int from) {
         for (int i = from; i < length; i++) {
             char c = text[i];
-            boolean found =
-                    (c == ':' && i + 1 < length && (text[i + 1] == '/' || text[i + 1] == '%' || isHostChar(text[i + 1])))
-                            || (c == '/' && i > from && isLetter(text[i - 1]))
-                            || ((c | 0x20) == 'w'
-                                    && i - 2 >= from
-                                    && (text[i - 1] | 0x20) == 'w'
-                                    && (text[i - 2] | 0x20) == 'w');
+            boolean found = (c == ':'
+                            && i + 1 < length
+                            && (text[i + 1] == '/' || text[i + 1] == '%' || isHostChar(text[i + 1])))
+                    || (c == '/' && i > from && isLetter(text[i - 1]))
+                    || ((c | 0x20) == 'w'
+                            && i - 2 >= from
+                            && (text[i - 1] | 0x20) == 'w'
+                            && (text[i - 2] | 0x20) == 'w');
             if (found) {
                 anchor = i;
                 return true;

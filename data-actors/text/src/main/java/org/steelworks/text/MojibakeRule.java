@@ -21,11 +21,20 @@ import static org.steelworks.text.MojibakeClasses.UPPER_COMMON;
  */
 final class MojibakeRule {
     /** Mojibake always contains a character of these classes, or one that matches {@link #isRareSuspect}. */
-    private static final int SUSPECT =
-            C1 | BAD | LAW | CURRENCY | START_PUNCTUATION | END_PUNCTUATION | NUMERIC | BOX | UPPER_ACCENTED | LOWER_ACCENTED;
+    private static final int SUSPECT = C1
+            | BAD
+            | LAW
+            | CURRENCY
+            | START_PUNCTUATION
+            | END_PUNCTUATION
+            | NUMERIC
+            | BOX
+            | UPPER_ACCENTED
+            | LOWER_ACCENTED;
 
     private static final int ACCENTED = UPPER_ACCENTED | LOWER_ACCENTED;
-    private static final int BEFORE_BAD = ACCENTED | BOX | START_PUNCTUATION | END_PUNCTUATION | CURRENCY | NUMERIC | LAW;
+    private static final int BEFORE_BAD =
+            ACCENTED | BOX | START_PUNCTUATION | END_PUNCTUATION | CURRENCY | NUMERIC | LAW;
     private static final int ARABIC_SECOND = COMMON | CURRENCY | BAD | NUMERIC | START_PUNCTUATION;
     private static final int SCRIPT_SECOND = C1 | BAD | START_PUNCTUATION | END_PUNCTUATION | CURRENCY;
     private static final int NOTHING = -1;
@@ -146,7 +155,9 @@ final class MojibakeRule {
         }
         return c == '\u00C2'
                 && before != NOTHING
-                && (isLower(before) || ".,?!".indexOf(before) >= 0 || (MojibakeClasses.of((char) before) & END_PUNCTUATION) != 0)
+                && (isLower(before)
+                        || ".,?!".indexOf(before) >= 0
+                        || (MojibakeClasses.of((char) before) & END_PUNCTUATION) != 0)
                 && (next == ' ' || (MojibakeClasses.of(next) & (START_PUNCTUATION | END_PUNCTUATION)) != 0);
     }
 

@@ -31,7 +31,7 @@ public final class SentenceSplitter {
     }
 
     /** Returns the length of the sentence terminator at an index, or 0. */
-    private interface End {
+    private interface TerminatorMatcher {
         int length(CharSequence text, int at);
     }
 
@@ -97,7 +97,7 @@ public final class SentenceSplitter {
         return ends ? 2 : 0;
     }
 
-    private static String split(String text, End end) {
+    private static String split(String text, TerminatorMatcher end) {
         StringBuilder out = null;
         int copied = 0;
         for (int i = 0; i < text.length(); ) {

@@ -54,7 +54,7 @@ public record Comparison(
      * @throws IOException if they cannot be read or have no task in common
      */
     public static Comparison of(ResultFiles first, ResultFiles second) throws IOException {
-        return new Pairing(first, second).compare();
+        return new ComparisonBuilder(first, second).compare();
     }
 
     /**

@@ -14,7 +14,13 @@ import org.steelworks.eval.task.answer.ChoiceItem;
  * @param reference the reference answer from the data set
  */
 public record Question(
-        String task, Outcome outcome, String text, List<String> options, String reference, Answer first, Answer second) {
+        String task,
+        Outcome outcome,
+        String text,
+        List<String> options,
+        String reference,
+        Answer first,
+        Answer second) {
     /** The maximum number of characters shown of a text, since a model's output can be very long. */
     static final int MAX_CHARS = 20_000;
 

@@ -109,7 +109,8 @@ final class SampleIndex {
         // some benchmarks contain a question twice
         int occurrence = occurrences.merge(docHash, 1, Integer::sum);
         samples.put(
-                docHash + "#" + occurrence, new Sample(new Pair.LineRange(offset, length), scored, correct, promptHash));
+                docHash + "#" + occurrence,
+                new Sample(new Pair.LineRange(offset, length), scored, correct, promptHash));
     }
 
     /** The samples by question, in file order. */

@@ -20,7 +20,11 @@ public record Tally(long bothCorrect, long onlyFirstCorrect, long onlySecondCorr
     }
 
     Tally plus(Tally other) {
-        return new Tally(bothCorrect + other.bothCorrect, onlyFirstCorrect + other.onlyFirstCorrect, onlySecondCorrect + other.onlySecondCorrect, neitherCorrect + other.neitherCorrect);
+        return new Tally(
+                bothCorrect + other.bothCorrect,
+                onlyFirstCorrect + other.onlyFirstCorrect,
+                onlySecondCorrect + other.onlySecondCorrect,
+                neitherCorrect + other.neitherCorrect);
     }
 
     /** The number of shared questions. */

@@ -65,7 +65,11 @@ public final class ChatPrompt {
 
     private static ChatPrompt of(Tokenizer tokenizer, Optional<ChatTemplateText> text, Clock clock) throws IOException {
         if (text.isEmpty()
-                && !tokenizer.specialTokens().byText().keySet().containsAll(List.of(ChatTemplate.START, ChatTemplate.END))) {
+                && !tokenizer
+                        .specialTokens()
+                        .byText()
+                        .keySet()
+                        .containsAll(List.of(ChatTemplate.START, ChatTemplate.END))) {
             throw new InvalidTokenizer(tokenizer
                     + " has no chat template: the model completes text and cannot chat; pass a plain prompt without"
                     + " --chat, or put the model's chat template into chat_template.jinja");

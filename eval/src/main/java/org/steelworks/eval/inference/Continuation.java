@@ -11,8 +11,8 @@ import java.util.Arrays;
 public record Continuation(int[] ids, int firstScoredIndex) {
     public Continuation {
         if (firstScoredIndex < 1 || firstScoredIndex >= ids.length) {
-            throw new IllegalArgumentException(
-                    "cannot score from token " + firstScoredIndex + " of " + ids.length + ": give a context and a continuation");
+            throw new IllegalArgumentException("cannot score from token " + firstScoredIndex + " of " + ids.length
+                    + ": give a context and a continuation");
         }
     }
 

@@ -61,7 +61,8 @@ public final class Detokenizer {
      * one.
      */
     public static boolean spacePrecedesAnswer(Tokenizer tokenizer, int[] prompt) {
-        int[] promptTail = Arrays.copyOfRange(prompt, Math.max(0, prompt.length - PLAIN_ASSISTANT_PREFIX.length()), prompt.length);
+        int[] promptTail =
+                Arrays.copyOfRange(prompt, Math.max(0, prompt.length - PLAIN_ASSISTANT_PREFIX.length()), prompt.length);
         return tokenizer.decode(promptTail, false).endsWith(PLAIN_ASSISTANT_PREFIX);
     }
 
@@ -69,7 +70,9 @@ public final class Detokenizer {
     public String add(int id) {
         tokens.add(id);
         String text = text();
-        return text.length() > emittedText.length() && text.charAt(text.length() - 1) != REPLACEMENT_CHAR ? emit(text) : "";
+        return text.length() > emittedText.length() && text.charAt(text.length() - 1) != REPLACEMENT_CHAR
+                ? emit(text)
+                : "";
     }
 
     /** Returns any buffered text. */

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 import org.steelworks.checkpoint.huggingface.PeftConfig;
 import org.steelworks.core.digest.CanonicalJson;
-import org.steelworks.gpu.generate.Adjustments;
+import org.steelworks.gpu.generate.LogitAdjustments;
 import org.steelworks.gpu.generate.Sampling;
 
 /**
@@ -63,7 +63,7 @@ public record GenerationDefaults(
     }
 
     /** Merges a request's options with these defaults. */
-    public Sampling sampling(Overrides overrides, long seed, Adjustments adjustments) {
+    public Sampling sampling(Overrides overrides, long seed, LogitAdjustments adjustments) {
         double penalty = overrides.repetitionPenalty.orElse(repetitionPenalty);
         if (!doSample && !overrides.requestsSampling()) {
             return new Sampling(0, 0, 1, penalty, seed, adjustments);

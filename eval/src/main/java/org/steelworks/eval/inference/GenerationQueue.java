@@ -22,7 +22,7 @@ import org.steelworks.gpu.model.ComputeCancelled;
 public final class GenerationQueue implements AutoCloseable {
     /** Receives a completion on the caller's thread. It may queue more prompts. */
     @FunctionalInterface
-    public interface Receiver {
+    public interface CompletionHandler {
         void accept(Completion completion) throws IOException;
     }
 
@@ -30,7 +30,7 @@ public final class GenerationQueue implements AutoCloseable {
             int[] prompt,
             TextGenerator.Settings settings,
             Supplier<Generator.TokenListener> listeners,
-            Receiver receiver) {}
+            CompletionHandler receiver) {}
 
     /** One attempt at a job. The device thread calls it while the caller waits. */
     private final class Attempt implements GenerationListener {
@@ -73,7 +73,8 @@ public final class GenerationQueue implements AutoCloseable {
             }
             if (tokens.size() == reservedTokens && reservedTokens < job.settings.maxNewTokens()) {
                 reservedTokens++;
-                preempted = !limits.size().usesCpuDecoder() || (active.size() > 1 && reservedBytes() > limits.kvCacheBudgetBytes());
+                preempted = !limits.size().usesCpuDecoder()
+                        || (active.size() > 1 && reservedBytes() > limits.kvCacheBudgetBytes());
             }
             return !preempted;
         }
@@ -99,7 +100,7 @@ public final class GenerationQueue implements AutoCloseable {
     }
 
     private final BatchLimits limits;
-    private final SharedGenerator.OnDevice device;
+    private final SharedGenerator.DeviceRunner device;
     private final IntConsumer ensureCapacity;
     private final BooleanSupplier cancelled;
     private final Deque<Attempt> waiting = new ArrayDeque<>();
@@ -110,7 +111,7 @@ public final class GenerationQueue implements AutoCloseable {
     /** @param ensureCapacity prepares the device for a sequence with the given number of positions, or throws */
     GenerationQueue(
             BatchLimits limits,
-            SharedGenerator.OnDevice device,
+            SharedGenerator.DeviceRunner device,
             IntConsumer ensureCapacity,
             BooleanSupplier cancelled) {
         this.limits = limits;
@@ -133,7 +134,7 @@ public final class GenerationQueue implements AutoCloseable {
             int[] prompt,
             TextGenerator.Settings settings,
             Supplier<Generator.TokenListener> listenerFactory,
-            Receiver handler) {
+            CompletionHandler handler) {
         Job job = new Job(prompt, settings, listenerFactory, handler);
         waiting.add(new Attempt(job, limits.initialTokens(prompt.length, settings.maxNewTokens())));
     }
@@ -184,7 +185,9 @@ public final class GenerationQueue implements AutoCloseable {
     }
 
     private boolean fits(Attempt next) {
-        return active.isEmpty() || (active.size() < limits.batchSize() && reservedBytes() + next.bytes() <= limits.kvCacheBudgetBytes());
+        return active.isEmpty()
+                || (active.size() < limits.batchSize()
+                        && reservedBytes() + next.bytes() <= limits.kvCacheBudgetBytes());
     }
 
     private long reservedBytes() {

@@ -45,7 +45,8 @@ public final class GpuMemoryPlan {
      * Returns the reason and remedy if the GPU cannot run the model with a sequence of the given length, or empty if it
      * can.
      */
-    public static Optional<String> rejectionReason(String name, ModelSize size, GpuBudget gpu, int batchSize, int positions) {
+    public static Optional<String> rejectionReason(
+            String name, ModelSize size, GpuBudget gpu, int batchSize, int positions) {
         return CudaSupportRule.unsupportedReason(
                         size.spec().attention().headSize(), size.device().precision(), gpu.capability())
                 .or(() -> size.onGpu(batchSize)

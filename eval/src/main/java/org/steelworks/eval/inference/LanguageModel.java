@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import org.steelworks.checkpoint.huggingface.ModelUsage;
+import org.steelworks.checkpoint.huggingface.InferenceDefaults;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.model.ParameterInit;
@@ -23,7 +23,7 @@ import org.steelworks.gpu.generate.BatchGenerator;
 import org.steelworks.gpu.generate.Completion;
 import org.steelworks.gpu.generate.Decoder;
 import org.steelworks.gpu.generate.Generator;
-import org.steelworks.gpu.kernel.DeviceFacts;
+import org.steelworks.gpu.kernel.DeviceFingerprint;
 import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.model.MicroBatchLoss;
@@ -61,7 +61,7 @@ public final class LanguageModel implements AutoCloseable {
     /** The decoder for all calls except {@link #newSharedGenerator}, which creates its own. */
     private Decoder<?> decoder;
     /** Empty unless the model was fine-tuned with Steelworks. */
-    private Optional<TrainedPrompt> trainedPrompt = Optional.empty();
+    private Optional<TrainedChatFormat> trainedPrompt = Optional.empty();
 
     /** Overrides the model's chat template, for example to turn thinking on or off. */
     private Optional<ChatTemplateText> templateOverride = Optional.empty();
@@ -107,7 +107,7 @@ public final class LanguageModel implements AutoCloseable {
             memoryCheck.accept(size);
             Optional<Tokenizer> loadedTokenizer = openTokenizer(folder, choice.tokenizer());
             try {
-                Optional<TrainedPrompt> trainedPrompt = TrainedPrompt.of(folder, choice.tokenizer());
+                Optional<TrainedChatFormat> trainedPrompt = TrainedChatFormat.of(folder, choice.tokenizer());
                 List<Integer> eosTokenIds = eosTokenIds(folder, trainedPrompt);
                 Optional<ChatTemplateText> templateOverride =
                         loadedTokenizer.isEmpty() || choice.thinking() == Thinking.AUTO
@@ -126,12 +126,13 @@ public final class LanguageModel implements AutoCloseable {
         }
     }
 
-    private static List<Integer> eosTokenIds(ModelFolder folder, Optional<TrainedPrompt> trainedPrompt)
+    private static List<Integer> eosTokenIds(ModelFolder folder, Optional<TrainedChatFormat> trainedPrompt)
             throws IOException {
-        return ModelUsage.eosTokenIds(
+        return InferenceDefaults.eosTokenIds(
                 folder.huggingFaceDir().isPresent()
-                        ? ModelUsage.readGenerationConfig(folder.huggingFaceDir().get())
-                        : trainedPrompt.map(TrainedPrompt::generation).orElse(null));
+                        ? InferenceDefaults.readGenerationConfig(
+                                folder.huggingFaceDir().get())
+                        : trainedPrompt.map(TrainedChatFormat::generation).orElse(null));
     }
 
     /** Returns the EOS token IDs from the model's generation config. Llama 3 has several. */
@@ -225,9 +226,10 @@ public final class LanguageModel implements AutoCloseable {
             backend = device.call(
                     "load the model",
                     () -> size.usesCpuDecoder()
-                            ? VectorBackend.open(table, weights, modelDevice)
+                            ? CpuDecoderBackend.open(table, weights, modelDevice)
                             : TorchBackend.open(table, weights, modelDevice));
-            decoder = backend.decoder(size.usesCpuDecoder() ? Math.min(prefixCacheBytes, maxPrefixCacheBytes) : prefixCacheBytes);
+            decoder = backend.decoder(
+                    size.usesCpuDecoder() ? Math.min(prefixCacheBytes, maxPrefixCacheBytes) : prefixCacheBytes);
         } catch (RuntimeException e) {
             device.close();
             if (e instanceof IllegalStateException && e.getCause() instanceof IOException unreadable) {
@@ -284,15 +286,16 @@ public final class LanguageModel implements AutoCloseable {
         return templateOverride.isPresent() ? templateOverride : template(tokenizer(), trainedPrompt);
     }
 
-    private static Optional<ChatTemplateText> template(Tokenizer loadedTokenizer, Optional<TrainedPrompt> trainedPrompt)
-            throws IOException {
+    private static Optional<ChatTemplateText> template(
+            Tokenizer loadedTokenizer, Optional<TrainedChatFormat> trainedPrompt) throws IOException {
         return trainedPrompt.isEmpty()
                 ? TemplateRule.forPretrainedModel(loadedTokenizer)
-                : trainedPrompt.map(TrainedPrompt::template);
+                : trainedPrompt.map(TrainedChatFormat::template);
     }
 
     private static Optional<ChatTemplateText> withThinking(
-            Tokenizer loadedTokenizer, Optional<TrainedPrompt> trainedPrompt, Thinking thinking) throws IOException {
+            Tokenizer loadedTokenizer, Optional<TrainedChatFormat> trainedPrompt, Thinking thinking)
+            throws IOException {
         Optional<ChatTemplateText> modelTemplate = template(loadedTokenizer, trainedPrompt);
         if (modelTemplate.isEmpty() && thinking == Thinking.ON) {
             throw new InvalidTokenizer(
@@ -320,7 +323,7 @@ public final class LanguageModel implements AutoCloseable {
         return backend.digest();
     }
 
-    /** Returns the device properties that affect numerical results. See {@link DeviceFacts}. */
+    /** Returns the device properties that affect numerical results. See {@link DeviceFingerprint}. */
     public Map<String, String> deviceProperties() {
         return onDevice("facts", backend::deviceProperties);
     }
@@ -381,7 +384,8 @@ public final class LanguageModel implements AutoCloseable {
      * @return a generator that must be closed before the model
      */
     public SharedGenerator newSharedGenerator(SharedGenerator.Limits limits) {
-        return new SharedGenerator(size, limits, deviceRunner(backend.decoder(limits.prefixCacheBytes()), limits.batchSize()));
+        return new SharedGenerator(
+                size, limits, deviceRunner(backend.decoder(limits.prefixCacheBytes()), limits.batchSize()));
     }
 
     /**
@@ -392,21 +396,25 @@ public final class LanguageModel implements AutoCloseable {
      */
     public GenerationQueue newQueue(int torchCpuBatchSize, BooleanSupplier cancelled) {
         BatchLimits limits = gpuMemoryPlan == null
-                ? BatchLimits.onCpu(size, torchCpuBatchSize, Runtime.getRuntime().maxMemory())
-                : new BatchLimits(size, BatchLimits.GPU_BATCH_SIZE, gpuMemoryPlan.activeCacheBytes(BatchLimits.GPU_BATCH_SIZE));
+                ? BatchLimits.onCpu(
+                        size, torchCpuBatchSize, Runtime.getRuntime().maxMemory())
+                : new BatchLimits(
+                        size, BatchLimits.GPU_BATCH_SIZE, gpuMemoryPlan.activeCacheBytes(BatchLimits.GPU_BATCH_SIZE));
         return newQueue(limits, cancelled);
     }
 
     /** The GPU bytes available for the KV caches of {@link #newSharedGenerator} when no prefix is cached. Unlimited on a CPU. */
     public long cacheBudget(int batchSize) {
-        return gpuMemoryPlan == null ? Long.MAX_VALUE : gpuMemoryPlan.activeCacheBytes(batchSize) + gpuMemoryPlan.prefixCacheBytes();
+        return gpuMemoryPlan == null
+                ? Long.MAX_VALUE
+                : gpuMemoryPlan.activeCacheBytes(batchSize) + gpuMemoryPlan.prefixCacheBytes();
     }
 
     GenerationQueue newQueue(BatchLimits limits, BooleanSupplier cancelled) {
         return new GenerationQueue(limits, deviceRunner(decoder, limits.batchSize()), this::ensureCapacity, cancelled);
     }
 
-    private SharedGenerator.OnDevice deviceRunner(Decoder<?> batchDecoder, int batchSize) {
+    private SharedGenerator.DeviceRunner deviceRunner(Decoder<?> batchDecoder, int batchSize) {
         BatchGenerator<?> generator = new BatchGenerator<>(batchDecoder, batchSize);
         return (description, body) -> onDevice(description, () -> {
             body.accept(generator);

@@ -11,13 +11,13 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.steelworks.checkpoint.catalog.CheckpointFolder;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
-import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.checkpoint.format.ElementType;
 import org.steelworks.checkpoint.format.Manifest;
 import org.steelworks.checkpoint.huggingface.AdaptedModel;
 import org.steelworks.checkpoint.huggingface.CheckpointWeights;
+import org.steelworks.checkpoint.huggingface.InferenceDefaults;
 import org.steelworks.checkpoint.huggingface.ModelImport;
-import org.steelworks.checkpoint.huggingface.ModelUsage;
 import org.steelworks.checkpoint.huggingface.PeftConfig;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.checkpoint.store.DirectoryStore;
@@ -115,8 +115,8 @@ public final class ModelFolder implements Closeable {
                 || Files.isRegularFile(folder.resolve("config.json"))) {
             return open(path);
         }
-        CheckpointLocation.Found found = Files.exists(folder.resolve(Manifest.FILE))
-                ? new CheckpointLocation.Found(CheckpointFolder.open(new DirectoryStore(folder), ""), List.of())
+        CheckpointLocation.SearchResult found = Files.exists(folder.resolve(Manifest.FILE))
+                ? new CheckpointLocation.SearchResult(CheckpointFolder.open(new DirectoryStore(folder), ""), List.of())
                 : CheckpointLocation.newest(folder, checkpoint -> null);
         return of(found, new CheckpointWeights(found.checkpoint()), tokenizerCandidates(folder));
     }
@@ -148,13 +148,13 @@ public final class ModelFolder implements Closeable {
             opened.huggingFaceDir = folder;
             return opened;
         }
-        CheckpointLocation.Found found = CheckpointLocation.find(folder);
+        CheckpointLocation.SearchResult found = CheckpointLocation.find(folder);
         return hasLora(found)
                 ? of(found, AdaptedModel.of(found.checkpoint(), base), tokenizerCandidates(folder))
                 : of(found, new CheckpointWeights(found.checkpoint()), tokenizerCandidates(folder));
     }
 
-    private static boolean hasLora(CheckpointLocation.Found found) {
+    private static boolean hasLora(CheckpointLocation.SearchResult found) {
         return found.checkpoint().manifest().facts().model().hasLora();
     }
 
@@ -166,7 +166,7 @@ public final class ModelFolder implements Closeable {
                 + nameOf(base, String.valueOf(base.getFileName()));
         ModelFolder opened =
                 new ModelFolder(name, provenance, null, model.base().spec(), model, List.of(folder, base), List.of());
-        opened.huggingFaceDir = ModelUsage.hasGenerationConfig(folder) ? folder : base;
+        opened.huggingFaceDir = InferenceDefaults.hasGenerationConfig(folder) ? folder : base;
         return opened;
     }
 
@@ -174,16 +174,16 @@ public final class ModelFolder implements Closeable {
      * Opens a checkpoint whose checksums are verified as the weights are read. It stays readable even if its run
      * deletes it.
      */
-    public static ModelFolder openVerifying(CheckpointLocation.Found found) throws IOException {
+    public static ModelFolder openVerifying(CheckpointLocation.SearchResult found) throws IOException {
         return hasLora(found)
                 ? of(found, AdaptedModel.of(found.checkpoint()), List.of())
                 : of(found, CheckpointWeights.verifying(found.checkpoint()), List.of());
     }
 
     private static <S extends WeightSource & Closeable> ModelFolder of(
-            CheckpointLocation.Found found, S weights, List<Path> tokenizerPaths) {
+            CheckpointLocation.SearchResult found, S weights, List<Path> tokenizerPaths) {
         CheckpointFolder checkpoint = found.checkpoint();
-        CheckpointFacts facts = checkpoint.manifest().facts();
+        CheckpointMetadata facts = checkpoint.manifest().facts();
         return new ModelFolder(
                 checkpoint.name(),
                 "step " + facts.step() + " of recipe " + facts.recipeDigest(),

@@ -18,11 +18,12 @@ import org.steelworks.gpu.vector.WeightFormat;
  * @param usesCpuDecoder whether the model runs on the CPU decoder, which keeps the weights and KV cache on the heap
  * @param shared the part of the weights that may be shared with other loaded models
  */
-public record ModelSize(ModelSpec spec, long weightBytes, boolean usesCpuDecoder, Shared shared, ModelDevice device) {
+public record ModelSize(
+        ModelSpec spec, long weightBytes, boolean usesCpuDecoder, SharedWeights shared, ModelDevice device) {
 
     /** Identifies shared weights. Loaded models with equal values share one copy. */
-    public record Shared(String key, long bytes) {
-        public static final Shared NONE = new Shared("", 0);
+    public record SharedWeights(String key, long bytes) {
+        public static final SharedWeights NONE = new SharedWeights("", 0);
     }
 
     static ModelSize of(ModelFolder folder, ModelDevice modelDevice) throws IOException {
@@ -34,17 +35,25 @@ public record ModelSize(ModelSpec spec, long weightBytes, boolean usesCpuDecoder
         long adapterBytes =
                 folder.source() instanceof AdaptedModel adapted ? PackedAdapter.bytes(adapted.adapter()) : 0;
         return new ModelSize(
-                base.spec, base.weightBytes + adapterBytes, true, new Shared(key, base.weightBytes), modelDevice);
+                base.spec,
+                base.weightBytes + adapterBytes,
+                true,
+                new SharedWeights(key, base.weightBytes),
+                modelDevice);
     }
     /** @param bf16 whether the model's files store the weights in bf16 */
     public static ModelSize of(ModelSpec spec, boolean bf16, ModelDevice modelDevice) {
         ParameterTable table = ParameterTable.of(spec);
         if (!modelDevice.usesCpuDecoder(spec)) {
             return new ModelSize(
-                    spec, InferenceFit.weightBytes(spec, modelDevice.precision()), false, Shared.NONE, modelDevice);
+                    spec,
+                    InferenceFit.weightBytes(spec, modelDevice.precision()),
+                    false,
+                    SharedWeights.NONE,
+                    modelDevice);
         }
         WeightFormat format = modelDevice.int8() ? WeightFormat.INT8 : bf16 ? WeightFormat.BF16 : WeightFormat.FP32;
-        return new ModelSize(spec, PackedWeights.bytes(table, format), true, Shared.NONE, modelDevice);
+        return new ModelSize(spec, PackedWeights.bytes(table, format), true, SharedWeights.NONE, modelDevice);
     }
 
     /** The size of one sequence's KV cache. */

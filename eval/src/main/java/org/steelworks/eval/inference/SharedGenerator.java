@@ -35,7 +35,7 @@ public final class SharedGenerator implements AutoCloseable {
     public record Limits(int batchSize, int waiting, long kvCacheBudgetBytes, long prefixCacheBytes) {}
 
     /** Runs an action with the generator on the device thread and waits for it to finish. */
-    interface OnDevice {
+    interface DeviceRunner {
         void run(String description, Consumer<BatchGenerator<?>> body);
     }
 
@@ -81,7 +81,7 @@ public final class SharedGenerator implements AutoCloseable {
 
     private final ModelSize size;
     private final Limits limits;
-    private final OnDevice device;
+    private final DeviceRunner device;
     private final Thread thread;
     private final Deque<Job> waiting = new ArrayDeque<>();
     private int activeCount;
@@ -89,7 +89,7 @@ public final class SharedGenerator implements AutoCloseable {
     private boolean closed;
 
     /** @param device runs actions on the model's device thread. {@code LanguageModel#share} provides it. */
-    SharedGenerator(ModelSize size, Limits limits, OnDevice device) {
+    SharedGenerator(ModelSize size, Limits limits, DeviceRunner device) {
         this.size = size;
         this.limits = limits;
         this.device = device;
@@ -103,7 +103,8 @@ public final class SharedGenerator implements AutoCloseable {
      * @throws RejectedExecutionException if the queue is full or the generator is closed
      */
     public void begin(int[] prompt, Generator.Request request, GenerationListener listener, BooleanSupplier cancelled) {
-        long kvCacheBytes = size.kvCacheBytes(BatchGenerator.capacity(size.spec(), prompt.length, request.maxNewTokens()));
+        long kvCacheBytes =
+                size.kvCacheBytes(BatchGenerator.capacity(size.spec(), prompt.length, request.maxNewTokens()));
         synchronized (this) {
             if (closed) {
                 throw new RejectedExecutionException("the model is being closed");
@@ -194,7 +195,8 @@ public final class SharedGenerator implements AutoCloseable {
                     cancelledJobs.add(job);
                 }
             }
-            while (!waiting.isEmpty() && (activeCount == 0 || reservedBytes + waiting.peek().bytes <= limits.kvCacheBudgetBytes)) {
+            while (!waiting.isEmpty()
+                    && (activeCount == 0 || reservedBytes + waiting.peek().bytes <= limits.kvCacheBudgetBytes)) {
                 Job job = waiting.remove();
                 activeCount++;
                 reservedBytes += job.bytes;

@@ -35,7 +35,8 @@ public record TextGenerator(LanguageModel model) {
      * @param text the generated text without special tokens, or empty if the model has no tokenizer
      * @param finishReason the finish reason
      */
-    public record Result(List<Integer> promptIds, List<Integer> ids, String text, Completion.FinishReason finishReason) {
+    public record Result(
+            List<Integer> promptIds, List<Integer> ids, String text, Completion.FinishReason finishReason) {
         public Result {
             promptIds = List.copyOf(promptIds);
             ids = List.copyOf(ids);
@@ -105,7 +106,11 @@ public record TextGenerator(LanguageModel model) {
     }
 
     private Result generateWith(
-            Detokenizer detokenizer, int[] prompt, Settings settings, Consumer<String> onText, BooleanSupplier cancelled)
+            Detokenizer detokenizer,
+            int[] prompt,
+            Settings settings,
+            Consumer<String> onText,
+            BooleanSupplier cancelled)
             throws IOException {
         StringBuilder text = new StringBuilder();
         TextStream stream = new TextStream(model.tokenizer(), detokenizer, onText.andThen(text::append));

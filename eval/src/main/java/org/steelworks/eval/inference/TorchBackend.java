@@ -83,7 +83,10 @@ record TorchBackend(Digest128 digest, KernelLibrary library, SteelDecoder networ
     @Override
     public MicroBatchLoss loss(int[] block, int ignoreIndex, BooleanSupplier cancelled) {
         return network.loss(
-                MicroBatch.ofBlocks(block, 1, block.length - 1), deviceWeights, CausalLmLoss.plain(ignoreIndex), cancelled);
+                MicroBatch.ofBlocks(block, 1, block.length - 1),
+                deviceWeights,
+                CausalLmLoss.plain(ignoreIndex),
+                cancelled);
     }
 
     @Override
@@ -92,7 +95,7 @@ record TorchBackend(Digest128 digest, KernelLibrary library, SteelDecoder networ
         List<Likelihood> results = new ArrayList<>();
         for (Continuation continuation : continuations) {
             int[] ids = continuation.ids();
-            Decoder.Prefilled prefilled = decoder.read(continuation.input(), 1, cancelled);
+            Decoder.PrefillResult prefilled = decoder.read(continuation.input(), 1, cancelled);
             double sum = 0;
             boolean greedy = true;
             for (int i = continuation.firstScoredIndex(); i < ids.length - 1; i++) {

@@ -64,7 +64,7 @@ final class VectorLikelihoods {
     private void prefill(List<Sequence> batch) {
         List<Sequence> remaining = new ArrayList<>(batch);
         while (!remaining.isEmpty()) {
-            List<VectorModel.Part> chunks =
+            List<VectorModel.SequenceChunk> chunks =
                     remaining.stream().map(VectorLikelihoods::nextChunk).toList();
             model.forward(chunks, cancelled);
             List<List<Sequence>> sequencesByRow = new ArrayList<>();
@@ -81,9 +81,9 @@ final class VectorLikelihoods {
         }
     }
 
-    private static VectorModel.Part nextChunk(Sequence sequence) {
+    private static VectorModel.SequenceChunk nextChunk(Sequence sequence) {
         int from = sequence.cache.length();
-        return new VectorModel.Part(
+        return new VectorModel.SequenceChunk(
                 sequence.cache,
                 Arrays.copyOfRange(sequence.input, from, Math.min(from + PREFILL_CHUNK_TOKENS, sequence.input.length)));
     }

@@ -36,7 +36,9 @@ public record ResultsJson(String model, Map<String, String> arguments, long bega
         ObjectNode root = JsonNodeFactory.instance.objectNode();
         ObjectNode results = root.putObject("results");
         for (TaskScore.Group group : groups) {
-            putMetrics(results.putObject(group.name()).put("alias", group.alias()).put("name", group.name()), group.metrics());
+            putMetrics(
+                    results.putObject(group.name()).put("alias", group.alias()).put("name", group.name()),
+                    group.metrics());
         }
         for (TaskScore task : tasks) {
             ObjectNode node = results.putObject(task.name());

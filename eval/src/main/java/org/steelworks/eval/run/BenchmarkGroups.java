@@ -44,7 +44,8 @@ final class BenchmarkGroups {
         return groups;
     }
 
-    private static List<TaskScore.Group> aggregateAsSteelLlm(BenchmarkSubject benchmarkSubject, Map<String, TaskScore> subjects) {
+    private static List<TaskScore.Group> aggregateAsSteelLlm(
+            BenchmarkSubject benchmarkSubject, Map<String, TaskScore> subjects) {
         ChoiceBenchmark benchmark = benchmarkSubject.benchmark();
         List<TaskScore.Group> groups = new ArrayList<>();
         groups.add(new TaskScore.Group(
@@ -71,9 +72,11 @@ final class BenchmarkGroups {
     }
 
     /** Builds lm-eval's groups. Only MMLU has categories there, and they are the members of its overall group. */
-    private static List<TaskScore.Group> aggregateAsLmEval(BenchmarkSubject benchmarkSubject, Map<String, TaskScore> subjects) {
+    private static List<TaskScore.Group> aggregateAsLmEval(
+            BenchmarkSubject benchmarkSubject, Map<String, TaskScore> subjects) {
         ChoiceBenchmark benchmark = benchmarkSubject.benchmark();
-        String version = LetterTask.of(benchmark, benchmarkSubject.style()).orElseThrow().groupVersion();
+        String version =
+                LetterTask.of(benchmark, benchmarkSubject.style()).orElseThrow().groupVersion();
         List<TaskScore.Group> categories = new ArrayList<>();
         for (String category : benchmark == ChoiceBenchmark.MMLU ? benchmark.categories() : List.<String>of()) {
             Map<String, TaskScore> members = members(benchmark, category, subjects);
@@ -162,7 +165,9 @@ final class BenchmarkGroups {
                     sumOfSquares += (score.samples() - 1) * standardError * standardError * score.samples();
                 }
                 metrics.put(metric, microAverage(scores, metric));
-                metrics.put(metric + STDERR_SUFFIX, StrictMath.sqrt(sumOfSquares / (totalSamples - scores.size()) / totalSamples));
+                metrics.put(
+                        metric + STDERR_SUFFIX,
+                        StrictMath.sqrt(sumOfSquares / (totalSamples - scores.size()) / totalSamples));
             }
         }
         return metrics;

@@ -47,11 +47,14 @@ final class ChatAnswers {
      * @param truncated the number of characters removed from the start of the question to fit the context length
      * @param endsInReasoningBlock whether the prompt ends inside a reasoning block
      */
-    record Question(String text, int truncated, int[] ids, boolean endsInReasoningBlock) {
-        static Question of(ChatPrompt chat, List<ChatMessage> messages, int truncated) {
+    record Prompt(String text, int truncated, int[] ids, boolean endsInReasoningBlock) {
+        static Prompt of(ChatPrompt chat, List<ChatMessage> messages, int truncated) {
             ChatRequest request = new ChatRequest(messages);
-            return new Question(
-                    messages.get(messages.size() - 1).text(), truncated, chat.ids(request), chat.opensReasoning(request));
+            return new Prompt(
+                    messages.get(messages.size() - 1).text(),
+                    truncated,
+                    chat.ids(request),
+                    chat.opensReasoning(request));
         }
 
         /** The exact prompt tokens, for the task's settings. */
@@ -77,15 +80,15 @@ final class ChatAnswers {
      * @param questionText the question text, which is truncated at the start if it is too long
      * @param toUserMessage converts the question text to the user message
      */
-    Question question(String questionText, UnaryOperator<String> toUserMessage) throws IOException {
+    Prompt question(String questionText, UnaryOperator<String> toUserMessage) throws IOException {
         int maxPositions = model.spec().maxPositions();
         int maxPromptTokens = maxPositions - Math.min(maxAnswerTokens, maxPositions / ANSWER_SPACE_DIVISOR);
-        Question untruncated = question(questionText, 0, toUserMessage);
+        Prompt untruncated = question(questionText, 0, toUserMessage);
         if (untruncated.ids.length <= maxPromptTokens) {
             return untruncated;
         }
         int characters = questionText.codePointCount(0, questionText.length());
-        Question truncated = question(
+        Prompt truncated = question(
                 questionText,
                 MinTruncation.of(
                         characters,
@@ -100,9 +103,10 @@ final class ChatAnswers {
         return truncated;
     }
 
-    private Question question(String questionText, int truncated, UnaryOperator<String> toUserMessage) throws IOException {
+    private Prompt question(String questionText, int truncated, UnaryOperator<String> toUserMessage)
+            throws IOException {
         String text = toUserMessage.apply(questionText.substring(questionText.offsetByCodePoints(0, truncated)));
-        return Question.of(model.chat(), conversation(model, text), truncated);
+        return Prompt.of(model.chat(), conversation(model, text), truncated);
     }
 
     /**
@@ -118,14 +122,14 @@ final class ChatAnswers {
      * Queues a prompt for generation. When it completes, the response and generation settings are added to
      * {@code line}, which is passed to {@code sink}.
      */
-    void enqueue(Question question, ObjectNode line, GenerationQueue queue, SampleSink sink) throws IOException {
+    void enqueue(Prompt question, ObjectNode line, GenerationQueue queue, SampleSink sink) throws IOException {
         // The KV cache may be preallocated, so the token budget includes reasoning only once the model is known to
         // reason.
         generate(question, question.endsInReasoningBlock, line, queue, sink);
     }
 
     private void generate(
-            Question question, boolean allowReasoning, ObjectNode line, GenerationQueue queue, SampleSink sink)
+            Prompt question, boolean allowReasoning, ObjectNode line, GenerationQueue queue, SampleSink sink)
             throws IOException {
         Tokenizer tokenizer = model.tokenizer();
         int reasoningTokens = allowReasoning ? AnswerBudget.MAX_REASONING_TOKENS : 0;
@@ -145,7 +149,7 @@ final class ChatAnswers {
         });
     }
 
-    private void putResponse(Question question, TextGenerator.Settings settings, int[] ids, ObjectNode line)
+    private void putResponse(Prompt question, TextGenerator.Settings settings, int[] ids, ObjectNode line)
             throws IOException {
         ObjectNode arguments = line.putObject("arguments").putObject("gen_args_0");
         arguments.put("arg_0", question.text);
@@ -219,7 +223,7 @@ final class ChatAnswers {
      *
      * @param first the first question
      */
-    static ObjectNode settings(String name, String split, int fewShot, Question first) {
+    static ObjectNode settings(String name, String split, int fewShot, Prompt first) {
         return JsonNodeFactory.instance
                 .objectNode()
                 .put("task", name)

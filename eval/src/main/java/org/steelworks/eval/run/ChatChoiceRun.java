@@ -21,7 +21,7 @@ import org.steelworks.eval.task.answer.ExtractedAnswer;
  * text.
  */
 final class ChatChoiceRun implements TaskRun {
-    private record Sample(ChoiceItem item, ChatAnswers.Question question) {}
+    private record Sample(ChoiceItem item, ChatAnswers.Prompt question) {}
 
     private final BenchmarkSubject benchmarkSubject;
     private final boolean chainOfThought;
@@ -30,7 +30,11 @@ final class ChatChoiceRun implements TaskRun {
     private final List<Sample> samples;
 
     private ChatChoiceRun(
-            BenchmarkSubject benchmarkSubject, boolean chainOfThought, ChatAnswers answers, long totalQuestions, List<Sample> samples) {
+            BenchmarkSubject benchmarkSubject,
+            boolean chainOfThought,
+            ChatAnswers answers,
+            long totalQuestions,
+            List<Sample> samples) {
         this.benchmarkSubject = benchmarkSubject;
         this.chainOfThought = chainOfThought;
         this.answers = answers;
@@ -59,7 +63,8 @@ final class ChatChoiceRun implements TaskRun {
         String group = benchmark.key()
                 + (chainOfThought ? "_chat_reasoned" : "_chat")
                 + (dataset.split().equals(benchmark.split()) ? "" : "_" + dataset.split());
-        BenchmarkSubject benchmarkSubject = new BenchmarkSubject(benchmark, Style.ORIGINAL, group, dataset.split(), subject);
+        BenchmarkSubject benchmarkSubject =
+                new BenchmarkSubject(benchmark, Style.ORIGINAL, group, dataset.split(), subject);
         return new ChatChoiceRun(benchmarkSubject, chainOfThought, answers, items.size(), samples);
     }
 
@@ -116,6 +121,7 @@ final class ChatChoiceRun implements TaskRun {
 
     @Override
     public ObjectNode settings() {
-        return ChatAnswers.settings(name(), benchmarkSubject.split(), 0, samples.get(0).question());
+        return ChatAnswers.settings(
+                name(), benchmarkSubject.split(), 0, samples.get(0).question());
     }
 }

@@ -17,7 +17,7 @@ record ChatProblemRun(
         String name, ChatAnswers answers, int fewShot, long totalProblems, List<Problem> problems, Grader grader)
         implements TaskRun {
     /** A prompt, with the {@code doc} and {@code target} of its line in the samples file. */
-    record Problem(ObjectNode doc, String target, ChatAnswers.Question question) {}
+    record Problem(ObjectNode doc, String target, ChatAnswers.Prompt question) {}
 
     /** Grades a sample line that contains the problem and the model's response, and adds the result to it. */
     interface Grader {

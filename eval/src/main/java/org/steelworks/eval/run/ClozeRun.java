@@ -68,8 +68,9 @@ final class ClozeRun implements LikelihoodRun {
 
     private List<ClozeQuestion.Request> requests(int sample) {
         ClozeQuestion question = questions.get(sample);
-        String fewShotPrefix =
-                fewShotExamples.get(sample).stream().map(ClozeQuestion::asExample).collect(Collectors.joining());
+        String fewShotPrefix = fewShotExamples.get(sample).stream()
+                .map(ClozeQuestion::asExample)
+                .collect(Collectors.joining());
         return IntStream.range(0, question.options().size())
                 .mapToObj(question::request)
                 .map(request -> new ClozeQuestion.Request(

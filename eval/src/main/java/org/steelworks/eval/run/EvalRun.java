@@ -152,7 +152,7 @@ public final class EvalRun {
 
     private <T> T withModel(ModelDevice device, Work<T> work) throws IOException {
         PromptMappers mappers = PromptMappers.of(spec.promptMappers());
-        List<Opener> factories = new ArrayList<>();
+        List<TaskRunFactory> factories = new ArrayList<>();
         for (EvalTask task : spec.tasks()) {
             factories.add(read(task, mappers));
         }
@@ -163,7 +163,7 @@ public final class EvalRun {
                 spec.base(),
                 spec.promptOptions().thinking());
         try (LanguageModel model = LanguageModel.load(choice, device)) {
-            for (Opener factory : factories) {
+            for (TaskRunFactory factory : factories) {
                 runs.addAll(factory.open(model));
             }
             return work.run(model, runs);
@@ -173,12 +173,12 @@ public final class EvalRun {
     }
 
     /** Creates a task's runs once the model is loaded. */
-    private interface Opener {
+    private interface TaskRunFactory {
         List<TaskRun> open(LanguageModel model) throws IOException;
     }
 
     /** Reads the data that needs no model, so that data errors are reported before the model is loaded. */
-    private Opener read(EvalTask task, PromptMappers mappers) throws IOException {
+    private TaskRunFactory read(EvalTask task, PromptMappers mappers) throws IOException {
         Path data = spec.data(task);
         return switch (task) {
             case CMMLU, CEVAL, MMLU -> {
@@ -272,7 +272,9 @@ public final class EvalRun {
             taskTruncation.addTo(taskSettings);
             truncation = truncation.plus(taskTruncation);
             settings.put(score.name(), taskSettings);
-            task.getKey().benchmarkSubject().ifPresent(benchmarkSubject -> benchmarkSubjects.put(score, benchmarkSubject));
+            task.getKey()
+                    .benchmarkSubject()
+                    .ifPresent(benchmarkSubject -> benchmarkSubjects.put(score, benchmarkSubject));
         }
         List<TaskScore.Group> groups = BenchmarkGroups.of(benchmarkSubjects);
         String name = ModelFolder.nameOf(spec.model(), spec.model().toString());
@@ -301,11 +303,17 @@ public final class EvalRun {
             notes.add("prompts are processed by the cleaning operators " + String.join(", ", spec.promptMappers()));
         }
         for (BenchmarkSubject benchmarkSubject : benchmarkSubjects) {
-            if (benchmarkSubject.benchmark().categoriesOf(benchmarkSubject.subject()).isEmpty()) {
+            if (benchmarkSubject
+                    .benchmark()
+                    .categoriesOf(benchmarkSubject.subject())
+                    .isEmpty()) {
                 notes.add(benchmarkSubject.subject() + " is not a subject of "
                         + benchmarkSubject.benchmark().key().toUpperCase(Locale.ROOT)
-                        + (spec.promptOptions().letterTask(benchmarkSubject.benchmark()).isPresent()
-                                ? ": prompts call it '" + benchmarkSubject.benchmark().nameOf(benchmarkSubject.subject()) + "', and its"
+                        + (spec.promptOptions()
+                                        .letterTask(benchmarkSubject.benchmark())
+                                        .isPresent()
+                                ? ": prompts call it '"
+                                        + benchmarkSubject.benchmark().nameOf(benchmarkSubject.subject()) + "', and its"
                                 : ": its")
                         + " score counts for " + benchmarkSubject.group() + ", but not for any category");
             }

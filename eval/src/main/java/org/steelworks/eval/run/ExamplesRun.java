@@ -42,7 +42,7 @@ final class ExamplesRun implements TaskRun {
     private final CustomExamples data;
     private final LanguageModel model;
     private final ExampleReward reward;
-    private final List<ChatAnswers.Question> prompts = new ArrayList<>();
+    private final List<ChatAnswers.Prompt> prompts = new ArrayList<>();
 
     /** @throws IOException if, for example, a prompt is invalid or too long for the model */
     ExamplesRun(CustomExamples data, LanguageModel model, ExampleReward reward, PromptMappers mappers)
@@ -55,9 +55,9 @@ final class ExamplesRun implements TaskRun {
             List<ChatMessage> messages = question.messages().stream()
                     .map(message -> message.withContent(mappers.map(message.content())))
                     .toList();
-            ChatAnswers.Question prompt;
+            ChatAnswers.Prompt prompt;
             try {
-                prompt = ChatAnswers.Question.of(chat, messages, 0);
+                prompt = ChatAnswers.Prompt.of(chat, messages, 0);
             } catch (IllegalArgumentException e) {
                 throw new InvalidTaskData(question.location() + ": " + e.getMessage() + "; fix or remove the row", e);
             }
@@ -100,10 +100,15 @@ final class ExamplesRun implements TaskRun {
         doc.put("question", question.messages().stream().map(ChatMessage::text).collect(Collectors.joining("\n\n")));
         ObjectNode line = SampleLine.of(sample, doc.put("answer", target), target, promptHash(sample));
         String expected = reference.isContainerNode() ? target : FinalAnswer.of(target);
-        int maxTokens =
-                isExactMatch() ? 2 * model.tokenizer().encodeLiterally(expected).length + MARGIN_TOKENS : MAX_ANSWER_TOKENS;
+        int maxTokens = isExactMatch()
+                ? 2 * model.tokenizer().encodeLiterally(expected).length + MARGIN_TOKENS
+                : MAX_ANSWER_TOKENS;
         new ChatAnswers(model, maxTokens)
-                .enqueue(prompts.get((int) sample), line, queue, completedLine -> sink.accept(grade(question, completedLine)));
+                .enqueue(
+                        prompts.get((int) sample),
+                        line,
+                        queue,
+                        completedLine -> sink.accept(grade(question, completedLine)));
     }
 
     private ObjectNode grade(CustomExamples.Question question, ObjectNode line) throws IOException {

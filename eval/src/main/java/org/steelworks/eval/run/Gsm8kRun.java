@@ -38,7 +38,7 @@ final class Gsm8kRun {
                     .objectNode()
                     .put("question", problem.question())
                     .put("answer", problem.answer());
-            ChatAnswers.Question question = answers.question(
+            ChatAnswers.Prompt question = answers.question(
                     problem.question(),
                     questionText -> mappers.map(
                             spec.fewShot() == 0 ? questionText : examples + stepByStepPrompt(questionText)));

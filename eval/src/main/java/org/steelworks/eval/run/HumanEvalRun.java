@@ -44,8 +44,7 @@ final class HumanEvalRun {
                     .put("entry_point", problem.function())
                     .put("canonical_solution", problem.solution())
                     .put("test", problem.test());
-            ChatAnswers.Question question =
-                    answers.question(problem.text(), text -> mappers.map(problem.question(text)));
+            ChatAnswers.Prompt question = answers.question(problem.text(), text -> mappers.map(problem.question(text)));
             samples.add(new ChatProblemRun.Problem(doc, problem.solution(), question));
         }
         return new ChatProblemRun(NAME, answers, 0, all.size(), samples, line -> grade(List.of(line), sandbox));

@@ -66,12 +66,14 @@ final class LetterPrompts {
         if (untruncated.ids.length <= maxTokens) {
             return untruncated;
         }
-        int questionCharsRemoved = MinTruncation.of(item.questionLength(), removed -> fits(item.dropQuestionPrefix(removed)));
+        int questionCharsRemoved =
+                MinTruncation.of(item.questionLength(), removed -> fits(item.dropQuestionPrefix(removed)));
         ChoiceItem truncatedItem = item.dropQuestionPrefix(questionCharsRemoved);
         int longestOption = item.maxOptionLength();
         int optionCharsRemoved = fits(truncatedItem)
                 ? 0
-                : MinTruncation.of(longestOption, removed -> fits(truncatedItem.truncateOptions(longestOption - removed)));
+                : MinTruncation.of(
+                        longestOption, removed -> fits(truncatedItem.truncateOptions(longestOption - removed)));
         return tokenize(
                 promptBuilder.questionOnly(truncatedItem.truncateOptions(longestOption - optionCharsRemoved)),
                 new Truncation(questionCharsRemoved, optionCharsRemoved));

@@ -62,8 +62,8 @@ final class PerplexityRun implements LikelihoodRun {
                     + ", the model's is " + model.tokenizer().digest() + " (" + model.tokenizer()
                     + "); pack the text with the model's tokenizer");
         }
-        ShardSet.Expectation expectation =
-                new ShardSet.Expectation(index.blockLength(), index.padId(), ShardSet.Arrangement.AS_PACKED);
+        ShardSet.Requirements expectation =
+                new ShardSet.Requirements(index.blockLength(), index.padId(), ShardSet.ShardOrder.AS_PACKED);
         return new PerplexityRun(model, ShardSet.open(List.of(folder), expectation), index, spec.limit());
     }
 

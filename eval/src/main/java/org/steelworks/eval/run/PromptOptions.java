@@ -46,8 +46,22 @@ public record PromptOptions(
     }
 
     /** Creates options that score user-supplied examples by exact match. */
-    public PromptOptions(boolean chat, boolean scoreByLetterLikelihood, boolean chainOfThought, boolean allowMissingSubjects, Style style, String split) {
-        this(chat, scoreByLetterLikelihood, chainOfThought, allowMissingSubjects, style, split, new ExactMatch(), Thinking.AUTO);
+    public PromptOptions(
+            boolean chat,
+            boolean scoreByLetterLikelihood,
+            boolean chainOfThought,
+            boolean allowMissingSubjects,
+            Style style,
+            String split) {
+        this(
+                chat,
+                scoreByLetterLikelihood,
+                chainOfThought,
+                allowMissingSubjects,
+                style,
+                split,
+                new ExactMatch(),
+                Thinking.AUTO);
     }
 
     /** Creates options with Steel-LLM's prompt style and the default split. */
@@ -72,6 +86,7 @@ public record PromptOptions(
         boolean usesLetterLikelihood = letterTask(benchmark).isPresent();
         // CMMLU's default mode accepts missing subjects, for compatibility
         boolean lenient = benchmark == ChoiceBenchmark.CMMLU && usesLetterLikelihood && style == Style.ORIGINAL;
-        return new ChoiceDataset.Requirements(splitName, usesLetterLikelihood ? fewShot : 0, allowMissingSubjects || lenient);
+        return new ChoiceDataset.Requirements(
+                splitName, usesLetterLikelihood ? fewShot : 0, allowMissingSubjects || lenient);
     }
 }

@@ -81,7 +81,11 @@ public final class RescoreRun {
                     name,
                     benchmarkSubject.map(subject -> "- " + subject.subject()).orElse(name),
                     sampleRecords,
-                    previousResults.path("n-samples").path(name).path("original").asLong(),
+                    previousResults
+                            .path("n-samples")
+                            .path(name)
+                            .path("original")
+                            .asLong(),
                     previousResults.path("n-shot").path(name).asInt());
             samples.put(name, sampleRecords);
             settings.put(name, task.getValue().deepCopy());
@@ -123,7 +127,8 @@ public final class RescoreRun {
         for (ChoiceBenchmark benchmark : ChoiceBenchmark.values()) {
             String chat = benchmark.key() + "_chat";
             String suffix = split.equals(benchmark.split()) ? "" : "_" + split;
-            for (String group : List.of(chat + CHAIN_OF_THOUGHT_SUFFIX + suffix, chat + CHAIN_OF_THOUGHT_SUFFIX, chat + suffix, chat)) {
+            for (String group : List.of(
+                    chat + CHAIN_OF_THOUGHT_SUFFIX + suffix, chat + CHAIN_OF_THOUGHT_SUFFIX, chat + suffix, chat)) {
                 if (task.startsWith(group + "_")) {
                     return Optional.of(new BenchmarkSubject(
                             benchmark, Style.ORIGINAL, group, split, task.substring(group.length() + 1)));
@@ -151,7 +156,8 @@ public final class RescoreRun {
         return sampleRecords;
     }
 
-    private static void grade(String task, Optional<BenchmarkSubject> benchmarkSubject, List<ObjectNode> sampleRecords) throws IOException {
+    private static void grade(String task, Optional<BenchmarkSubject> benchmarkSubject, List<ObjectNode> sampleRecords)
+            throws IOException {
         if (task.equals(HumanEvalRun.NAME)) {
             HumanEvalRun.grade(sampleRecords, PythonSandbox.open());
             return;

@@ -26,7 +26,10 @@ record TruncationCounts(long examples, long descriptions, long questions) {
     static final TruncationCounts NONE = new TruncationCounts(0, 0, 0);
 
     static TruncationCounts of(List<ObjectNode> samples) {
-        return new TruncationCounts(count(samples, DROPPED_EXAMPLES_KEY), count(samples, DROPPED_HEADER_KEY), count(samples, TRUNCATED_QUESTION_KEY));
+        return new TruncationCounts(
+                count(samples, DROPPED_EXAMPLES_KEY),
+                count(samples, DROPPED_HEADER_KEY),
+                count(samples, TRUNCATED_QUESTION_KEY));
     }
 
     private static long count(List<ObjectNode> samples, String key) {
@@ -51,7 +54,8 @@ record TruncationCounts(long examples, long descriptions, long questions) {
                 ? Optional.empty()
                 : Optional.of("some questions are too long for the model: " + examples + " had fewer examples, "
                         + descriptions + " had no subject line, and " + questions
-                        + " were truncated at the start; the samples files say which (" + DROPPED_EXAMPLES_KEY + ", " + DROPPED_HEADER_KEY
+                        + " were truncated at the start; the samples files say which (" + DROPPED_EXAMPLES_KEY + ", "
+                        + DROPPED_HEADER_KEY
                         + ", "
                         + TRUNCATED_QUESTION_KEY + ", " + TRUNCATED_OPTIONS_KEY + ")");
     }

@@ -34,8 +34,8 @@ final class SandboxAdvice {
     /** @param sysctlFolder the sysctl folder, normally {@code /proc/sys} */
     static String forKernelSettings(Path sysctlFolder) {
         return SETTINGS.stream()
-                .filter(setting ->
-                        value(sysctlFolder.resolve(setting.name.replace('.', '/'))).equals(Integer.toString(setting.forbids)))
+                .filter(setting -> value(sysctlFolder.resolve(setting.name.replace('.', '/')))
+                        .equals(Integer.toString(setting.forbids)))
                 .findFirst()
                 .map(setting -> "user namespaces are not allowed on this machine. Run as root:  sysctl -w "
                         + setting.name + "=" + setting.allows)

@@ -50,15 +50,15 @@ public record ScoreReport(
      * @param metric the task's loss, bits per byte or normalized accuracy if it has one, otherwise its accuracy
      * @param questions the number of evaluated questions
      */
-    public record Headline(String task, String metric, double value, long questions) {}
+    public record PrimaryScore(String task, String metric, double value, long questions) {}
 
     /** Returns the primary score of each requested task, except tasks without public answers. */
-    public List<Headline> primaryScores() {
-        List<Headline> primaryScores = new ArrayList<>();
+    public List<PrimaryScore> primaryScores() {
+        List<PrimaryScore> primaryScores = new ArrayList<>();
         for (TaskScore.Group group : groups) {
             if (group.alias().equals(group.name())) {
                 primaryScores.add(
-                        new Headline(group.name(), ACCURACY, group.metrics().get(ACCURACY), questions(group)));
+                        new PrimaryScore(group.name(), ACCURACY, group.metrics().get(ACCURACY), questions(group)));
             }
         }
         Set<String> members =
@@ -70,7 +70,7 @@ public record ScoreReport(
                     .orElse(ACCURACY);
             Double score = task.metrics().get(metric);
             if (task.alias().equals(task.name()) && !members.contains(task.name()) && score != null) {
-                primaryScores.add(new Headline(task.name(), metric, score, task.samples()));
+                primaryScores.add(new PrimaryScore(task.name(), metric, score, task.samples()));
             }
         }
         return primaryScores;

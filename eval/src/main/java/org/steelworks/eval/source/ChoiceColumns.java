@@ -90,7 +90,8 @@ record ChoiceColumns(
                         || OPTION.matcher(name).matches())
                 .count();
         // Two matches are not enough: a data row could contain the option "stem" and the answer "B".
-        boolean hasEnoughMatches = known > 2 || names.stream().anyMatch(name -> ANSWER_COLUMNS.contains(name) || OPTION_LIST_COLUMNS.contains(name));
+        boolean hasEnoughMatches = known > 2
+                || names.stream().anyMatch(name -> ANSWER_COLUMNS.contains(name) || OPTION_LIST_COLUMNS.contains(name));
         boolean isHeader = (hasEnoughMatches && QUESTION_COLUMNS.stream().anyMatch(names::contains))
                 || (known > 4 && ANSWER_COLUMNS.stream().anyMatch(names::contains));
         return isHeader ? known : 0;
@@ -114,10 +115,13 @@ record ChoiceColumns(
         String question = removeFirstMatch(remaining, QUESTION_COLUMNS);
         String answer = removeFirstMatch(remaining, ANSWER_COLUMNS);
         // A "text" that repeats the question is a formatted copy of the row, and may show the answer.
-        String formattedCopyColumn =
-                question != null && containsQuestion(row, remaining.get("text"), question) ? remaining.remove("text") : null;
+        String formattedCopyColumn = question != null && containsQuestion(row, remaining.get("text"), question)
+                ? remaining.remove("text")
+                : null;
         List<String> passages = new ArrayList<>();
-        for (String passage = removeFirstMatch(remaining, PASSAGE_COLUMNS); passage != null; passage = removeFirstMatch(remaining, PASSAGE_COLUMNS)) {
+        for (String passage = removeFirstMatch(remaining, PASSAGE_COLUMNS);
+                passage != null;
+                passage = removeFirstMatch(remaining, PASSAGE_COLUMNS)) {
             passages.add(passage);
         }
         String optionsColumn = removeFirstMatch(remaining, OPTION_LIST_COLUMNS);
@@ -148,7 +152,10 @@ record ChoiceColumns(
     }
 
     private static boolean hasRole(String name) {
-        return QUESTION_COLUMNS.contains(name) || ANSWER_COLUMNS.contains(name) || PASSAGE_COLUMNS.contains(name) || OPTION_LIST_COLUMNS.contains(name);
+        return QUESTION_COLUMNS.contains(name)
+                || ANSWER_COLUMNS.contains(name)
+                || PASSAGE_COLUMNS.contains(name)
+                || OPTION_LIST_COLUMNS.contains(name);
     }
 
     private static String removeFirstMatch(Map<String, String> remaining, List<String> names) {
@@ -182,8 +189,8 @@ record ChoiceColumns(
             String name = remaining.remove(label.getKey());
             String other = options.put(index, name);
             if (other != null) {
-                throw new InvalidTaskData(
-                        row.location() + ": the columns " + other + " and " + name + " name the same option; remove one");
+                throw new InvalidTaskData(row.location() + ": the columns " + other + " and " + name
+                        + " name the same option; remove one");
             }
         }
         return numbered && indexBase == 1;

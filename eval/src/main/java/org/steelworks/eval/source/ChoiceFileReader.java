@@ -15,7 +15,7 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.steelworks.data.finetune.row.CellLiteral;
-import org.steelworks.data.read.input.ShownName;
+import org.steelworks.data.read.input.DisplayName;
 import org.steelworks.data.read.input.SkippedFiles;
 import org.steelworks.eval.source.BenchmarkRows.Row;
 import org.steelworks.eval.task.answer.ChoiceItem;
@@ -61,7 +61,8 @@ final class ChoiceFileReader {
         int answerIndexBase = answerIndexBase(rows, columns);
         Map<String, List<ChoiceItem>> subjects = new TreeMap<>();
         for (Row row : rows) {
-            String rowSubject = hasSubjectColumn ? row.text("subject").strip().replaceAll("[^\\p{L}\\p{N}_-]+", "_") : "";
+            String rowSubject =
+                    hasSubjectColumn ? row.text("subject").strip().replaceAll("[^\\p{L}\\p{N}_-]+", "_") : "";
             subjects.computeIfAbsent(rowSubject.isEmpty() ? subject : rowSubject, key -> new ArrayList<>())
                     .add(item(row, columns.get(row), answerIndexBase));
             reportUnused(files.get(0), row, columns.get(row));
@@ -113,8 +114,9 @@ final class ChoiceFileReader {
                     ? missingColumnError(row, "the question")
                     : new InvalidTaskData(row.location() + ": the question is empty; fill it in, or remove the row");
         }
-        List<String> options =
-                columns.optionsColumn() == null ? optionsFromColumns(row, columns) : optionsFromList(row, columns.optionsColumn());
+        List<String> options = columns.optionsColumn() == null
+                ? optionsFromColumns(row, columns)
+                : optionsFromList(row, columns.optionsColumn());
         while (options.size() > OPTION_COUNT && options.get(options.size() - 1).isBlank()) {
             options.remove(options.size() - 1);
         }
@@ -134,7 +136,8 @@ final class ChoiceFileReader {
             String passage = text(row, name);
             passages.append(passage.isBlank() ? "" : passage + "\n");
         }
-        return new ChoiceItem(row.location(), passages + question, options, answer(row, columns, options, answerIndexBase));
+        return new ChoiceItem(
+                row.location(), passages + question, options, answer(row, columns, options, answerIndexBase));
     }
 
     private static List<String> optionsFromColumns(Row row, ChoiceColumns columns) throws InvalidTaskData {
@@ -255,7 +258,7 @@ final class ChoiceFileReader {
             if (hasText && !name.toLowerCase(Locale.ROOT).equals("subject") && reported.add(name)) {
                 notes.addPartialSkip(
                         file,
-                        "the column " + ShownName.of(name)
+                        "the column " + DisplayName.of(name)
                                 + " is not used; name it passage to show it before the question");
             }
         }

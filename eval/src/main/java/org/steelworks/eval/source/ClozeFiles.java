@@ -123,7 +123,8 @@ public record ClozeFiles(Path file, String split, List<ClozeQuestion> questions,
         for (int i = 0; i < rows.size(); i++) {
             questions.add(new ClozeRow(benchmark, rows.get(i)).question(labels.isEmpty() ? null : labels.get(i)));
             if (questions.get(i).options().stream().anyMatch(String::isBlank)) {
-                notes.addPartialSkip(files.get(0), "question " + (i + 1) + " has an empty option, which is scored as it is");
+                notes.addPartialSkip(
+                        files.get(0), "question " + (i + 1) + " has an empty option, which is scored as it is");
             }
         }
         return questions;

@@ -112,14 +112,15 @@ record ClozeRow(ClozeBenchmark benchmark, BenchmarkRows.Row row) {
     private int index(String name, String value, int indexBase, int count) throws InvalidTaskData {
         String number = value.strip().replaceFirst("(\\.0+)?([eE]\\+?0+)?$", "");
         if (number.isEmpty() || number.equals("-1")) {
-            throw new InvalidTaskData(row.location() + ": has no " + name + ", so it cannot be scored; use a split whose"
+            throw new InvalidTaskData(row.location() + ": has no " + name
+                    + ", so it cannot be scored; use a split whose"
                     + " answers are public"
                     + (benchmark == ClozeBenchmark.PIQA ? ", with its labels file, such as valid-labels.lst" : ""));
         }
         int index = number.matches("[0-9]{1,2}") ? Integer.parseInt(number) - indexBase : -1;
         if (index < 0 || index >= count) {
-            throw invalid(
-                    "its " + name + " is '" + value + "', not a number from " + indexBase + " to " + (indexBase + count - 1));
+            throw invalid("its " + name + " is '" + value + "', not a number from " + indexBase + " to "
+                    + (indexBase + count - 1));
         }
         return index;
     }

@@ -29,7 +29,7 @@ import org.steelworks.eval.task.reward.ExampleReward;
 import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.chat.InvalidConversation;
 import org.steelworks.text.chat.NormalizedKeys;
-import org.steelworks.text.chat.Talk;
+import org.steelworks.text.chat.ParsedConversation;
 
 /**
  * User-supplied questions with answers, in the example formats of fine-tuning. For a folder, it uses the test split, or
@@ -60,7 +60,8 @@ public record CustomExamples(List<Question> questions, long available) {
                 file.forEach(line -> {
                     Optional<Question> question = question(line, file.location(line.number()), reward);
                     if (question.isEmpty()) {
-                        notes.addPartialSkip(source, "row " + line.number() + " is labelled as undesirable and is skipped");
+                        notes.addPartialSkip(
+                                source, "row " + line.number() + " is labelled as undesirable and is skipped");
                     } else if (available.getAndIncrement() < limit) {
                         questions.add(question.get());
                     }
@@ -118,7 +119,7 @@ public record CustomExamples(List<Question> questions, long available) {
         if (!NormalizedKeys.of(row).hasAny(List.of("chosen"))) {
             return (Example.Prompt) PROMPT_READER.read(RowValue.of(row));
         }
-        Talk conversation = SFT_READER.read(RowValue.of(row)).conversation();
+        ParsedConversation conversation = SFT_READER.read(RowValue.of(row)).conversation();
         List<ChatMessage> messages = conversation.messages();
         int last = messages.size() - 1;
         ObjectNode fields = row.deepCopy();

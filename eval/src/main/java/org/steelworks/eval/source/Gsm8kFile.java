@@ -9,7 +9,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import org.steelworks.data.read.input.ShownName;
+import org.steelworks.data.read.input.DisplayName;
 import org.steelworks.data.read.input.SkippedFiles;
 import org.steelworks.eval.task.answer.NumberAnswer;
 import org.steelworks.text.chat.NormalizedKeys;
@@ -79,7 +79,7 @@ public final class Gsm8kFile {
             problems.add(problem);
             for (Map.Entry<String, JsonNode> field : row.fields().properties()) {
                 if (BenchmarkRows.hasText(field.getValue()) && seen.add(NormalizedKeys.normalize(field.getKey()))) {
-                    notes.addPartialSkip(files.get(0), "the column " + ShownName.of(field.getKey()) + " is not used");
+                    notes.addPartialSkip(files.get(0), "the column " + DisplayName.of(field.getKey()) + " is not used");
                 }
             }
         }

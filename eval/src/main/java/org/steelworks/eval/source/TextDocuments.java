@@ -8,7 +8,7 @@ import java.util.stream.Collectors;
 import org.steelworks.data.read.OpenRecords;
 import org.steelworks.data.read.format.RawFormat;
 import org.steelworks.data.read.input.FolderFiles;
-import org.steelworks.data.read.input.FormatScan;
+import org.steelworks.data.read.input.FormatDetector;
 import org.steelworks.data.read.input.NameRule;
 import org.steelworks.data.read.input.SkippedFiles;
 import org.steelworks.data.read.record.RawLine;
@@ -18,7 +18,7 @@ import org.steelworks.data.read.record.ReadOptions;
 import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.record.RecordSource;
 import org.steelworks.data.read.record.TextField;
-import org.steelworks.data.read.unit.TextFiles;
+import org.steelworks.data.read.unit.TextFileOptions;
 
 /**
  * The documents of a file or folder, in any format that preprocessing detects.
@@ -45,10 +45,11 @@ public record TextDocuments(List<String> texts, long available) {
 
     private static long read(Path file, long limit, List<String> texts, SkippedFiles notes) throws IOException {
         String name = file.getFileName().toString();
-        FormatScan.Detection detected;
+        FormatDetector.Detection detected;
         try {
-            detected = new FormatScan(name, file, TextField.TEXT, TextFiles.DEFAULT, MAX_RECORD_BYTES).detect();
-        } catch (FormatScan.NotRead e) {
+            detected =
+                    new FormatDetector(name, file, TextField.TEXT, TextFileOptions.DEFAULT, MAX_RECORD_BYTES).detect();
+        } catch (FormatDetector.UnsupportedFile e) {
             notes.add(file, e.getMessage());
             return 0;
         }

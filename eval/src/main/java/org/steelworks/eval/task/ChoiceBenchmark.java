@@ -104,7 +104,9 @@ public enum ChoiceBenchmark {
             case CMMLU -> chinesePrompt(questionWithOptions(item, "\n\n").replace("____", ""));
             case CEVAL -> {
                 String questionWithOptions = questionWithOptions(item, "\n\n").replace("____。", "( )");
-                yield chainOfThought ? "请一步步思考以下选择题的每个选项，然后再给出最终答案。\n\n 选择题：\n" + questionWithOptions : chinesePrompt(questionWithOptions);
+                yield chainOfThought
+                        ? "请一步步思考以下选择题的每个选项，然后再给出最终答案。\n\n 选择题：\n" + questionWithOptions
+                        : chinesePrompt(questionWithOptions);
             }
             case MMLU ->
                 "The following is a multiple-choice question. Please choose the most suitable one among A, B, C and D as the"

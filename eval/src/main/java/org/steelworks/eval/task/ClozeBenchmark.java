@@ -56,7 +56,8 @@ public enum ClozeBenchmark {
     }
 
     /** A question of HellaSwag. */
-    public static ClozeQuestion hellaSwagQuestion(String activity, String contextA, String contextB, List<String> endings, int gold) {
+    public static ClozeQuestion hellaSwagQuestion(
+            String activity, String contextA, String contextB, List<String> endings, int gold) {
         return new ClozeQuestion(
                 withoutMarkup(activity + ": " + contextA + " " + capitalized(contextB)),
                 endings.stream().map(ClozeBenchmark::withoutMarkup).toList(),
@@ -89,7 +90,8 @@ public enum ClozeBenchmark {
      *
      * @param pool the candidates. If {@code count} is positive, there must be more than {@code count} distinct ones.
      */
-    public List<List<ClozeQuestion>> fewShotExamples(List<ClozeQuestion> questions, List<ClozeQuestion> pool, int count) {
+    public List<List<ClozeQuestion>> fewShotExamples(
+            List<ClozeQuestion> questions, List<ClozeQuestion> pool, int count) {
         PythonRandom random = new PythonRandom(FEW_SHOT_SEED);
         // Without a test split, lm-eval draws a spare example in case one is the question itself.
         boolean sampleOneExtra = !split.equals("test");

@@ -11,21 +11,36 @@ import org.steelworks.text.PythonText;
  * question. Prompts, names and versions match Steel-LLM's evaluation and lm-eval 0.4.13.
  */
 public enum LetterTask {
-    CMMLU(ChoiceBenchmark.CMMLU, Style.ORIGINAL, "cmmlu", "1.0", new Wording(Wording.CMMLU, "题目：", "答案是：", "")),
-    CEVAL(ChoiceBenchmark.CEVAL, Style.ORIGINAL, "ceval", "1.0", new Wording("", "以下是一道单项选择题，请直接给出答案。", "答案：", "")),
-    CMMLU_LM_EVAL(ChoiceBenchmark.CMMLU, Style.LM_EVAL, "cmmlu", "1.0", new Wording(Wording.CMMLU, "", "答案：", " ")),
+    CMMLU(
+            ChoiceBenchmark.CMMLU,
+            Style.ORIGINAL,
+            "cmmlu",
+            "1.0",
+            new PromptTemplate(PromptTemplate.CMMLU, "题目：", "答案是：", "")),
+    CEVAL(
+            ChoiceBenchmark.CEVAL,
+            Style.ORIGINAL,
+            "ceval",
+            "1.0",
+            new PromptTemplate("", "以下是一道单项选择题，请直接给出答案。", "答案：", "")),
+    CMMLU_LM_EVAL(
+            ChoiceBenchmark.CMMLU,
+            Style.LM_EVAL,
+            "cmmlu",
+            "1.0",
+            new PromptTemplate(PromptTemplate.CMMLU, "", "答案：", " ")),
     CEVAL_LM_EVAL(
             ChoiceBenchmark.CEVAL,
             Style.LM_EVAL,
             "ceval-valid",
             "2.0",
-            new Wording("以下是中国关于%s的单项选择题，请选出其中的正确答案。\n\n", "", "答案：", " ")),
+            new PromptTemplate("以下是中国关于%s的单项选择题，请选出其中的正确答案。\n\n", "", "答案：", " ")),
     MMLU_LM_EVAL(
             ChoiceBenchmark.MMLU,
             Style.LM_EVAL,
             "mmlu",
             "1.0",
-            new Wording(
+            new PromptTemplate(
                     "The following are multiple choice questions (with answers) about %s.\n\n", "", "Answer:", " "));
 
     /**
@@ -36,7 +51,7 @@ public enum LetterTask {
      * @param cue the text that asks for the answer
      * @param delimiter the separator between the cue and the letter
      */
-    private record Wording(String header, String questionPrefix, String cue, String delimiter) {
+    private record PromptTemplate(String header, String questionPrefix, String cue, String delimiter) {
         static final String CMMLU = "以下是关于%s的单项选择题，请直接给出正确答案的选项。\n\n";
     }
 
@@ -44,9 +59,9 @@ public enum LetterTask {
     private final Style style;
     private final String key;
     private final String version;
-    private final Wording template;
+    private final PromptTemplate template;
 
-    LetterTask(ChoiceBenchmark benchmark, Style style, String key, String version, Wording template) {
+    LetterTask(ChoiceBenchmark benchmark, Style style, String key, String version, PromptTemplate template) {
         this.benchmark = benchmark;
         this.style = style;
         this.key = key;

@@ -49,7 +49,8 @@ class SharedGeneratorTest {
     @Test
     void shouldKeepGeneratingAfterAListenerThrows() throws Exception {
         try (LanguageModel model = LanguageModel.untrained(SPEC, 1, null, ModelDevice.cpu(1));
-                SharedGenerator shared = model.newSharedGenerator(new SharedGenerator.Limits(2, 8, Long.MAX_VALUE, 0))) {
+                SharedGenerator shared =
+                        model.newSharedGenerator(new SharedGenerator.Limits(2, 8, Long.MAX_VALUE, 0))) {
             CompletableFuture<String> cancelled = new CompletableFuture<>();
             shared.begin(new int[] {1, 2}, REQUEST, new ThrowingListener(cancelled), () -> true);
             assertThat(cancelled.get(20, TimeUnit.SECONDS)).isEqualTo("failure");

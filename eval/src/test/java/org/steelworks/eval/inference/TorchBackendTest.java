@@ -26,7 +26,10 @@ class TorchBackendTest {
     @Test
     void weightsThatAreLoadedInPiecesEqualThoseRoundedAtOnce() throws IOException {
         DigestStream whole = new DigestStream();
-        FlatVectors.initial(ParameterTable.of(MODEL), 1).withBf16Matrices().buffers().forEach(whole::put);
+        FlatVectors.initial(ParameterTable.of(MODEL), 1)
+                .withBf16Matrices()
+                .buffers()
+                .forEach(whole::put);
         int[] ids = {3, 8999, 17};
 
         try (LanguageModel inPlace = load(Placement.HOST);

@@ -96,7 +96,7 @@ class ClozeRunTest {
                         "Al beat Bo as Al| ran.",
                         "Ice is| cold");
         assertThat(report.primaryScores())
-                .extracting(ScoreReport.Headline::metric)
+                .extracting(ScoreReport.PrimaryScore::metric)
                 .containsExactly("acc_norm", "acc_norm", "acc_norm", "acc_norm", "acc", "acc_norm");
     }
 

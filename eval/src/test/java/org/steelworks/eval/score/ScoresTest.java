@@ -40,9 +40,7 @@ class ScoresTest {
 
     @Test
     void hugeLogitsDoNotOverflow() {
-        assertThat(Likelihood.EMPTY
-                        .append(new float[] {3e38f, -3e38f, 0, 0}, 0)
-                        .logProb())
+        assertThat(Likelihood.EMPTY.append(new float[] {3e38f, -3e38f, 0, 0}, 0).logProb())
                 .isZero();
     }
 

@@ -265,7 +265,9 @@ class ChoiceDatasetTest {
                 .isFalse();
         assertThat(Gsm8kFile.problems(hub.resolve("gsm8k"), notes))
                 .containsExactly(new Gsm8kFile.Problem("Two and three sacks?", "Add.\n#### 5"));
-        assertThat(Gsm8kFile.fewShotExamples(hub.resolve("gsm8k"), 1, notes).get(0).question())
+        assertThat(Gsm8kFile.fewShotExamples(hub.resolve("gsm8k"), 1, notes)
+                        .get(0)
+                        .question())
                 .isEqualTo("One and one?");
         assertThat(notes.summarize()).isEmpty();
     }

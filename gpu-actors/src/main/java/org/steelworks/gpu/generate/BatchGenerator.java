@@ -102,7 +102,7 @@ public final class BatchGenerator<S> implements AutoCloseable {
             List<S> others = Stream.concat(decoding.stream(), prefilling.stream())
                     .map(Active::sequence)
                     .toList();
-            Decoder.Prefilled prefilled = decoder.prefill(active.sequence, others, active.text.cancelled);
+            Decoder.PrefillResult prefilled = decoder.prefill(active.sequence, others, active.text.cancelled);
             if (prefilled.logits() == null) {
                 prefilling.add(active);
                 return prefilled.tokens();
@@ -141,7 +141,9 @@ public final class BatchGenerator<S> implements AutoCloseable {
     }
 
     private void sample(Active<S> active, float[] logits) {
-        active.text.sample(logits).ifPresentOrElse(finishReason -> finish(active, finishReason), () -> decoding.add(active));
+        active.text
+                .sample(logits)
+                .ifPresentOrElse(finishReason -> finish(active, finishReason), () -> decoding.add(active));
     }
 
     private void finish(Active<S> active, Completion.FinishReason finishReason) {

@@ -22,6 +22,7 @@ record Chunking(int largeChunk, int smallChunk) {
 
     /** The end of the chunk that begins at {@code from}, in a prompt of {@code length} tokens. */
     int end(int from, int length) {
-        return Math.min(length, from + (from % largeChunk == 0 && from + largeChunk <= length ? largeChunk : smallChunk));
+        return Math.min(
+                length, from + (from % largeChunk == 0 && from + largeChunk <= length ? largeChunk : smallChunk));
     }
 }

@@ -18,7 +18,7 @@ public interface Decoder<S> {
      * @param logits the next-token logits, or null if the prompt is not fully prefilled yet
      * @param promptLogProbs the log-probabilities of each prompt token except the first, or empty if not requested
      */
-    record Prefilled(int tokens, float[] logits, List<TopLogProbs> promptLogProbs) {}
+    record PrefillResult(int tokens, float[] logits, List<TopLogProbs> promptLogProbs) {}
 
     ModelSpec spec();
 
@@ -31,7 +31,7 @@ public interface Decoder<S> {
     S open(int[] prompt, int capacity, int topLogProbs);
 
     /** Prefills the next chunk of the prompt. It may reuse a prefix shared with one of the other active sequences. */
-    Prefilled prefill(S sequence, Collection<S> others, BooleanSupplier cancelled);
+    PrefillResult prefill(S sequence, Collection<S> others, BooleanSupplier cancelled);
 
     /**
      * Feeds one token to each sequence and returns the next-token logits of each.
@@ -49,9 +49,9 @@ public interface Decoder<S> {
     void clear();
 
     /** Prefills a whole prompt and then releases its sequence to the prefix cache. */
-    default Prefilled read(int[] prompt, int topLogProbs, BooleanSupplier cancelled) {
+    default PrefillResult read(int[] prompt, int topLogProbs, BooleanSupplier cancelled) {
         S sequence = open(prompt, prompt.length, topLogProbs);
-        Prefilled result;
+        PrefillResult result;
         try {
             do {
                 result = prefill(sequence, List.of(), cancelled);

@@ -19,7 +19,7 @@ public record Sampling(
         double minP,
         double repetitionPenalty,
         long seed,
-        Adjustments adjustments) {
+        LogitAdjustments adjustments) {
     /** Greedy decoding. */
     public static final Sampling GREEDY = new Sampling(0, 0, 1, 1, 0);
 
@@ -43,13 +43,18 @@ public record Sampling(
 
     /** Without min-p. */
     public Sampling(
-            double temperature, int topK, double topP, double repetitionPenalty, long seed, Adjustments adjustments) {
+            double temperature,
+            int topK,
+            double topP,
+            double repetitionPenalty,
+            long seed,
+            LogitAdjustments adjustments) {
         this(temperature, topK, topP, 0, repetitionPenalty, seed, adjustments);
     }
 
     /** Without min-p and adjustments. */
     public Sampling(double temperature, int topK, double topP, double repetitionPenalty, long seed) {
-        this(temperature, topK, topP, repetitionPenalty, seed, Adjustments.NONE);
+        this(temperature, topK, topP, repetitionPenalty, seed, LogitAdjustments.NONE);
     }
 
     /** The same settings with another seed. */

@@ -8,7 +8,7 @@ import java.util.BitSet;
  * top-p, min-p and softmax, in this order. The given logits are never modified.
  *
  * <p>Logits use fp32, as in Steel-LLM. Probabilities use fp64 and {@link StrictMath}. With many candidates,
- * {@link DrawEstimate} almost always finds the same result faster.
+ * {@link FastSampler} almost always finds the same result faster.
  */
 public final class SamplingRule {
     private static final double UNIT = 0x1.0p-53;
@@ -22,7 +22,10 @@ public final class SamplingRule {
      * is the prompt.
      */
     public static int next(float[] logits, int[] context, Sampling sampling, int generatedCount) {
-        return sampleFromLogits(adjusted(logits, context, sampling, generatedCount), sampling, uniform(sampling.seed(), generatedCount));
+        return sampleFromLogits(
+                adjusted(logits, context, sampling, generatedCount),
+                sampling,
+                uniform(sampling.seed(), generatedCount));
     }
 
     /** Samples from the {@code allowed} tokens only. There must be at least one. */
@@ -63,9 +66,11 @@ public final class SamplingRule {
 
     private static int draw(float[] scaled, float maxLogit, Sampling sampling, double uniform) {
         int estimated = scaled.length > MAX_EXACT_TOKENS
-                ? DrawEstimate.choose(scaled, maxLogit, sampling, uniform)
-                : DrawEstimate.UNDECIDED;
-        return estimated != DrawEstimate.UNDECIDED ? estimated : sampleFromProbabilities(softmax(scaled, maxLogit, sampling), uniform);
+                ? FastSampler.choose(scaled, maxLogit, sampling, uniform)
+                : FastSampler.UNDECIDED;
+        return estimated != FastSampler.UNDECIDED
+                ? estimated
+                : sampleFromProbabilities(softmax(scaled, maxLogit, sampling), uniform);
     }
 
     /**
@@ -87,7 +92,7 @@ public final class SamplingRule {
     /** Applies the repetition penalty and logit adjustments to a copy. Returns the input array if there are none. */
     private static float[] adjusted(float[] logits, int[] context, Sampling sampling, int generatedCount) {
         double penalty = sampling.repetitionPenalty();
-        if (penalty == 1 && sampling.adjustments().equals(Adjustments.NONE)) {
+        if (penalty == 1 && sampling.adjustments().equals(LogitAdjustments.NONE)) {
             return logits;
         }
         float[] result = logits.clone();
@@ -97,7 +102,8 @@ public final class SamplingRule {
                 result[id] = (float) (logit < 0 ? logit * penalty : logit / penalty);
             }
         }
-        sampling.adjustments().apply(result, Arrays.copyOfRange(context, context.length - generatedCount, context.length));
+        sampling.adjustments()
+                .apply(result, Arrays.copyOfRange(context, context.length - generatedCount, context.length));
         return result;
     }
 

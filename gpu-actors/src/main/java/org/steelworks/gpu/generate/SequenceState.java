@@ -91,7 +91,9 @@ final class SequenceState implements AutoCloseable {
         int mismatch = Arrays.mismatch(tokens, 0, limit, other.tokens, 0, limit);
         int commonLength = mismatch < 0 ? limit : mismatch;
         int sharedEnd = 0;
-        while (sharedEnd < commonLength && chunkEnd(sharedEnd) <= commonLength && chunkEnd(sharedEnd) == other.chunkEnd(sharedEnd)) {
+        while (sharedEnd < commonLength
+                && chunkEnd(sharedEnd) <= commonLength
+                && chunkEnd(sharedEnd) == other.chunkEnd(sharedEnd)) {
             sharedEnd = chunkEnd(sharedEnd);
         }
         return sharedEnd;

@@ -42,7 +42,7 @@ public final class TorchDecoder implements Decoder<SequenceState> {
     }
 
     @Override
-    public Prefilled prefill(SequenceState sequence, Collection<SequenceState> others, BooleanSupplier cancelled) {
+    public PrefillResult prefill(SequenceState sequence, Collection<SequenceState> others, BooleanSupplier cancelled) {
         // a non-causal model prefills the whole prompt in one pass, as in training
         if (!decoder.mixesPositions()) {
             reusePrefix(sequence, others);
@@ -56,7 +56,7 @@ public final class TorchDecoder implements Decoder<SequenceState> {
             if (end == prompt.length) {
                 decoder.nextTokenLogits(hiddenStates, weights, logits(1), cancelled);
                 // the first token has no score
-                return new Prefilled(
+                return new PrefillResult(
                         ids.length,
                         row(0),
                         Stream.concat(sequence.promptLogProbs().stream(), scores.stream())
@@ -68,12 +68,13 @@ public final class TorchDecoder implements Decoder<SequenceState> {
             } else {
                 sequence.addChunk(scores, decoder.lastPosition(hiddenStates));
             }
-            return new Prefilled(ids.length, null, List.of());
+            return new PrefillResult(ids.length, null, List.of());
         }
     }
 
     private void reusePrefix(SequenceState sequence, Collection<SequenceState> others) {
-        SequenceState match = prefixCache.longestMatch(others, other -> other.sharedLength(sequence), sequence.prefilledLength());
+        SequenceState match =
+                prefixCache.longestMatch(others, other -> other.sharedLength(sequence), sequence.prefilledLength());
         if (match != null) {
             int end = match.sharedLength(sequence);
             decoder.copy(match.cache, sequence.cache, end);
@@ -87,8 +88,12 @@ public final class TorchDecoder implements Decoder<SequenceState> {
         }
         DeviceTensor previousHidden = sequence.lastHiddenState();
         try (DeviceTensor placeholderHidden = previousHidden == null ? decoder.dummyHiddenState() : null) {
-            return Arrays.stream(
-                            decoder.topLogProbs(previousHidden == null ? placeholderHidden : previousHidden, hiddenStates, ids, weights, sequence.topLogProbs()))
+            return Arrays.stream(decoder.topLogProbs(
+                            previousHidden == null ? placeholderHidden : previousHidden,
+                            hiddenStates,
+                            ids,
+                            weights,
+                            sequence.topLogProbs()))
                     .map(TopLogProbs::of)
                     .toList();
         }

@@ -46,7 +46,9 @@ public final class VectorDecoder implements Decoder<VectorDecoder.Sequence> {
                 return prompt.length;
             }
             int common = other.cache.commonPrefixLength(prompt);
-            return topLogProbs < 0 ? Math.min(common, prompt.length - 1) : Math.min(common - 1, other.promptLogProbs.size());
+            return topLogProbs < 0
+                    ? Math.min(common, prompt.length - 1)
+                    : Math.min(common - 1, other.promptLogProbs.size());
         }
     }
 
@@ -70,14 +72,15 @@ public final class VectorDecoder implements Decoder<VectorDecoder.Sequence> {
     }
 
     @Override
-    public Prefilled prefill(Sequence sequence, Collection<Sequence> others, BooleanSupplier cancelled) {
+    public PrefillResult prefill(Sequence sequence, Collection<Sequence> others, BooleanSupplier cancelled) {
         reusePrefix(sequence, others);
         int[] prompt = sequence.prompt;
         int from = sequence.cache.length();
         int chunkLength = Math.min(prompt.length - from, PREFILL_CHUNK_TOKENS);
         if (chunkLength > 0) {
             model.forward(
-                    List.of(new VectorModel.Part(sequence.cache, Arrays.copyOfRange(prompt, from, from + chunkLength))),
+                    List.of(new VectorModel.SequenceChunk(
+                            sequence.cache, Arrays.copyOfRange(prompt, from, from + chunkLength))),
                     cancelled);
             int firstLogitRow = sequence.topLogProbs < 0 ? prompt.length - 1 - from : 0;
             model.logits(firstLogitRow, chunkLength, (logits, row) -> {
@@ -88,7 +91,8 @@ public final class VectorDecoder implements Decoder<VectorDecoder.Sequence> {
                 }
             });
         }
-        return new Prefilled(chunkLength, sequence.logits == null ? null : sequence.logits.clone(), sequence.promptLogProbs);
+        return new PrefillResult(
+                chunkLength, sequence.logits == null ? null : sequence.logits.clone(), sequence.promptLogProbs);
     }
 
     private void reusePrefix(Sequence sequence, Collection<Sequence> others) {
@@ -109,8 +113,8 @@ public final class VectorDecoder implements Decoder<VectorDecoder.Sequence> {
 
     @Override
     public List<float[]> step(List<Sequence> sequences, int[] ids, int rows) {
-        List<VectorModel.Part> parts = IntStream.range(0, ids.length)
-                .mapToObj(i -> new VectorModel.Part(sequences.get(i).cache, new int[] {ids[i]}))
+        List<VectorModel.SequenceChunk> parts = IntStream.range(0, ids.length)
+                .mapToObj(i -> new VectorModel.SequenceChunk(sequences.get(i).cache, new int[] {ids[i]}))
                 .toList();
         model.forward(parts, () -> false);
         List<float[]> results = new ArrayList<>();

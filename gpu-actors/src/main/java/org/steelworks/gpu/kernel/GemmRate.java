@@ -32,7 +32,7 @@ public final class GemmRate {
         int size = placement == Placement.CUDA ? CUDA_SIZE : SIZE;
         try (TensorScope scope = new TensorScope()) {
             DeviceTensor matrix = scope.own(library.memory().zeros(size, size));
-            if (precision == TrainSpec.Precision.BF16_MIXED && DeviceFacts.hasNativeBf16(placement)) {
+            if (precision == TrainSpec.Precision.BF16_MIXED && DeviceFingerprint.hasNativeBf16(placement)) {
                 matrix = scope.own(library.kernel("narrow").call(matrix));
             }
             Kernel square = library.kernel("square_and_wait");

@@ -75,8 +75,8 @@ public final class Kernel {
                 values.add(IValue.from(argument.array()));
             }
             if (!tensorList.isEmpty()) {
-                values.add(
-                        IValue.listFrom(tensorList.stream().map(DeviceTensor::array).toArray(PtNDArray[]::new)));
+                values.add(IValue.listFrom(
+                        tensorList.stream().map(DeviceTensor::array).toArray(PtNDArray[]::new)));
             }
             try (IValue result = ModuleCall.run(module, name, values.toArray(IValue[]::new))) {
                 DeviceProgress.advance();

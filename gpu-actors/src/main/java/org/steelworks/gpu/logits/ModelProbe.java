@@ -98,20 +98,26 @@ public final class ModelProbe implements AutoCloseable {
      * @throws IllegalArgumentException if an id is outside the vocabulary
      */
     public Update update(
-            UpdateRows rows, ObjectiveSpec objective, ModelProbe reference, boolean computeGradients, BooleanSupplier cancelled) {
+            UpdateRows rows,
+            ObjectiveSpec objective,
+            ModelProbe reference,
+            boolean computeGradients,
+            BooleanSupplier cancelled) {
         FlatVectors gradient = FlatVectors.zeros(decoder.table());
         double loss;
         HostTensor logProbs;
         try (DeviceVectors deviceWeights = decoder.bind(weights);
-                DeviceVectors gradBuffers =
-                        decoder.placement().sharesHostMemory() ? decoder.bindWithoutLoading(gradient) : decoder.deviceOnlyGradient()) {
+                DeviceVectors gradBuffers = decoder.placement().sharesHostMemory()
+                        ? decoder.bindWithoutLoading(gradient)
+                        : decoder.deviceOnlyGradient()) {
             SectionListener copyToHost = section -> gradBuffers.store(section, gradient);
             if (objective.kind() == RunKind.SFT) {
                 logProbs = rows.sequenceLogProbs(decoder.tokenScores(rows.batch(), deviceWeights, cancelled));
                 CausalLmLoss mean = CausalLmLoss.plain(MicroBatch.IGNORE_INDEX);
                 GradientTarget target = new GradientTarget(gradBuffers, false, 1);
                 loss = (computeGradients
-                                ? decoder.forwardBackward(rows.batch(), deviceWeights, mean, target, 0, copyToHost, cancelled)
+                                ? decoder.forwardBackward(
+                                        rows.batch(), deviceWeights, mean, target, 0, copyToHost, cancelled)
                                 : decoder.loss(rows.batch(), deviceWeights, mean, cancelled))
                         .value();
             } else {
@@ -124,7 +130,8 @@ public final class ModelProbe implements AutoCloseable {
                 loss = result.loss() / result.count();
                 if (computeGradients) {
                     GradientTarget mean = new GradientTarget(gradBuffers, false, 1.0 / result.count());
-                    decoder.forwardBackward(rows.batch(), deviceWeights, tokenObjective, mean, 0, copyToHost, cancelled);
+                    decoder.forwardBackward(
+                            rows.batch(), deviceWeights, tokenObjective, mean, 0, copyToHost, cancelled);
                 }
             }
         }

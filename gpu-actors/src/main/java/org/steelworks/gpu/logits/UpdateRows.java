@@ -45,7 +45,8 @@ public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, flo
         if (shape.rank() != 2 || shape.elements() == 0) {
             throw new IllegalArgumentException("tensor " + IDS + " has shape " + shape + ", [B,S] is needed");
         }
-        Grid inputs = new Grid(tensors, Math.toIntExact(shape.extent(0)), Math.toIntExact(shape.extent(1)));
+        BatchInputs inputs =
+                new BatchInputs(tensors, Math.toIntExact(shape.extent(0)), Math.toIntExact(shape.extent(1)));
         if (kind == RunKind.DPO && inputs.rows % 2 != 0) {
             throw new IllegalArgumentException("tensor " + IDS + " has " + inputs.rows
                     + " rows; pairs need an even number: first all chosen answers, then the rejected ones");
@@ -125,7 +126,7 @@ public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, flo
     }
 
     /** The input tensors with their batch shape. */
-    private record Grid(Map<String, HostTensor> tensors, int rows, int length) {
+    private record BatchInputs(Map<String, HostTensor> tensors, int rows, int length) {
         UpdateRows fromLabels(int[] order) {
             double[] labels = valuesShapedLikeIds(LABELS);
             long[] targets = new long[rows * length];
@@ -141,7 +142,8 @@ public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, flo
             int responseLength = mask.length / rows;
             double[] promptLengths = broadcast(PROMPT_LENGTH, 1);
             double[] advantages = broadcast(ADVANTAGES, responseLength);
-            double[] responseOldLogProbs = tensors.containsKey(OLD_LOG_PROBS) ? broadcast(OLD_LOG_PROBS, responseLength) : null;
+            double[] responseOldLogProbs =
+                    tensors.containsKey(OLD_LOG_PROBS) ? broadcast(OLD_LOG_PROBS, responseLength) : null;
             long[] ids = ids();
             long[] targets = new long[ids.length];
             Arrays.fill(targets, MicroBatch.IGNORE_INDEX);
@@ -217,7 +219,9 @@ public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, flo
                 throw new IllegalArgumentException("no token is a training target, so there is no loss");
             }
             return MicroBatch.of(reorderRows(ids(), order), reorderRows(targets, order), rows)
-                    .padded(Arrays.stream(order).map(row -> unpaddedLengths[row]).toArray());
+                    .padded(Arrays.stream(order)
+                            .map(row -> unpaddedLengths[row])
+                            .toArray());
         }
 
         private long[] reorderRows(long[] values, int[] order) {

@@ -56,7 +56,7 @@ final class DecoderLayer implements Layer {
     }
 
     /** The leaf tensors and output of an MoE block's autograd graph. */
-    private record Graph(DeviceTensor ffnInput, DeviceTensor matrices, DeviceTensor fp32Weights, DeviceTensor out) {}
+    private record MoeGraph(DeviceTensor ffnInput, DeviceTensor matrices, DeviceTensor fp32Weights, DeviceTensor out) {}
 
     /**
      * The activations that a dense feed-forward block saves for its backward pass.
@@ -66,7 +66,7 @@ final class DecoderLayer implements Layer {
      */
     private record Dense(DeviceTensor gateUp, DeviceTensor routerWeights) {}
 
-    private final class SavedTrace implements Trace {
+    private final class SavedTrace implements SavedActivations {
         private final TensorScope scope = new TensorScope();
         private final DeviceVectors weights;
         private final int section;
@@ -75,7 +75,7 @@ final class DecoderLayer implements Layer {
         private DeviceTensor matmulWeights;
         private Attention attention;
         private Dense dense;
-        private Graph graph;
+        private MoeGraph graph;
         private DeviceTensor out;
 
         private SavedTrace(DeviceVectors weights, int section, DeviceTensor input, PositionInfo positions) {
@@ -147,7 +147,8 @@ final class DecoderLayer implements Layer {
             DeviceTensor fp32Weights = weights.fp32(section);
             Attention attention = attention(scope, input, matmulWeights, fp32Weights, positions);
             if (dense) {
-                List<DeviceTensor> results = denseForward.callAll(scope, attention.ffnInput, attention.residual, matmulWeights, dims);
+                List<DeviceTensor> results =
+                        denseForward.callAll(scope, attention.ffnInput, attention.residual, matmulWeights, dims);
                 return scope.release(results.get(0));
             }
             DeviceTensor matrices = scope.own(moeMatrices.call(matmulWeights, dims));
@@ -157,7 +158,8 @@ final class DecoderLayer implements Layer {
     }
 
     @Override
-    public Trace forwardWithGrad(DeviceVectors weights, int section, DeviceTensor input, PositionInfo positions) {
+    public SavedActivations forwardWithGrad(
+            DeviceVectors weights, int section, DeviceTensor input, PositionInfo positions) {
         SavedTrace trace = new SavedTrace(weights, section, input, positions);
         try {
             return forwardAndSave(trace, weights, section, positions);
@@ -167,14 +169,16 @@ final class DecoderLayer implements Layer {
         }
     }
 
-    private Trace forwardAndSave(SavedTrace trace, DeviceVectors weights, int section, PositionInfo positions) {
+    private SavedActivations forwardAndSave(
+            SavedTrace trace, DeviceVectors weights, int section, PositionInfo positions) {
         DeviceTensor fp32Weights = weights.fp32(section);
         trace.matmulWeights = weightCast.cast(weights.matmul(section), trace.scope);
         trace.attention = attention(trace.scope, trace.input, trace.matmulWeights, fp32Weights, positions);
         DeviceTensor ffnInput = trace.attention.ffnInput;
         DeviceTensor residual = trace.attention.residual;
         if (dense) {
-            List<DeviceTensor> results = denseForward.callAll(trace.scope, ffnInput, residual, trace.matmulWeights, dims);
+            List<DeviceTensor> results =
+                    denseForward.callAll(trace.scope, ffnInput, residual, trace.matmulWeights, dims);
             ffnInput.close();
             trace.dense = new Dense(results.get(1), results.get(2));
             trace.out = trace.scope.release(results.get(0));
@@ -185,7 +189,7 @@ final class DecoderLayer implements Layer {
         DeviceTensor matricesLeaf = trace.scope.own(leaf.call(matrices));
         DeviceTensor fp32Leaf = trace.scope.own(leaf.call(fp32Weights));
         DeviceTensor moeOutput = trace.scope.own(moeForward.call(ffnInputLeaf, matricesLeaf, fp32Leaf, dims));
-        trace.graph = new Graph(ffnInputLeaf, matricesLeaf, fp32Leaf, moeOutput);
+        trace.graph = new MoeGraph(ffnInputLeaf, matricesLeaf, fp32Leaf, moeOutput);
         try (DeviceTensor detached = leaf.call(moeOutput)) {
             trace.out = library.kernel("added").call(residual, detached);
         }
@@ -228,7 +232,8 @@ final class DecoderLayer implements Layer {
         DeviceTensor matmulGradient = gradBuffers.matmul(section);
         DeviceTensor fp32Gradient = gradBuffers.fp32(section);
         Attention saved = trace.attention;
-        try (DeviceTensor ffnInputGradient = feedForwardBackward(trace, gradOutput, fp32Weights, matmulGradient, fp32Gradient, mode)) {
+        try (DeviceTensor ffnInputGradient =
+                feedForwardBackward(trace, gradOutput, fp32Weights, matmulGradient, fp32Gradient, mode)) {
             List<DeviceTensor> arguments = new ArrayList<>(List.of(
                     gradOutput,
                     ffnInputGradient,
@@ -275,9 +280,16 @@ final class DecoderLayer implements Layer {
                     mode,
                     dims);
         }
-        Graph graph = trace.graph;
+        MoeGraph graph = trace.graph;
         return moeBackward.call(
-                graph.out, graph.ffnInput, graph.matrices, graph.fp32Weights, gradOutput, matmulGradient, fp32Gradient, mode);
+                graph.out,
+                graph.ffnInput,
+                graph.matrices,
+                graph.fp32Weights,
+                gradOutput,
+                matmulGradient,
+                fp32Gradient,
+                mode);
     }
 
     @Override

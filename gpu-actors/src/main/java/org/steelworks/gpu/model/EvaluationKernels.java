@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.steelworks.core.spec.ModelSpec;
-import org.steelworks.gpu.kernel.DeviceFacts;
+import org.steelworks.gpu.kernel.DeviceFingerprint;
 import org.steelworks.gpu.kernel.KernelLibrary;
-import org.steelworks.gpu.kernel.source.KernelResults;
+import org.steelworks.gpu.kernel.source.KernelEquivalences;
 import org.steelworks.gpu.kernel.source.KernelSource;
 import org.steelworks.gpu.tensor.Placement;
 
@@ -52,7 +52,7 @@ public final class EvaluationKernels {
 
     /** The items of an evaluation's fingerprint. Device thread only. */
     public static Map<String, String> fingerprint(KernelLibrary library, ModelSpec model) {
-        Map<String, String> items = DeviceFacts.items(library);
+        Map<String, String> items = DeviceFingerprint.items(library);
         items.put("kernels", name(library.source(), model, library.memory().placement()));
         return items;
     }
@@ -62,9 +62,9 @@ public final class EvaluationKernels {
      * On a GPU, any source other than the released one is therefore identified by its digest.
      */
     static String name(KernelSource source, ModelSpec model, Placement placement) {
-        String digest = KernelResults.NONE.name(source, of(model));
+        String digest = KernelEquivalences.NONE.name(source, of(model));
         return placement == Placement.CUDA && !RELEASED_DIGESTS.contains(digest)
                 ? digest
-                : KernelResults.ofResources().name(source, of(model));
+                : KernelEquivalences.ofResources().name(source, of(model));
     }
 }

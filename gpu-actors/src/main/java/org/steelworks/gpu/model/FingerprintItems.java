@@ -5,9 +5,9 @@ import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.TrainSpec;
-import org.steelworks.gpu.kernel.DeviceFacts;
+import org.steelworks.gpu.kernel.DeviceFingerprint;
 import org.steelworks.gpu.kernel.KernelLibrary;
-import org.steelworks.gpu.kernel.source.KernelResults;
+import org.steelworks.gpu.kernel.source.KernelEquivalences;
 import org.steelworks.gpu.reduce.GradientMean;
 import org.steelworks.gpu.tensor.Placement;
 
@@ -29,10 +29,11 @@ public final class FingerprintItems {
             ObjectiveSpec objective,
             int length,
             Arithmetic arithmetic) {
-        Map<String, String> items = DeviceFacts.items(library);
+        Map<String, String> items = DeviceFingerprint.items(library);
         Placement placement = library.memory().placement();
         // bit equality between kernel sources is tested only on CPUs
-        KernelResults equivalences = placement == Placement.CUDA ? KernelResults.NONE : KernelResults.ofResources();
+        KernelEquivalences equivalences =
+                placement == Placement.CUDA ? KernelEquivalences.NONE : KernelEquivalences.ofResources();
         items.put("kernels", equivalences.name(library.source(), TrainingKernels.of(model, objective, arithmetic)));
         arithmetic.recordIn(items);
         items.put("head.chunk_rows", Integer.toString(Head.chunkRows(model.vocabSize(), placement)));

@@ -123,15 +123,16 @@ final class Head {
     }
 
     /** The gradient buffers of the head's parameters. */
-    private record Sums(RowBlocks lmHead, DeviceTensor finalNormWeight) {}
+    private record GradBuffers(RowBlocks lmHead, DeviceTensor finalNormWeight) {}
 
     /** Selects the gradient buffers. Frozen parameters get an empty tensor, for which the kernels skip the gradient. */
-    private Sums gradBuffers(DeviceVectors modelGradients, RowBlocks lmHead, TensorScope scope) {
+    private GradBuffers gradBuffers(DeviceVectors modelGradients, RowBlocks lmHead, TensorScope scope) {
         if (!modelGradients.isAdapter()) {
-            return new Sums(modelGradients.lmHead(), modelGradients.finalNormWeight());
+            return new GradBuffers(modelGradients.lmHead(), modelGradients.finalNormWeight());
         }
         DeviceTensor emptyGradient = scope.own(memory.zeros(0));
-        return new Sums(new RowBlocks(Collections.nCopies(lmHead.blocks().size(), emptyGradient)), emptyGradient);
+        return new GradBuffers(
+                new RowBlocks(Collections.nCopies(lmHead.blocks().size(), emptyGradient)), emptyGradient);
     }
 
     /**
@@ -149,10 +150,11 @@ final class Head {
             DeviceTensor sum = scope.own(library.kernel("zero_sum").call(normedHidden));
             DeviceTensor lossParameters = scope.own(lossParameters(pass.loss, lossScale));
             RowBlocks lmHead = lmHead(pass.weights, scope);
-            Sums gradBuffers = gradBuffers(target, lmHead, scope);
+            GradBuffers gradBuffers = gradBuffers(target, lmHead, scope);
             Kernel chunkKernel = library.kernel("head_chunk");
             Chunks chunks = new Chunks(pass.positions(), pass.loss.ignoreIndex(), accumulate);
-            forEachChunk(chunks, pass.cancellation, rows -> chunkKernel.callWithList(
+            forEachChunk(chunks, pass.cancellation, rows -> chunkKernel
+                    .callWithList(
                             lmHead.remainingBlocksWith(gradBuffers.lmHead()),
                             normedHidden,
                             lmHead.first(),
@@ -165,7 +167,13 @@ final class Head {
                             narrow)
                     .close());
             DeviceTensor inputGradient = library.kernel("head_norm_backward")
-                    .call(gradient, pass.h, normed.get(1), normWeight, gradBuffers.finalNormWeight(), library.gradientMode(accumulate));
+                    .call(
+                            gradient,
+                            pass.h,
+                            normed.get(1),
+                            normWeight,
+                            gradBuffers.finalNormWeight(),
+                            library.gradientMode(accumulate));
             return new Result(HostCopy.scalar(library, sum), inputGradient);
         }
     }
@@ -206,8 +214,13 @@ final class Head {
         MicroBatch row = targetTokens.row();
         try (TensorScope scope = new TensorScope()) {
             Gathered gathered = gather(pass, row, scope);
-            ObjectiveResult result =
-                    objectiveForwardBackward(gathered.pass, row, targetTokens.adaptToGatheredRow(objective), gradientScale, gradBuffers, accumulate);
+            ObjectiveResult result = objectiveForwardBackward(
+                    gathered.pass,
+                    row,
+                    targetTokens.adaptToGatheredRow(objective),
+                    gradientScale,
+                    gradBuffers,
+                    accumulate);
             return new ObjectiveResult(result.loss(), scatter(scope.own(result.gradient()), gathered, pass));
         }
     }
@@ -263,12 +276,13 @@ final class Head {
                 weights.putFloat((float) (gradientScale * objectiveResult.entropies()[i]));
             }
             DeviceTensor tokenWeights = scope.own(library.toDevice(weights.flip(), DType.F32, pass.positions(), 2));
-            Sums gradBuffers = gradBuffers(target, lmHead, scope);
+            GradBuffers gradBuffers = gradBuffers(target, lmHead, scope);
             Kernel chunkKernel = library.kernel("head_weighted");
             forEachChunk(
                     new Chunks(pass.positions(), pass.loss.ignoreIndex(), accumulate, needsEntropy),
                     pass.cancellation,
-                    rows -> chunkKernel.callWithList(
+                    rows -> chunkKernel
+                            .callWithList(
                                     lmHead.remainingBlocksWith(gradBuffers.lmHead()),
                                     normedHidden,
                                     lmHead.first(),
@@ -280,7 +294,13 @@ final class Head {
                                     narrow)
                             .close());
             DeviceTensor inputGradient = library.kernel("head_norm_backward")
-                    .call(gradient, pass.h, normed.get(1), normWeight, gradBuffers.finalNormWeight(), library.gradientMode(accumulate));
+                    .call(
+                            gradient,
+                            pass.h,
+                            normed.get(1),
+                            normWeight,
+                            gradBuffers.finalNormWeight(),
+                            library.gradientMode(accumulate));
             return new ObjectiveResult(objectiveResult, inputGradient);
         }
     }
@@ -288,7 +308,8 @@ final class Head {
     /** Computes the targets' log-probabilities, and optionally the entropies, and copies them to the host. */
     TokenObjective.TokenScores tokenScores(Pass pass, MicroBatch batch, boolean needsEntropy) {
         try (TensorScope scope = new TensorScope()) {
-            return tokenScores(pass, batch, normed(pass.h, pass.weights, scope), lmHead(pass.weights, scope), needsEntropy);
+            return tokenScores(
+                    pass, batch, normed(pass.h, pass.weights, scope), lmHead(pass.weights, scope), needsEntropy);
         }
     }
 
@@ -301,7 +322,15 @@ final class Head {
             forEachChunk(
                     new Chunks(positions, pass.loss.ignoreIndex(), true, needsEntropy),
                     pass.cancellation,
-                    rows -> chunkKernel.callWithList(lmHead.remainingBlocks(), normedHidden, lmHead.first(), pass.targets, tokenScores, rows, narrow)
+                    rows -> chunkKernel
+                            .callWithList(
+                                    lmHead.remainingBlocks(),
+                                    normedHidden,
+                                    lmHead.first(),
+                                    pass.targets,
+                                    tokenScores,
+                                    rows,
+                                    narrow)
                             .close());
             interleaved = HostCopy.floats(library, tokenScores);
         }
@@ -324,9 +353,18 @@ final class Head {
             DeviceTensor lossParameters = scope.own(lossParameters(pass.loss, 1));
             RowBlocks lmHead = lmHead(pass.weights, scope);
             Kernel chunkKernel = library.kernel("head_loss");
-            forEachChunk(new Chunks(pass.positions(), pass.loss.ignoreIndex(), true), pass.cancellation, rows -> chunkKernel.callWithList(
-                            lmHead.remainingBlocks(), normedHidden, lmHead.first(), pass.targets, sum, rows, lossParameters, narrow)
-                    .close());
+            forEachChunk(
+                    new Chunks(pass.positions(), pass.loss.ignoreIndex(), true), pass.cancellation, rows -> chunkKernel
+                            .callWithList(
+                                    lmHead.remainingBlocks(),
+                                    normedHidden,
+                                    lmHead.first(),
+                                    pass.targets,
+                                    sum,
+                                    rows,
+                                    lossParameters,
+                                    narrow)
+                            .close());
             return HostCopy.scalar(library, sum);
         }
     }
@@ -337,8 +375,8 @@ final class Head {
             DeviceTensor normedHidden = normed(hidden, weights, scope);
             RowBlocks lmHead = lmHead(weights, scope);
             Kernel chunkKernel = library.kernel("head_logits");
-            forEachChunk(new Chunks((int) logits.shape()[0], 0, true), cancellation, rows -> chunkKernel.callWithList(
-                            lmHead.remainingBlocks(), normedHidden, lmHead.first(), logits, rows, narrow)
+            forEachChunk(new Chunks((int) logits.shape()[0], 0, true), cancellation, rows -> chunkKernel
+                    .callWithList(lmHead.remainingBlocks(), normedHidden, lmHead.first(), logits, rows, narrow)
                     .close());
         }
     }
@@ -354,20 +392,30 @@ final class Head {
             DeviceTensor normedHidden = normed(hidden, weights, scope);
             RowBlocks lmHead = lmHead(weights, scope);
             Kernel chunkKernel = library.kernel("head_log_probs");
-            forEachChunk(new Chunks((int) logProbs.shape()[0], 0, true), cancellation, rows -> chunkKernel.callWithList(
+            forEachChunk(new Chunks((int) logProbs.shape()[0], 0, true), cancellation, rows -> chunkKernel
+                    .callWithList(
                             lmHead.remainingBlocks(), normedHidden, lmHead.first(), targets, logProbs, rows, narrow)
                     .close());
         }
     }
 
     /** Returns the result of {@link SteelDecoder#topLogProbs}, flattened in row-major order. */
-    float[] alternatives(DeviceVectors weights, DeviceTensor before, DeviceTensor hidden, DeviceTensor targets, int count) {
+    float[] alternatives(
+            DeviceVectors weights, DeviceTensor before, DeviceTensor hidden, DeviceTensor targets, int count) {
         try (TensorScope scope = new TensorScope()) {
             RowBlocks lmHead = lmHead(weights, scope);
             DeviceTensor topK = scope.own(memory.integers(count));
             DeviceTensor result = scope.own(library.kernel("head_alternatives")
                     .callWithList(
-                            lmHead.remainingBlocks(), before, hidden, weights.finalNormWeight(), lmHead.first(), targets, topK, narrow, eps));
+                            lmHead.remainingBlocks(),
+                            before,
+                            hidden,
+                            weights.finalNormWeight(),
+                            lmHead.first(),
+                            targets,
+                            topK,
+                            narrow,
+                            eps));
             return HostCopy.floats(library, result);
         }
     }
@@ -394,7 +442,8 @@ final class Head {
             cancellation.check("row " + first + " of the head");
             int end = Math.min(chunks.positions, first + chunkRows);
             int mode = chunks.accumulate || first > 0 ? 1 : 0;
-            try (DeviceTensor rows = memory.integers(first, end, chunks.ignoreIndex, mode, chunks.needsEntropy ? 1 : 0)) {
+            try (DeviceTensor rows =
+                    memory.integers(first, end, chunks.ignoreIndex, mode, chunks.needsEntropy ? 1 : 0)) {
                 body.accept(rows);
             }
         }

@@ -202,7 +202,8 @@ final class KvPool implements KvStore {
         long[] writeOffsets = caches.stream()
                 .mapToLong(cache -> (long) offsets.get(cache) + cache.length())
                 .toArray();
-        return new Arguments(scope.own(library.memory().integers(writeOffsets)), layer -> List.of(layers.get(layer), onDevice));
+        return new Arguments(
+                scope.own(library.memory().integers(writeOffsets)), layer -> List.of(layers.get(layer), onDevice));
     }
 
     @Override

@@ -9,7 +9,7 @@ import org.steelworks.gpu.tensor.DeviceTensor;
  */
 interface Layer {
     /** The saved state of a forward pass. It owns all tensors needed for backward, including the layer's input. */
-    interface Trace extends AutoCloseable {
+    interface SavedActivations extends AutoCloseable {
         /** The layer's output. The caller must close it. */
         DeviceTensor out();
 
@@ -24,13 +24,15 @@ interface Layer {
     }
 
     /** Runs the forward pass without saving activations. The caller owns the output. */
-    DeviceTensor forwardNoGrad(DeviceVectors weights, int section, DeviceTensor input, DecoderLayer.PositionInfo positions);
+    DeviceTensor forwardNoGrad(
+            DeviceVectors weights, int section, DeviceTensor input, DecoderLayer.PositionInfo positions);
 
     /**
      * Runs the forward pass and saves its activations. The caller owns the trace, which takes ownership of
      * {@code input}.
      */
-    Trace forwardWithGrad(DeviceVectors weights, int section, DeviceTensor input, DecoderLayer.PositionInfo positions);
+    SavedActivations forwardWithGrad(
+            DeviceVectors weights, int section, DeviceTensor input, DecoderLayer.PositionInfo positions);
 
     /**
      * Runs the forward pass on new positions and appends their keys and values to the caches.

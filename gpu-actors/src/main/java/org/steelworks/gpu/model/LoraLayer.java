@@ -48,8 +48,8 @@ final class LoraLayer implements Layer {
             DeviceVectors weights, int section, DeviceTensor input, DecoderLayer.PositionInfo positions) {
         try (TensorScope scope = new TensorScope()) {
             DeviceTensor matmulWeights = weightCast.cast(weights.matmul(section), scope);
-            return scope.release(
-                    forward(scope, weights, section, matmulWeights, input, positions).get(0));
+            return scope.release(forward(scope, weights, section, matmulWeights, input, positions)
+                    .get(0));
         }
     }
 
@@ -82,7 +82,8 @@ final class LoraLayer implements Layer {
     }
 
     @Override
-    public Trace forwardWithGrad(DeviceVectors weights, int section, DeviceTensor input, DecoderLayer.PositionInfo positions) {
+    public SavedActivations forwardWithGrad(
+            DeviceVectors weights, int section, DeviceTensor input, DecoderLayer.PositionInfo positions) {
         TensorScope scope = new TensorScope();
         try {
             scope.own(input);
@@ -93,14 +94,15 @@ final class LoraLayer implements Layer {
             if (positions.segments() != null) {
                 saved.add(positions.segments());
             }
-            return new Trace() {
+            return new SavedActivations() {
                 @Override
                 public DeviceTensor out() {
                     return out;
                 }
 
                 @Override
-                public DeviceTensor backward(DeviceTensor gradOutput, DeviceVectors parameterGradients, boolean accumulate) {
+                public DeviceTensor backward(
+                        DeviceTensor gradOutput, DeviceVectors parameterGradients, boolean accumulate) {
                     return library.kernel("lora_backward")
                             .callWithList(
                                     saved,

@@ -6,7 +6,7 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.DType;
-import org.steelworks.gpu.kernel.DeviceFacts;
+import org.steelworks.gpu.kernel.DeviceFingerprint;
 import org.steelworks.gpu.kernel.Kernel;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.tensor.DeviceMemory;
@@ -40,14 +40,19 @@ final class Network implements AutoCloseable {
         this.library = library;
         this.memory = library.memory();
         this.dims = constants.own(memory.integers(
-                KernelLayout.dims(table.base(), !DeviceFacts.hasNativeBf16(memory.placement()), arithmetic)));
+                KernelLayout.dims(table.base(), !DeviceFingerprint.hasNativeBf16(memory.placement()), arithmetic)));
         DeviceTensor eps = constants.own(memory.doubles(spec.rmsNormEps()));
         WeightCast weightCast = new WeightCast(library, precision);
         this.rotary = new RotaryTable(library, spec);
         this.plainLayer = new DecoderLayer(library, weightCast, spec, dims, eps);
         this.loraLayer = spec.hasLora() ? new LoraLayer(library, weightCast, table, dims, eps, constants) : null;
         this.head = new Head(
-                library, weightCast, spec, dims, eps, constants.own(memory.integers(weightCast.isMixedPrecision() ? 1 : 0)));
+                library,
+                weightCast,
+                spec,
+                dims,
+                eps,
+                constants.own(memory.integers(weightCast.isMixedPrecision() ? 1 : 0)));
         this.embeddingForward = library.kernel("embedding_forward");
         this.embeddingBackward = library.kernel("embedding_backward");
     }
@@ -119,23 +124,23 @@ final class Network implements AutoCloseable {
      * @param batch the input of the layers
      * @param targetTokens the positions for which the LM head computes logits, or null for all
      */
-    record Arranged(MicroBatch batch, DecoderLayer.PositionInfo positionInfo, TargetTokens targetTokens) {}
+    record PreparedBatch(MicroBatch batch, DecoderLayer.PositionInfo positionInfo, TargetTokens targetTokens) {}
 
     /**
      * Lays out a batch so that each group's shared prompt is computed once. Prompts are not shared if the model is not
      * causal or the rows are packed.
      */
-    Arranged prepareBatch(MicroBatch batch, TensorScope scope) {
+    PreparedBatch prepareBatch(MicroBatch batch, TensorScope scope) {
         long targets = batch.validateAndCountTargets(spec.vocabSize(), MicroBatch.IGNORE_INDEX);
         if (!arithmetic.sharesPrompts() || batch.groupSize() == 0 || targets == 0) {
-            return new Arranged(batch, positionInfo(batch, scope), null);
+            return new PreparedBatch(batch, positionInfo(batch, scope), null);
         }
         if (mixesPositions() || batch.layout().isPacked()) {
             int[] all = IntStream.range(0, batch.tokenCount()).toArray();
-            return new Arranged(batch, positionInfo(batch, scope), TargetTokens.of(batch, all));
+            return new PreparedBatch(batch, positionInfo(batch, scope), TargetTokens.of(batch, all));
         }
         SharedPrompts shared = SharedPrompts.of(batch);
-        return new Arranged(
+        return new PreparedBatch(
                 shared.row(batch),
                 positionInfoAt(1, shared.positionIds(batch), scope.own(memory.integers(shared.segments())), scope),
                 TargetTokens.of(batch, shared.sourceIndices()));
@@ -160,7 +165,8 @@ final class Network implements AutoCloseable {
     void embedBackward(DeviceTensor ids, DeviceTensor gradient, DeviceVectors parameterGradients, boolean accumulate) {
         RowBlocks rows = parameterGradients.embedding();
         embeddingBackward
-                .callWithList(rows.remainingBlocks(), ids, gradient, rows.first(), dims, library.gradientMode(accumulate))
+                .callWithList(
+                        rows.remainingBlocks(), ids, gradient, rows.first(), dims, library.gradientMode(accumulate))
                 .close();
     }
 

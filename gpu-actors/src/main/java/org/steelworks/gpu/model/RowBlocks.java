@@ -23,6 +23,7 @@ record RowBlocks(List<DeviceTensor> blocks) {
      * Returns this matrix's blocks after the first, followed by those of its gradient, for a kernel's last argument.
      */
     List<DeviceTensor> remainingBlocksWith(RowBlocks gradient) {
-        return Stream.concat(remainingBlocks().stream(), gradient.remainingBlocks().stream()).toList();
+        return Stream.concat(remainingBlocks().stream(), gradient.remainingBlocks().stream())
+                .toList();
     }
 }

@@ -54,7 +54,9 @@ final class SeparateCaches implements KvStore {
         List<DeviceTensor> sourceAndTarget = new ArrayList<>(tensors.get(from));
         sourceAndTarget.addAll(tensors.get(to));
         try (DeviceTensor range = library.memory().integers(first, end)) {
-            library.kernel("copy_positions").callWithList(sourceAndTarget, range).close();
+            library.kernel("copy_positions")
+                    .callWithList(sourceAndTarget, range)
+                    .close();
         }
     }
 

@@ -26,17 +26,24 @@ record SharedPrompts(int[] sourceIndices, long[] segments) {
             end = append(firstRow * batch.length(), prefixLength, end, sourceIndices, segments);
             int answersStart = end;
             for (int row = firstRow; row < firstRow + batch.groupSize(); row++) {
-                end = append(row * batch.length() + prefixLength, neededLength(batch, row) - prefixLength, end, sourceIndices, segments);
+                end = append(
+                        row * batch.length() + prefixLength,
+                        neededLength(batch, row) - prefixLength,
+                        end,
+                        sourceIndices,
+                        segments);
             }
             if (promptStart < answersStart && answersStart < end) {
                 segments.add(0).add(answersStart).add(end).add(promptStart).add(answersStart);
             }
         }
-        return new SharedPrompts(sourceIndices.build().toArray(), segments.build().toArray());
+        return new SharedPrompts(
+                sourceIndices.build().toArray(), segments.build().toArray());
     }
 
     /** Appends tokens that attend causally to each other, and returns the new end of the row. */
-    private static int append(int sourceIndex, int count, int end, IntStream.Builder sourceIndices, LongStream.Builder segments) {
+    private static int append(
+            int sourceIndex, int count, int end, IntStream.Builder sourceIndices, LongStream.Builder segments) {
         if (count <= 0) {
             return end;
         }
@@ -78,6 +85,8 @@ record SharedPrompts(int[] sourceIndices, long[] segments) {
 
     /** The rotary position of each token. */
     int[] positionIds(MicroBatch batch) {
-        return Arrays.stream(sourceIndices).map(sourceIndex -> sourceIndex % batch.length()).toArray();
+        return Arrays.stream(sourceIndices)
+                .map(sourceIndex -> sourceIndex % batch.length())
+                .toArray();
     }
 }

@@ -105,7 +105,8 @@ public final class SteelDecoder implements AutoCloseable {
             SectionListener listener,
             BooleanSupplier cancelled) {
         try (DeviceVectors deviceWeights = bindWithoutLoading(weights);
-                DeviceVectors deviceGradient = placement().sharesHostMemory() ? bindWithoutLoading(gradient) : deviceOnlyGradient()) {
+                DeviceVectors deviceGradient =
+                        placement().sharesHostMemory() ? bindWithoutLoading(gradient) : deviceOnlyGradient()) {
             SectionListener copyingListener = new SectionListener() {
                 @Override
                 public void onGradient(int section) {
@@ -119,7 +120,13 @@ public final class SteelDecoder implements AutoCloseable {
                 }
             };
             return forwardBackward(
-                    batch, deviceWeights, loss, new GradientTarget(deviceGradient, false, 1), recomputeLayers, copyingListener, cancelled);
+                    batch,
+                    deviceWeights,
+                    loss,
+                    new GradientTarget(deviceGradient, false, 1),
+                    recomputeLayers,
+                    copyingListener,
+                    cancelled);
         }
     }
 
@@ -178,8 +185,9 @@ public final class SteelDecoder implements AutoCloseable {
             MicroBatch batch, DeviceVectors weights, boolean computeEntropies, BooleanSupplier cancelled) {
         Cancellation cancellation = new Cancellation(cancelled);
         try (TensorScope scope = new TensorScope()) {
-            Network.Arranged prepared = network.prepareBatch(batch, scope);
-            DeviceTensor h = network.hiddenStates(prepared.batch(), prepared.positionInfo(), weights, scope, cancellation);
+            Network.PreparedBatch prepared = network.prepareBatch(batch, scope);
+            DeviceTensor h =
+                    network.hiddenStates(prepared.batch(), prepared.positionInfo(), weights, scope, cancellation);
             Head.Pass pass = new Head.Pass(
                     weights,
                     h,
@@ -227,7 +235,8 @@ public final class SteelDecoder implements AutoCloseable {
 
     /** Writes the fp32 log-probability of each position's target, [batch, length], into {@code out}. */
     public void logProbs(MicroBatch batch, DeviceVectors weights, ByteBuffer out, BooleanSupplier cancelled) {
-        long ignored = batch.tokenCount() - batch.validateAndCountTargets(network.spec.vocabSize(), MicroBatch.NO_IGNORE_INDEX);
+        long ignored = batch.tokenCount()
+                - batch.validateAndCountTargets(network.spec.vocabSize(), MicroBatch.NO_IGNORE_INDEX);
         if (ignored != 0) {
             throw new IllegalArgumentException(ignored + " targets are negative: each needs a token of the vocabulary");
         }
@@ -338,8 +347,8 @@ public final class SteelDecoder implements AutoCloseable {
             for (int section = 1; section <= network.spec.layers(); section++) {
                 cancellation.check("layer " + (section - 1));
                 List<DeviceTensor> layerCaches = cached.caches().apply(section - 1);
-                DeviceTensor next = scope.own(
-                        network.layer(weights).forwardWithCache(weights, section, h, positionInfo, layerCaches, cached.pastPositions()));
+                DeviceTensor next = scope.own(network.layer(weights)
+                        .forwardWithCache(weights, section, h, positionInfo, layerCaches, cached.pastPositions()));
                 h.close();
                 h = next;
             }

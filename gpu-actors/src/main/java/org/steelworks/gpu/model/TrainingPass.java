@@ -13,7 +13,7 @@ import org.steelworks.gpu.tensor.TensorScope;
  */
 final class TrainingPass implements AutoCloseable {
     /** A layer's saved state for backward: only the input under activation checkpointing, otherwise all activations. */
-    private record SavedLayer(DeviceTensor input, Layer.Trace activations) {}
+    private record SavedLayer(DeviceTensor input, Layer.SavedActivations activations) {}
 
     private final Network network;
     private final TensorScope scope = new TensorScope();
@@ -52,8 +52,10 @@ final class TrainingPass implements AutoCloseable {
             boolean skipMasked =
                     loss.ignoreIndex() == MicroBatch.IGNORE_INDEX && targets > 0 && network.skipsMaskedLogits();
             Head.Result result = skipMasked
-                    ? network.head.forwardBackwardOnTargets(pass, batch, tokenGradientScale, gradientTarget.gradBuffers(), gradientTarget.accumulate())
-                    : network.head.forwardBackward(pass, tokenGradientScale, gradientTarget.gradBuffers(), gradientTarget.accumulate());
+                    ? network.head.forwardBackwardOnTargets(
+                            pass, batch, tokenGradientScale, gradientTarget.gradBuffers(), gradientTarget.accumulate())
+                    : network.head.forwardBackward(
+                            pass, tokenGradientScale, gradientTarget.gradBuffers(), gradientTarget.accumulate());
             double value = loss.value(result.lossSum(), targets);
             return new HeadResult(new MicroBatchLoss(value, result.lossSum(), targets), result.gradient());
         });
@@ -61,12 +63,18 @@ final class TrainingPass implements AutoCloseable {
 
     /** Runs the pass with a {@link TokenObjective}. */
     MicroBatchLoss run(MicroBatch batch, TokenObjective objective, SectionListener listener) {
-        Network.Arranged prepared = network.prepareBatch(batch, scope);
+        Network.PreparedBatch prepared = network.prepareBatch(batch, scope);
         return run(prepared.batch(), prepared.positionInfo(), listener, (h, targetIds) -> {
             Head.Pass pass =
                     new Head.Pass(weights, h, targetIds, CausalLmLoss.plain(MicroBatch.IGNORE_INDEX), cancellation);
             Head.ObjectiveResult result = prepared.targetTokens() == null
-                    ? network.head.objectiveForwardBackward(pass, batch, objective, gradientTarget.scale(), gradientTarget.gradBuffers(), gradientTarget.accumulate())
+                    ? network.head.objectiveForwardBackward(
+                            pass,
+                            batch,
+                            objective,
+                            gradientTarget.scale(),
+                            gradientTarget.gradBuffers(),
+                            gradientTarget.accumulate())
                     : network.head.objectiveForwardBackwardOnTargets(
                             pass,
                             prepared.targetTokens(),
@@ -98,7 +106,8 @@ final class TrainingPass implements AutoCloseable {
         cancellation.check("gradient of the embedding");
         if (network.firstTrainedSection() == 0) {
             boolean tiedEmbeddings = network.spec.tied();
-            network.embedBackward(ids, gradient, gradientTarget.gradBuffers(), gradientTarget.accumulate() || tiedEmbeddings);
+            network.embedBackward(
+                    ids, gradient, gradientTarget.gradBuffers(), gradientTarget.accumulate() || tiedEmbeddings);
         }
         listener.onGradient(0);
         return headResult.loss();
@@ -118,7 +127,8 @@ final class TrainingPass implements AutoCloseable {
                 savedLayers.push(new SavedLayer(h, null));
                 h = scope.own(network.layer(weights).forwardNoGrad(weights, section, h, positions));
             } else {
-                Layer.Trace activations = network.layer(weights).forwardWithGrad(weights, section, h, positions);
+                Layer.SavedActivations activations =
+                        network.layer(weights).forwardWithGrad(weights, section, h, positions);
                 savedLayers.push(new SavedLayer(null, activations));
                 h = scope.own(activations.out());
             }
@@ -142,14 +152,15 @@ final class TrainingPass implements AutoCloseable {
                 continue;
             }
             SavedLayer layer = savedLayers.pop();
-            Layer.Trace activations = layer.activations != null
+            Layer.SavedActivations activations = layer.activations != null
                     ? layer.activations
                     : network.layer(weights).forwardWithGrad(weights, section, layer.input, positions);
             try (activations) {
                 if (layer.activations == null) {
                     activations.out().close();
                 }
-                DeviceTensor next = scope.own(activations.backward(gradient, gradientTarget.gradBuffers(), gradientTarget.accumulate()));
+                DeviceTensor next = scope.own(
+                        activations.backward(gradient, gradientTarget.gradBuffers(), gradientTarget.accumulate()));
                 gradient.close();
                 gradient = next;
             }

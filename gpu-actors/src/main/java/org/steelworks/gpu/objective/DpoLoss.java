@@ -8,7 +8,8 @@ import org.steelworks.core.spec.ObjectiveSpec;
  * @param referenceLogProbs the reference model's summed target log-probabilities for each row
  * @param roundToFp32 whether to round the policy's sums to fp32, to match stored reference sums
  */
-public record DpoLoss(ObjectiveSpec.Dpo settings, double[] referenceLogProbs, boolean roundToFp32) implements TokenObjective {
+public record DpoLoss(ObjectiveSpec.Dpo settings, double[] referenceLogProbs, boolean roundToFp32)
+        implements TokenObjective {
 
     public DpoLoss(ObjectiveSpec.Dpo settings, double[] referenceLogProbs) {
         this(settings, referenceLogProbs, false);

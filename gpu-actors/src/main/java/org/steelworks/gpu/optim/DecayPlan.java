@@ -14,19 +14,19 @@ import org.steelworks.core.model.ParameterTable;
  */
 public final class DecayPlan {
     /** Elements {@code [from, from + length)} of a bucket, with one weight decay. */
-    public record Run(int from, int length, double weightDecay) {}
+    public record DecayRange(int from, int length, double weightDecay) {}
 
-    private final List<List<Run>> ranges;
+    private final List<List<DecayRange>> ranges;
 
-    private DecayPlan(List<List<Run>> ranges) {
+    private DecayPlan(List<List<DecayRange>> ranges) {
         this.ranges = ranges;
     }
 
     /** @param noDecay globs over Hugging Face names; {@code *} is any text, {@code ?} any one character */
     public static DecayPlan of(ParameterTable table, BucketPlan buckets, double weightDecay, List<String> noDecay) {
-        List<List<Run>> all = new ArrayList<>();
+        List<List<DecayRange>> all = new ArrayList<>();
         for (Bucket bucket : buckets.buckets()) {
-            List<Run> ranges = new ArrayList<>();
+            List<DecayRange> ranges = new ArrayList<>();
             for (ParameterPiece piece : table.pieces()) {
                 if (piece.vector() == bucket.vector()) {
                     boolean decays = noDecay.stream()
@@ -39,7 +39,7 @@ public final class DecayPlan {
         return new DecayPlan(List.copyOf(all));
     }
 
-    private static void add(List<Run> ranges, Bucket bucket, ParameterPiece piece, double decay) {
+    private static void add(List<DecayRange> ranges, Bucket bucket, ParameterPiece piece, double decay) {
         long from = Math.max(piece.offset(), bucket.offset()) - bucket.offset();
         long to = Math.min(piece.offset() + piece.length(), bucket.offset() + bucket.length()) - bucket.offset();
         if (from >= to) {
@@ -47,15 +47,15 @@ public final class DecayPlan {
         }
         int last = ranges.size() - 1;
         if (last >= 0 && ranges.get(last).weightDecay == decay) {
-            Run previous = ranges.get(last);
-            ranges.set(last, new Run(previous.from, previous.length + (int) (to - from), decay));
+            DecayRange previous = ranges.get(last);
+            ranges.set(last, new DecayRange(previous.from, previous.length + (int) (to - from), decay));
         } else {
-            ranges.add(new Run((int) from, (int) (to - from), decay));
+            ranges.add(new DecayRange((int) from, (int) (to - from), decay));
         }
     }
 
     /** Returns the ranges that cover a bucket, in order. */
-    public List<Run> ranges(int bucket) {
+    public List<DecayRange> ranges(int bucket) {
         return ranges.get(bucket);
     }
 

@@ -64,7 +64,9 @@ public final class LearningRateSchedule {
         if (microStep > decayEndMicroStep) {
             return schedule.minLr();
         }
-        double progress = decayEndMicroStep == warmupMicroSteps ? 1 : (double) (microStep - warmupMicroSteps) / (decayEndMicroStep - warmupMicroSteps);
+        double progress = decayEndMicroStep == warmupMicroSteps
+                ? 1
+                : (double) (microStep - warmupMicroSteps) / (decayEndMicroStep - warmupMicroSteps);
         return schedule.minLr() + decayFactor(progress) * (peakLr - schedule.minLr());
     }
 

@@ -51,7 +51,8 @@ final class ActivationPlan {
         long checkpointedInputBytes = tokens * d * FP32 * train.recomputeLayers();
         long savedBytes = savedBytesPerLayer() * (spec.layers() - train.recomputeLayers());
         long recomputedLayerBytes = savedBytesPerLayer();
-        long lastLayerPeakBytes = checkpointedInputBytes + (savedBytes > 0 ? savedBytes : recomputedLayerBytes) + layerBackwardBytes();
+        long lastLayerPeakBytes =
+                checkpointedInputBytes + (savedBytes > 0 ? savedBytes : recomputedLayerBytes) + layerBackwardBytes();
         return Math.max(checkpointedInputBytes + savedBytes + lmHeadBytes(), lastLayerPeakBytes);
     }
 
@@ -61,7 +62,8 @@ final class ActivationPlan {
      */
     private long savedBytesPerLayer() {
         AttentionSpec attentionSpec = spec.attention();
-        long attentionBytesPerToken = FP32 * (2 * d + attentionSpec.heads() + 2) + matmulBytes * 2L * (attentionSpec.queryWidth() + attentionSpec.kvWidth());
+        long attentionBytesPerToken = FP32 * (2 * d + attentionSpec.heads() + 2)
+                + matmulBytes * 2L * (attentionSpec.queryWidth() + attentionSpec.kvWidth());
         if (attentionSpec.qkNorm()) {
             // QK norm also saves the unnormalized query and key, and one scale factor per head.
             attentionBytesPerToken += matmulBytes * (attentionSpec.queryWidth() + attentionSpec.kvWidth())

@@ -20,12 +20,18 @@ public record DecodingPlan(ModelSpec model, TrainSpec.Device device, TrainSpec.P
      * Whether all sequences share one bf16 KV cache pool and one attention call. Otherwise each has its own fp32 cache.
      */
     public boolean usesKvPool() {
-        return device == TrainSpec.Device.CUDA && isMixedPrecision() && model.attention().headSize() <= MAX_FLASH_HEAD_SIZE;
+        return device == TrainSpec.Device.CUDA
+                && isMixedPrecision()
+                && model.attention().headSize() <= MAX_FLASH_HEAD_SIZE;
     }
 
     /** The size of the keys and values for the given number of positions, over all layers. */
     public long cacheBytes(long positions) {
-        return 2 * positions * model.layers() * model.attention().kvWidth() * (usesKvPool() ? Short.BYTES : Float.BYTES);
+        return 2
+                * positions
+                * model.layers()
+                * model.attention().kvWidth()
+                * (usesKvPool() ? Short.BYTES : Float.BYTES);
     }
 
     /** Returns the extra positions to allocate when the pool grows to {@code needed}, which makes reallocation rare. */
@@ -42,7 +48,8 @@ public record DecodingPlan(ModelSpec model, TrainSpec.Device device, TrainSpec.P
      */
     public long workingBytes(int batchSize, int contextLength, long kvCacheBytes) {
         int chunk = model.feedForward().mixesPositions() ? contextLength : Math.min(GPU_PREFILL_CHUNK, contextLength);
-        long pass = passBytes(Math.max(batchSize, chunk), Math.max(batchSize, Math.min(SCORED_ROWS, contextLength)), contextLength);
+        long pass = passBytes(
+                Math.max(batchSize, chunk), Math.max(batchSize, Math.min(SCORED_ROWS, contextLength)), contextLength);
         if (!usesKvPool()) {
             // Per-sequence caches of different sizes fragment libtorch's allocator.
             return pass + kvCacheBytes / 4;
@@ -59,12 +66,14 @@ public record DecodingPlan(ModelSpec model, TrainSpec.Device device, TrainSpec.P
     long passBytes(long tokens, long logitRows, int contextLength) {
         long queryWidth = model.attention().queryWidth();
         long qkvWidth = queryWidth + 2L * model.attention().kvWidth();
-        long mlpWidth = (long) model.feedForward().experts() * model.feedForward().innerSize();
+        long mlpWidth =
+                (long) model.feedForward().experts() * model.feedForward().innerSize();
         long layer = tokens * (6L * model.hiddenSize() + 3 * qkvWidth + 4 * mlpWidth) * Float.BYTES;
         // Without the pool, attention repeats keys and values for each query head and copies the mask.
         long attention = usesKvPool() ? 0 : contextLength * (2 * queryWidth + 3 * tokens) * Float.BYTES;
         long logits = 2 * logitRows * model.vocabSize() * Float.BYTES;
-        long tiedHeadBytes = isMixedPrecision() && model.tied() ? (long) model.vocabSize() * model.hiddenSize() * Short.BYTES : 0;
+        long tiedHeadBytes =
+                isMixedPrecision() && model.tied() ? (long) model.vocabSize() * model.hiddenSize() * Short.BYTES : 0;
         return Math.max(layer + attention, logits + tokens * model.hiddenSize() * 3 * Float.BYTES) + tiedHeadBytes;
     }
 

@@ -42,10 +42,13 @@ public record DevicePlan(long weights, long gradients, long activations, boolean
                 shape.rolloutBytes(table.spec(), train));
         int elementBytes = train.reduceDtype().dtype().bytes();
         // Casting a leaf's gradient to bf16 on the device needs a buffer for one flat vector.
-        long leafGradientBytes = table.elements() * FP32 + (elementBytes < FP32 ? table.maxVectorLength() * elementBytes : 0);
+        long leafGradientBytes =
+                table.elements() * FP32 + (elementBytes < FP32 ? table.maxVectorLength() * elementBytes : 0);
         long partialSumBytes = table.elements() * elementBytes * MemoryPlan.partialSums(leaves);
-        boolean onHost = leaves == 1 || weights + leafGradientBytes + partialSumBytes + activations > MAX_MEMORY_FRACTION * memory;
-        return new DevicePlan(weights, onHost ? leafGradientBytes : leafGradientBytes + partialSumBytes, activations, onHost);
+        boolean onHost = leaves == 1
+                || weights + leafGradientBytes + partialSumBytes + activations > MAX_MEMORY_FRACTION * memory;
+        return new DevicePlan(
+                weights, onHost ? leafGradientBytes : leafGradientBytes + partialSumBytes, activations, onHost);
     }
 
     public long total() {

@@ -60,7 +60,9 @@ public record GpuBudget(int capability, long totalBytes, long freeBytes) {
      * @param suggestion a setting change that makes the work fit, or null if there is none
      */
     String shortageMessage(long needed, String suggestion) {
-        String available = freeBytes < totalBytes ? formatSize(freeBytes) + " free of " + formatSize(totalBytes) : formatSize(totalBytes);
+        String available = freeBytes < totalBytes
+                ? formatSize(freeBytes) + " free of " + formatSize(totalBytes)
+                : formatSize(totalBytes);
         String stopAdvice = freeBytes < totalBytes && needed <= idle().usableBytes()
                 ? "stop the other programs on the GPU (nvidia-smi lists them), or "
                 : "";

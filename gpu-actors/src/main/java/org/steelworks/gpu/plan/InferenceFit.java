@@ -76,13 +76,15 @@ public final class InferenceFit {
     }
 
     private long bytesWithSequence(int positions) {
-        return peakBytes(decoding.cacheBytes(Math.min(positions, decoding.model().maxPositions())));
+        return peakBytes(
+                decoding.cacheBytes(Math.min(positions, decoding.model().maxPositions())));
     }
 
     /** Suggests an option that makes the model fit, or returns null if there is none. */
     private String remedy(GpuBudget gpu, int positions) {
         if (gpu.canSwitchToBf16(decoding.precision())
-                && new InferenceFit(decoding.model(), TrainSpec.Precision.BF16_MIXED, batchSize).bytesWithSequence(positions)
+                && new InferenceFit(decoding.model(), TrainSpec.Precision.BF16_MIXED, batchSize)
+                                .bytesWithSequence(positions)
                         <= gpu.freeBytes()) {
             return "use --precision bf16-mixed";
         }

@@ -77,7 +77,8 @@ public record MemoryPlan(
         boolean mixed = train.precision() == TrainSpec.Precision.BF16_MIXED;
         long leaves = (train.leaves() + (long) workers - 1) / workers;
         // In fp32 the master weights serve as compute weights, so only the buckets that are not held need extra memory.
-        long computeBytes = mixed ? PassShape.computeWeightBytes(table, train.precision()) : (elements - heldElements) * FP32;
+        long computeBytes =
+                mixed ? PassShape.computeWeightBytes(table, train.precision()) : (elements - heldElements) * FP32;
         // two or more workers read a bucket's new weights from a copy in shared memory
         computeBytes += workers - replicas > 1 ? PassShape.computeWeightBytes(table, train.precision()) / workers : 0;
         if (shape.rolloutBatchSize() > 0 && RolloutRule.usesCpuDecoder(table.spec(), train)) {

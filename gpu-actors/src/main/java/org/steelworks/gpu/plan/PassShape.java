@@ -20,7 +20,13 @@ import org.steelworks.core.spec.TrainSpec;
  * @param rolloutBatchSize the number of answers generated in one batch, or 0 without rollouts
  */
 record PassShape(
-        int rows, int length, long tokens, long logitRows, boolean usesEntropy, boolean hasReference, long rolloutBatchSize) {
+        int rows,
+        int length,
+        long tokens,
+        long logitRows,
+        boolean usesEntropy,
+        boolean hasReference,
+        long rolloutBatchSize) {
     private static final int FP32 = 4;
     private static final int BF16 = 2;
 
@@ -37,7 +43,8 @@ record PassShape(
             long tokens =
                     model.feedForward().mixesPositions() ? (long) rows * length : grpo.promptTokens() + answerTokens;
             long rolloutBatchSize = (long) rows * RolloutRule.groupsPerBatch(model, train, grpo, train.microBatch());
-            return new PassShape(rows, length, tokens, answerTokens, grpo.entropy() != 0, hasReference, rolloutBatchSize);
+            return new PassShape(
+                    rows, length, tokens, answerTokens, grpo.entropy() != 0, hasReference, rolloutBatchSize);
         }
         // With precomputed reference log-probabilities, each pass has one pair. Assume no saving from its shared
         // prompt, which may be short.

@@ -47,18 +47,22 @@ public record TrafficPlan(long reduceBytes, long broadcastBytes, long totalBytes
             int b = bucket.ordinal();
             int primary = generation.primary(b);
             long fp32Bytes = (long) bucket.length() * FP32;
-            long gradientBytes = (long) bucket.length() * train.reduceDtype().dtype().bytes();
+            long gradientBytes =
+                    (long) bucket.length() * train.reduceDtype().dtype().bytes();
             boolean isBf16 = mixed && table.vectors().get(bucket.vector()).kind() == VectorKind.MATMUL;
-            exchange.primaryInputs(b).forEach(root -> addTransfer(reduceBytes, machines, root.from(), primary, gradientBytes));
-            exchange.reducedGradientReceivers(primary, b).forEach(to -> addTransfer(broadcastBytes, machines, primary, to, gradientBytes));
+            exchange.primaryInputs(b)
+                    .forEach(root -> addTransfer(reduceBytes, machines, root.from(), primary, gradientBytes));
+            exchange.reducedGradientReceivers(primary, b)
+                    .forEach(to -> addTransfer(broadcastBytes, machines, primary, to, gradientBytes));
             exchange.weightsReceivers(primary, b)
-                    .forEach(to ->
-                            addTransfer(broadcastBytes, machines, primary, to, isBf16 ? (long) bucket.length() * BF16 : fp32Bytes));
+                    .forEach(to -> addTransfer(
+                            broadcastBytes, machines, primary, to, isBf16 ? (long) bucket.length() * BF16 : fp32Bytes));
         }
         return new TrafficPlan(
                 maxBytes(reduceBytes),
                 maxBytes(broadcastBytes),
-                Arrays.stream(reduceBytes[0]).sum() + Arrays.stream(broadcastBytes[0]).sum());
+                Arrays.stream(reduceBytes[0]).sum()
+                        + Arrays.stream(broadcastBytes[0]).sum());
     }
 
     private static Generation generation(List<Bucket> buckets, int leaves, Machines machines, int replicas) {

@@ -52,7 +52,9 @@ public record TrainingFit(
     public Optional<String> rejectionReason(GpuBudget gpu, int knownLength) {
         // The LM head may skip prompt tokens.
         DevicePlan plan = objective == null ? plan(length, headChunkRows) : plan(knownLength, 1);
-        double minBytes = plan.weights() + plan.gradients() + (1 - MAX_RELATIVE_ERROR) * minActivationFraction() * plan.activations();
+        double minBytes = plan.weights()
+                + plan.gradients()
+                + (1 - MAX_RELATIVE_ERROR) * minActivationFraction() * plan.activations();
         return minBytes > gpu.freeBytes() ? shortageMessage(gpu) : Optional.empty();
     }
 
@@ -76,7 +78,8 @@ public record TrainingFit(
         TrainSpec.Precision lowestPrecision =
                 gpu.canSwitchToBf16(train.precision()) ? TrainSpec.Precision.BF16_MIXED : train.precision();
         for (TrainSpec.Precision precision : List.of(train.precision(), lowestPrecision)) {
-            for (int recomputeLayers : List.of(train.recomputeLayers(), table.spec().layers())) {
+            for (int recomputeLayers :
+                    List.of(train.recomputeLayers(), table.spec().layers())) {
                 for (int microBatch = train.microBatch(); microBatch > 0; microBatch--) {
                     if (train.leafSequences() % microBatch == 0) {
                         TrainSpec candidate = train.withMicroBatching(precision, microBatch, recomputeLayers);
@@ -87,7 +90,8 @@ public record TrainingFit(
                 }
             }
         }
-        return suggestSmallerWorkload(gpu, train.withMicroBatching(lowestPrecision, 1, table.spec().layers()));
+        return suggestSmallerWorkload(
+                gpu, train.withMicroBatching(lowestPrecision, 1, table.spec().layers()));
     }
 
     /**

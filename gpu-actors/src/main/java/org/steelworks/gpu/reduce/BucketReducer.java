@@ -62,7 +62,8 @@ public final class BucketReducer implements AutoCloseable {
      *     then be corrupted.
      */
     public Optional<Reduced> reduce(int bucket, List<ExchangePlan.Root> gathered, int selfIndex) {
-        return withRoots(bucket, gathered, selfIndex, rootBuffers -> reduce(rootBuffers, reduced.reductionBuffer(bucket)));
+        return withRoots(
+                bucket, gathered, selfIndex, rootBuffers -> reduce(rootBuffers, reduced.reductionBuffer(bucket)));
     }
 
     /**
@@ -80,7 +81,10 @@ public final class BucketReducer implements AutoCloseable {
     }
 
     private <T> Optional<T> withRoots(
-            int bucket, List<ExchangePlan.Root> gathered, int selfIndex, Function<Map<LeafTree.Node, ByteBuffer>, T> work) {
+            int bucket,
+            List<ExchangePlan.Root> gathered,
+            int selfIndex,
+            Function<Map<LeafTree.Node, ByteBuffer>, T> work) {
         Map<LeafTree.Node, ByteBuffer> rootBuffers = new HashMap<>();
         List<RemoteItem.View> views = new ArrayList<>();
         try {
@@ -88,7 +92,8 @@ public final class BucketReducer implements AutoCloseable {
                 LeafTree.Node node = root.node();
                 RemoteItem remote = root.from() == selfIndex ? null : roots.remote(bucket, node);
                 if (remote == null) {
-                    rootBuffers.put(node, root.from() == selfIndex ? roots.local(bucket, node) : roots.inbox(bucket, node));
+                    rootBuffers.put(
+                            node, root.from() == selfIndex ? roots.local(bucket, node) : roots.inbox(bucket, node));
                     continue;
                 }
                 RemoteItem.View view = remote.open();
@@ -109,7 +114,10 @@ public final class BucketReducer implements AutoCloseable {
         int parts = parts(out);
         double[] sumOfSquaresByPart = new double[parts];
         DigestStream digest = new DigestStream();
-        pool.run(parts, part -> sumOfSquaresByPart[part] = reducePart(rootBuffers, out, part), part -> digest.put(part(out, part)));
+        pool.run(
+                parts,
+                part -> sumOfSquaresByPart[part] = reducePart(rootBuffers, out, part),
+                part -> digest.put(part(out, part)));
         double sumOfSquares = 0;
         for (double partSumOfSquares : sumOfSquaresByPart) {
             sumOfSquares += partSumOfSquares;
@@ -122,7 +130,11 @@ public final class BucketReducer implements AutoCloseable {
     }
 
     private double reducePart(Map<LeafTree.Node, ByteBuffer> rootBuffers, ByteBuffer out, int part) {
-        return addPart(tree.root(), rootBuffers, part, (sum, lastAddend) -> arithmetic.meanInto(part(out, part), sum, lastAddend, 0));
+        return addPart(
+                tree.root(),
+                rootBuffers,
+                part,
+                (sum, lastAddend) -> arithmetic.meanInto(part(out, part), sum, lastAddend, 0));
     }
 
     private void sumPart(LeafTree.Node node, Map<LeafTree.Node, ByteBuffer> rootBuffers, ByteBuffer out, int part) {

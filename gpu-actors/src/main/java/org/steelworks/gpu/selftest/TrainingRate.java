@@ -86,7 +86,8 @@ public final class TrainingRate {
                         lossTimestampsNs[passIndex] = nanoTime.getAsLong();
                     }
                 };
-                decoder.forwardBackward(batch, deviceWeights, loss, new GradientTarget(gradient, true, 1), 0, timer, () -> false);
+                decoder.forwardBackward(
+                        batch, deviceWeights, loss, new GradientTarget(gradient, true, 1), 0, timer, () -> false);
             }
             return 1e9 * TIMED_PASSES * rows * length / (lossTimestampsNs[TIMED_PASSES + 1] - lossTimestampsNs[1]);
         }

@@ -32,7 +32,9 @@ public final class SharedWeights {
                 .filter(bucket -> !copies.containsKey(bucket))
                 .mapToLong(bucket -> memory.computeWeight(bucket).remaining())
                 .sum();
-        sharedBuckets = bytesToAllocate == 0 || source.hasSharedCapacity(bytesToAllocate) ? (BitSet) buckets.clone() : new BitSet();
+        sharedBuckets = bytesToAllocate == 0 || source.hasSharedCapacity(bytesToAllocate)
+                ? (BitSet) buckets.clone()
+                : new BitSet();
     }
 
     /**

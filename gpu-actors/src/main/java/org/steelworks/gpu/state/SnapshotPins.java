@@ -14,7 +14,7 @@ import org.steelworks.core.tensor.AlignedBuffers;
  * updated, it is copied into a buffer from a bounded pool. If the pool is exhausted, the update waits for the snapshot
  * thread.
  */
-public final class SnapshotPins implements SnapshotSink.Lender {
+public final class SnapshotPins implements SnapshotSink.BucketProvider {
     private enum Stage {
         LIVE,
         LENT,

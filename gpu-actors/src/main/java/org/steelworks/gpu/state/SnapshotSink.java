@@ -9,7 +9,7 @@ import org.steelworks.core.bucket.SavedBucket;
 /** Writes a worker's part of a checkpoint. Called on the snapshot thread, one snapshot at a time. */
 public interface SnapshotSink {
     /** Provides a bucket's state and keeps it pinned during the callback. */
-    interface Lender {
+    interface BucketProvider {
         void withBucket(Bucket bucket, BucketConsumer consumer) throws IOException;
     }
 
@@ -22,5 +22,5 @@ public interface SnapshotSink {
     record Part(String file, long bytes, List<SavedBucket> buckets) {}
 
     /** Writes the buckets of {@code step} durably; they are not published yet. */
-    Part write(long step, List<Bucket> buckets, Lender provider) throws IOException;
+    Part write(long step, List<Bucket> buckets, BucketProvider provider) throws IOException;
 }

@@ -102,7 +102,8 @@ public record GpuSetup(State state, int count, String name, String problem) {
         String card = name + " has compute capability " + capability / 10 + "." + capability % 10;
         String problem;
         if (Integer.parseInt(driverCudaVersion.split("\\.", 2)[0]) < MIN_DRIVER_CUDA_MAJOR) {
-            problem = "the driver supports only CUDA " + driverCudaVersion + ", but libtorch needs CUDA 12; " + DRIVER_ADVICE;
+            problem = "the driver supports only CUDA " + driverCudaVersion + ", but libtorch needs CUDA 12; "
+                    + DRIVER_ADVICE;
         } else if (capability < MIN_CAPABILITY) {
             problem = card + ", but libtorch needs at least 5.0; use the CPU or a newer GPU";
         } else if (capability > MAX_CAPABILITY && build != Build.MANUAL) {

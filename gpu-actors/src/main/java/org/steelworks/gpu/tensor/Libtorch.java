@@ -31,7 +31,8 @@ public final class Libtorch {
 
     /** Whether this process is already bound to a different build than the placement needs. */
     public static synchronized boolean needsNewProcess(Placement placement) {
-        return (LOADED.get() || CUDA_BUILD_SELECTED.get()) && CUDA_BUILD_SELECTED.get() != needsInstalledBuild(placement);
+        return (LOADED.get() || CUDA_BUILD_SELECTED.get())
+                && CUDA_BUILD_SELECTED.get() != needsInstalledBuild(placement);
     }
 
     private static boolean needsInstalledBuild(Placement placement) {

@@ -9,7 +9,7 @@ import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.tensor.BufferSource;
-import org.steelworks.core.tensor.CommonBuffer;
+import org.steelworks.core.tensor.SharedReadOnlyBuffer;
 
 /**
  * Pins host memory so that a CUDA device can copy to and from it at full bus speed, without a staging buffer. It does
@@ -65,7 +65,8 @@ public final class PinnedMemory implements AutoCloseable {
             }
 
             @Override
-            public CommonBuffer sharedReadOnly(String name, long bytes, CommonBuffer.Filler filler) throws IOException {
+            public SharedReadOnlyBuffer sharedReadOnly(String name, long bytes, SharedReadOnlyBuffer.Filler filler)
+                    throws IOException {
                 return source.sharedReadOnly(name, bytes, filler);
             }
 

@@ -41,7 +41,7 @@ record DpoWork(SteelDecoder decoder, RunSetup setup, Supplier<DeviceVectors> ref
                     objective(passes.get(i), rows, cancelled),
                     new GradientTarget(target.gradBuffers(), target.accumulate() || i > 0, target.scale()),
                     setup.train().recomputeLayers(),
-                    i == passes.size() - 1 ? listener : new PartialPass(listener),
+                    i == passes.size() - 1 ? listener : new IntermediatePassListener(listener),
                     cancelled);
             total = total == null ? passLoss : total.plus(passLoss);
         }

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.function.IntPredicate;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.gpu.model.DeviceVectors;
+import org.steelworks.gpu.model.GradientSumTransfer;
 import org.steelworks.gpu.model.SteelDecoder;
-import org.steelworks.gpu.model.SumTransfer;
 import org.steelworks.gpu.reduce.RootMemory;
 import org.steelworks.gpu.tensor.FlatVectors;
 
@@ -22,7 +22,7 @@ import org.steelworks.gpu.tensor.FlatVectors;
 final class GradientPool implements AutoCloseable {
     private final SteelDecoder decoder;
     private final RootMemory roots;
-    private final SumTransfer transfer;
+    private final GradientSumTransfer transfer;
     private final IntPredicate sumsOnHost;
     /** Whether the device computes in the host's memory. */
     private final boolean sharesHostMemory;
@@ -48,7 +48,7 @@ final class GradientPool implements AutoCloseable {
      * @param sumsOnHost decides, from the number of leaves, whether a device with separate memory keeps its sums on the
      *     host
      */
-    GradientPool(SteelDecoder decoder, RootMemory roots, SumTransfer transfer, IntPredicate sumsOnHost) {
+    GradientPool(SteelDecoder decoder, RootMemory roots, GradientSumTransfer transfer, IntPredicate sumsOnHost) {
         this.decoder = decoder;
         this.roots = roots;
         this.transfer = transfer;

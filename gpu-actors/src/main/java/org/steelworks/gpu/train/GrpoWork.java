@@ -14,7 +14,7 @@ import org.steelworks.core.reward.AnswerDigest;
 import org.steelworks.core.reward.AnsweredPrompt;
 import org.steelworks.core.reward.RewardFunction;
 import org.steelworks.core.reward.RewardFunction.Answer;
-import org.steelworks.core.reward.RewardFunction.Judged;
+import org.steelworks.core.reward.RewardFunction.ScoredAnswer;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.gpu.kernel.DeviceProgress;
@@ -70,7 +70,7 @@ record GrpoWork(
                     answers.get(i),
                     weights,
                     new GradientTarget(target.gradBuffers(), target.accumulate() || i > 0, target.scale()),
-                    last ? sectionListener : new PartialPass(sectionListener),
+                    last ? sectionListener : new IntermediatePassListener(sectionListener),
                     cancelled);
             total = total == null ? promptLoss : total.plus(promptLoss);
         }
@@ -123,7 +123,7 @@ record GrpoWork(
         return rollouts.generate(groups, weights, judge.stopTokens(), cancelled);
     }
 
-    private List<Judged> judge(int[] prompt, String row, List<Answer> completions, BooleanSupplier cancelled) {
+    private List<ScoredAnswer> judge(int[] prompt, String row, List<Answer> completions, BooleanSupplier cancelled) {
         return judge.score(prompt, row, completions, () -> {
             if (cancelled.getAsBoolean()) {
                 throw new ComputeCancelled("the rewards of a prompt");
@@ -140,8 +140,8 @@ record GrpoWork(
             SectionListener sectionListener,
             BooleanSupplier cancelled) {
         int[] prompt = PromptSample.prompt(sample);
-        List<Judged> scores = judge(prompt, PromptSample.row(sample), completions, cancelled);
-        double[] rewards = scores.stream().mapToDouble(Judged::reward).toArray();
+        List<ScoredAnswer> scores = judge(prompt, PromptSample.row(sample), completions, cancelled);
+        double[] rewards = scores.stream().mapToDouble(ScoredAnswer::reward).toArray();
         ObjectiveSpec.Grpo settings = setup.objective().grpo();
         double[] advantages = Advantages.of(rewards, settings.scaled());
         boolean zeroGradient = hasZeroGradient(rewards);
@@ -165,8 +165,8 @@ record GrpoWork(
         double[] digest = AnswerDigest.words(
                 sampleIndex, completions.stream().map(Answer::ids).toList(), rewards);
         System.arraycopy(digest, 0, loss.metricSums(), Metric.DIGEST.ordinal(), digest.length);
-        listener.onAnswered(
-                toAnsweredPrompt(sampleIndex, judge.prompt(prompt, PromptSample.row(sample)), completions, scores, advantages));
+        listener.onAnswered(toAnsweredPrompt(
+                sampleIndex, judge.prompt(prompt, PromptSample.row(sample)), completions, scores, advantages));
         return loss;
     }
 
@@ -200,10 +200,10 @@ record GrpoWork(
     }
 
     private AnsweredPrompt toAnsweredPrompt(
-            long sampleIndex, String prompt, List<Answer> completions, List<Judged> scores, double[] advantages) {
+            long sampleIndex, String prompt, List<Answer> completions, List<ScoredAnswer> scores, double[] advantages) {
         List<AnsweredPrompt.Scored> answers = new ArrayList<>();
         for (int i = 0; i < scores.size(); i++) {
-            Judged score = scores.get(i);
+            ScoredAnswer score = scores.get(i);
             answers.add(new AnsweredPrompt.Scored(
                     score.text(), completions.get(i).ids().length, score.verdict(), score.reward(), advantages[i]));
         }
@@ -246,7 +246,7 @@ record GrpoWork(
         return MicroBatch.ofRows(rows, completions.size()).withGroupSize(completions.size());
     }
 
-    private static void addRewardMetrics(double[] metrics, double[] rewards, List<Judged> scores) {
+    private static void addRewardMetrics(double[] metrics, double[] rewards, List<ScoredAnswer> scores) {
         double mean = Arrays.stream(rewards).average().orElse(0);
         double sumSquaredDeviations = Arrays.stream(rewards)
                 .map(reward -> (reward - mean) * (reward - mean))

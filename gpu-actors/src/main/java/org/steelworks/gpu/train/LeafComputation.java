@@ -132,7 +132,11 @@ public final class LeafComputation implements AutoCloseable {
      * @param firstSampleIndex the index of its first sample
      */
     private MicroBatchLoss microBatch(
-            long firstSampleIndex, int[] samples, GradientTarget target, SectionListener listener, BooleanSupplier cancelled) {
+            long firstSampleIndex,
+            int[] samples,
+            GradientTarget target,
+            SectionListener listener,
+            BooleanSupplier cancelled) {
         long[] sampleIndices = LongStream.range(firstSampleIndex, firstSampleIndex + train.microBatch())
                 .filter(sampleIndex -> !train.skips(sampleIndex))
                 .toArray();
@@ -145,7 +149,8 @@ public final class LeafComputation implements AutoCloseable {
         int length = setup.sampleLength();
         int[] keptSamples = new int[sampleIndices.length * length];
         for (int i = 0; i < sampleIndices.length; i++) {
-            System.arraycopy(samples, (int) (sampleIndices[i] - firstSampleIndex) * length, keptSamples, i * length, length);
+            System.arraycopy(
+                    samples, (int) (sampleIndices[i] - firstSampleIndex) * length, keptSamples, i * length, length);
         }
         MicroBatchLoss result = work.run(sampleIndices, keptSamples, weights, target, listener, cancelled);
         return result.targetCount() == 0 ? new MicroBatchLoss(0, 0, 0, result.metricSums()) : result;
@@ -276,7 +281,8 @@ public final class LeafComputation implements AutoCloseable {
             long targetCount = 0;
             double[] metrics = {};
             for (int i = 0; i < train.accumulate(); i++) {
-                int[] microBatchSamples = Arrays.copyOfRange(leafTokens, i * microBatchTokens, (i + 1) * microBatchTokens);
+                int[] microBatchSamples =
+                        Arrays.copyOfRange(leafTokens, i * microBatchTokens, (i + 1) * microBatchTokens);
                 MicroBatchLoss result = microBatch(
                         (step - 1) * train.globalBatch()
                                 + (long) leaf * train.leafSequences()

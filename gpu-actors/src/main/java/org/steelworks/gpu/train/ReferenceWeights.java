@@ -14,8 +14,8 @@ import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.Bfloat16;
 import org.steelworks.core.tensor.BufferSource;
-import org.steelworks.core.tensor.CommonBuffer;
 import org.steelworks.core.tensor.DType;
+import org.steelworks.core.tensor.SharedReadOnlyBuffer;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.model.DeviceVectors;
 import org.steelworks.gpu.model.SteelDecoder;
@@ -34,7 +34,7 @@ final class ReferenceWeights implements AutoCloseable {
     private final ParameterTable table;
     private final DType matrixType;
     private final BufferSource memory;
-    private final List<CommonBuffer> buffers = new ArrayList<>();
+    private final List<SharedReadOnlyBuffer> buffers = new ArrayList<>();
     private DeviceVectors deviceWeights;
 
     ReferenceWeights(KernelLibrary library, SteelDecoder decoder, TrainSpec.Precision precision, BufferSource memory) {
@@ -66,17 +66,19 @@ final class ReferenceWeights implements AutoCloseable {
             int vectorIndex = vector.ordinal();
             DType type = FlatVectors.type(vector, matrixType);
             long bytes = vector.length() * type.bytes();
-            CommonBuffer.Filler filler = into -> reader.read(vector, into);
+            SharedReadOnlyBuffer.Filler filler = into -> reader.read(vector, into);
             buffers.add(
                     weightsId.isEmpty()
-                            ? CommonBuffer.allocatePrivate(bytes, filler)
+                            ? SharedReadOnlyBuffer.allocatePrivate(bytes, filler)
                             : memory.sharedReadOnly(
                                     weightsId + "-" + type.name().toLowerCase(Locale.ROOT) + "-" + vectorIndex,
                                     bytes,
                                     filler));
         }
         DeviceVectors loaded = decoder.bindWithoutLoading(FlatVectors.filled(
-                table, matrixType, buffers.stream().map(CommonBuffer::bytes).toList()));
+                table,
+                matrixType,
+                buffers.stream().map(SharedReadOnlyBuffer::bytes).toList()));
         loaded.load();
         deviceWeights = loaded;
     }
@@ -103,7 +105,8 @@ final class ReferenceWeights implements AutoCloseable {
         if (type == DType.F32) {
             source.read(Base.initial(), bucket, into, null, null);
         } else {
-            ByteBuffer fp32Values = scratch.slice(0, bucket.length() * Float.BYTES).order(scratch.order());
+            ByteBuffer fp32Values =
+                    scratch.slice(0, bucket.length() * Float.BYTES).order(scratch.order());
             source.read(Base.initial(), bucket, fp32Values.duplicate().order(fp32Values.order()), null, null);
             Bfloat16.narrow(fp32Values, into);
         }
@@ -114,7 +117,7 @@ final class ReferenceWeights implements AutoCloseable {
         if (deviceWeights != null) {
             deviceWeights.close();
         }
-        buffers.forEach(CommonBuffer::close);
+        buffers.forEach(SharedReadOnlyBuffer::close);
         buffers.clear();
     }
 }

@@ -34,15 +34,15 @@ import org.steelworks.gpu.kernel.GemmRate;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.model.DeviceVectors;
 import org.steelworks.gpu.model.FingerprintItems;
+import org.steelworks.gpu.model.GradientSumTransfer;
 import org.steelworks.gpu.model.MicroBatch;
 import org.steelworks.gpu.model.SteelDecoder;
-import org.steelworks.gpu.model.SumTransfer;
 import org.steelworks.gpu.objective.CausalLmLoss;
 import org.steelworks.gpu.objective.TokenObjective;
 import org.steelworks.gpu.optim.AdamW;
 import org.steelworks.gpu.optim.DecayPlan;
-import org.steelworks.gpu.optim.GradientWidening;
-import org.steelworks.gpu.optim.WeightNarrowing;
+import org.steelworks.gpu.optim.GradientUpcast;
+import org.steelworks.gpu.optim.WeightDowncast;
 import org.steelworks.gpu.plan.DevicePlan;
 import org.steelworks.gpu.plan.TrainingFit;
 import org.steelworks.gpu.reduce.BucketReducer;
@@ -70,8 +70,8 @@ public final class RunDevice implements AutoCloseable {
     private static final double SNAPSHOT_POOL_FRACTION = 0.05;
 
     private final RunMemory memory;
-    private final WeightNarrowing bf16Downcaster;
-    private final GradientWidening fp32Upcaster;
+    private final WeightDowncast bf16Downcaster;
+    private final GradientUpcast fp32Upcaster;
     private final RootMemory roots;
     private final ReducedMemory reduced;
     private final SnapshotPins pins;
@@ -170,19 +170,20 @@ public final class RunDevice implements AutoCloseable {
         this.compute = compute;
         this.precision = train.precision();
         this.fingerprint = fingerprint(host, compute, setup);
-        this.bf16Downcaster = new WeightNarrowing(host);
+        this.bf16Downcaster = new WeightDowncast(host);
         this.memory = new RunMemory(table, train.precision());
         this.pinnedMemory = PinnedMemory.of(compute.memory().placement());
         memory.computeWeights().buffers().forEach(pinnedMemory::pin);
         DType reduceDtype = train.reduceDtype().dtype();
-        this.fp32Upcaster = new GradientWidening(host, reduceDtype);
+        this.fp32Upcaster = new GradientUpcast(host, reduceDtype);
         this.roots = new RootMemory(buckets, reduceDtype, pinnedMemory.pinning(gradients));
         this.reduced = new ReducedMemory(buckets, roots, gradients);
         this.pins = new SnapshotPins(memory, SNAPSHOT_POOL_FRACTION);
         this.decoder = new SteelDecoder(compute, table, train.precision(), setup.arithmetic());
         this.weights = decoder.bindWithoutLoading(memory.computeWeights());
         this.rewardFunction = rewardFunction;
-        this.reference = setup.needsInitialWeights() ? new ReferenceWeights(compute, decoder, precision, gradients) : null;
+        this.reference =
+                setup.needsInitialWeights() ? new ReferenceWeights(compute, decoder, precision, gradients) : null;
         this.leaves = new LeafComputation(createGradientPool(setup), weights, roots, setup, createLeafWork(setup));
         this.reducer = new BucketReducer(new LeafTree(train.leaves()), roots, reduced, host.threads());
         this.adamW = new AdamW(host, train.optimizer());
@@ -195,7 +196,8 @@ public final class RunDevice implements AutoCloseable {
         this.validationSequences = train.microBatch();
         this.ignoreIndex = train.ignoreIndex();
         this.hasLossMask = setup.objective() != null;
-        this.validationLoss = CausalLmLoss.validation(train, hasLossMask ? MicroBatch.IGNORE_INDEX : MicroBatch.NO_IGNORE_INDEX);
+        this.validationLoss =
+                CausalLmLoss.validation(train, hasLossMask ? MicroBatch.IGNORE_INDEX : MicroBatch.NO_IGNORE_INDEX);
     }
 
     /** Computes the fingerprint that {@link #open} would produce, without allocating the run's memory. */
@@ -238,7 +240,7 @@ public final class RunDevice implements AutoCloseable {
         return new GradientPool(
                 decoder,
                 roots,
-                new SumTransfer(compute, table, roots.dtype(), pinnedMemory.pinning(BufferSource.PRIVATE)),
+                new GradientSumTransfer(compute, table, roots.dtype(), pinnedMemory.pinning(BufferSource.PRIVATE)),
                 count -> DevicePlan.of(table, train, count, setup.sequenceLength(), setup.objective(), chunkRows, free)
                         .sumsOnHost());
     }
@@ -356,7 +358,8 @@ public final class RunDevice implements AutoCloseable {
         int rowCount = dpo == null ? 1 : 2;
         int[] tokens = dpo == null ? sample : PairSample.rows(sample, 1);
         int width = tokens.length / rowCount;
-        MicroBatch batch = hasLossMask ? MicroBatch.ofRows(tokens, rowCount) : MicroBatch.ofBlocks(tokens, 1, width - 1);
+        MicroBatch batch =
+                hasLossMask ? MicroBatch.ofRows(tokens, rowCount) : MicroBatch.ofBlocks(tokens, 1, width - 1);
         TokenObjective.TokenScores scores = decoder.tokenScores(batch, weights, () -> false);
         for (int i = 0; i < rowCount * scores.length(); i++) {
             int target = i / scores.length() * width + i % scores.length() + 1;
@@ -413,7 +416,10 @@ public final class RunDevice implements AutoCloseable {
         for (int b : buckets) {
             pins.beforeUpdate(b);
             AdamW.BucketState state = new AdamW.BucketState(
-                    memory.weight(b), fp32Upcaster.toFp32(reduced.bytes(b)), memory.firstMoment(b), memory.secondMoment(b));
+                    memory.weight(b),
+                    fp32Upcaster.toFp32(reduced.bytes(b)),
+                    memory.firstMoment(b),
+                    memory.secondMoment(b));
             adamW.apply(state, step, decay.ranges(b));
             refreshBf16Weights(b);
             if (reduced.isValid(b)) {

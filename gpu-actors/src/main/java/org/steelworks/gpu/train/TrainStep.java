@@ -59,10 +59,10 @@ public final class TrainStep {
             gradSquaredNormByBucket[bucket] = reduced.sumOfSquares();
             digests[bucket] = reduced.digest();
         }
-        Prepared prepared =
-                new Prepared(step, buckets, gradSquaredNormByBucket, digests, 0, leaves, new Digest128[0], ValidationLosses.NONE);
-        Decision decision =
-                outcomes.decide(step, optimizerStepCount, false, List.of(prepared)).decision();
+        Prepared prepared = new Prepared(
+                step, buckets, gradSquaredNormByBucket, digests, 0, leaves, new Digest128[0], ValidationLosses.NONE);
+        Decision decision = outcomes.decide(step, optimizerStepCount, false, List.of(prepared))
+                .decision();
         if (!device.apply(decision, buckets, bucket -> {}).isEmpty()) {
             throw new IllegalStateException("step " + step + " lost a locally computed gradient");
         }

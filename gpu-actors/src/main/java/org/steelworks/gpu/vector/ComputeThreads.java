@@ -21,14 +21,14 @@ final class ComputeThreads implements AutoCloseable {
         void run(int index, int thread);
     }
 
-    private static final class Round {
+    private static final class ParallelLoop {
         private final Task task;
         private final int count;
         private final AtomicInteger next = new AtomicInteger();
         private final AtomicInteger done = new AtomicInteger();
         private volatile Throwable failure;
 
-        Round(Task task, int count) {
+        ParallelLoop(Task task, int count) {
             this.task = task;
             this.count = count;
         }
@@ -51,7 +51,7 @@ final class ComputeThreads implements AutoCloseable {
 
     private final List<Thread> workers = new ArrayList<>();
     private final AtomicInteger sleeping = new AtomicInteger();
-    private volatile Round loop = new Round(null, 0);
+    private volatile ParallelLoop loop = new ParallelLoop(null, 0);
     private volatile boolean closed;
 
     ComputeThreads(int threads) {
@@ -68,7 +68,7 @@ final class ComputeThreads implements AutoCloseable {
 
     /** Runs {@code task} in parallel for each index below {@code count}, and waits for completion. */
     void run(int count, Task task) {
-        Round current = new Round(task, count);
+        ParallelLoop current = new ParallelLoop(task, count);
         if (count > 1) {
             loop = current;
             if (sleeping.get() > 0) {
@@ -90,7 +90,7 @@ final class ComputeThreads implements AutoCloseable {
     private void workerLoop(int thread) {
         long lastWorkNs = System.nanoTime();
         for (int spins = 1; !closed; spins++) {
-            Round current = loop;
+            ParallelLoop current = loop;
             if (current.hasUnclaimedTasks()) {
                 current.work(thread);
                 lastWorkNs = System.nanoTime();

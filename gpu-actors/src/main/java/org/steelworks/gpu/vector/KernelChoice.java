@@ -39,7 +39,8 @@ public final class KernelChoice {
      */
     private static final int BUSY_ROUNDS = 200;
 
-    private static final ExecutorService WARM_UP_EXECUTOR = Executors.newSingleThreadExecutor(Daemons.named("steel-warm-up"));
+    private static final ExecutorService WARM_UP_EXECUTOR =
+            Executors.newSingleThreadExecutor(Daemons.named("steel-warm-up"));
     private static final Map<WeightFormat, CompletableFuture<Kernels>> SIMD_KERNELS = new ConcurrentHashMap<>();
 
     private KernelChoice() {}
@@ -73,7 +74,8 @@ public final class KernelChoice {
     }
 
     private static CompletableFuture<Kernels> simdKernels(WeightFormat format) {
-        return SIMD_KERNELS.computeIfAbsent(format, key -> CompletableFuture.supplyAsync(() -> open(key), WARM_UP_EXECUTOR));
+        return SIMD_KERNELS.computeIfAbsent(
+                format, key -> CompletableFuture.supplyAsync(() -> open(key), WARM_UP_EXECUTOR));
     }
 
     private static Kernels open(WeightFormat format) {

@@ -41,7 +41,8 @@ interface Kernels {
      * Multiplies one row by two panels, accumulating at {@code y0} and {@code y1}. For a single panel, pass it twice
      * with {@code y0 == y1}.
      */
-    void multiplyTwoPanels(int[] first, int[] second, int offset, int inFeatures, float[] x, int x0, float[] y, int y0, int y1);
+    void multiplyTwoPanels(
+            int[] first, int[] second, int offset, int inFeatures, float[] x, int x0, float[] y, int y0, int y1);
 
     /** Computes {@code y = exp((x - shift) * scale)} to within 2 ULP. {@code count} must be a multiple of 16. */
     void exp(float[] x, int from, int count, float shift, float scale, float[] y, int to);

@@ -12,7 +12,7 @@ final class PackedMatrix {
     private static final int BLOCK_ROWS = 32;
 
     /** Supplies the weights of a range of outputs in row-major order. */
-    interface Rows {
+    interface RowReader {
         void read(int first, int count, float[] into) throws IOException;
     }
 
@@ -47,7 +47,7 @@ final class PackedMatrix {
      *
      * @param rows a scratch buffer for the weights of one panel
      */
-    void fill(Rows source, float[] rows) throws IOException {
+    void fill(RowReader source, float[] rows) throws IOException {
         for (int p = 0; p < panels.length; p++) {
             int count = Math.min(Kernels.PANEL, outFeatures - p * Kernels.PANEL);
             source.read(p * Kernels.PANEL, count, rows);
@@ -131,7 +131,15 @@ final class PackedMatrix {
                 Arrays.fill(y, first * Kernels.PANEL, (second + 1) * Kernels.PANEL, 0);
             }
             kernels.multiplyTwoPanels(
-                    panels[first], panels[second], 0, inFeatures, x, 0, y, first * Kernels.PANEL, second * Kernels.PANEL);
+                    panels[first],
+                    panels[second],
+                    0,
+                    inFeatures,
+                    x,
+                    0,
+                    y,
+                    first * Kernels.PANEL,
+                    second * Kernels.PANEL);
             applyScales(y, 0, first * Kernels.PANEL, (second + 1) * Kernels.PANEL);
             return;
         }

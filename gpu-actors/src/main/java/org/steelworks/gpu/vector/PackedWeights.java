@@ -106,7 +106,7 @@ public final class PackedWeights {
         for (Parameter parameter : table.parameters()) {
             PackedMatrix matrix = matrices.get(parameter.name());
             int width = matrix == null ? (int) parameter.length() : matrix.inFeatures;
-            PackedMatrix.Rows reader = (first, count, into) -> {
+            PackedMatrix.RowReader reader = (first, count, into) -> {
                 source.read(parameter, (long) first * width, bytes.clear().limit(count * width * Float.BYTES));
                 bytes.clear().asFloatBuffer().get(into, 0, count * width);
             };

@@ -47,7 +47,12 @@ final class PagedAttention {
             scores = new float[2 * rows * width];
         }
         for (int token = 0; token < tokens; token++) {
-            System.arraycopy(heads, first + token * stride, queries, token * queryHeadsPerKvHead * headSize, queryHeadsPerKvHead * headSize);
+            System.arraycopy(
+                    heads,
+                    first + token * stride,
+                    queries,
+                    token * queryHeadsPerKvHead * headSize,
+                    queryHeadsPerKvHead * headSize);
         }
         Arrays.fill(scores, 0, rows * width, 0);
         for (int from = 0; from < length; from += PagedCache.PAGE_SIZE) {
@@ -56,7 +61,11 @@ final class PagedAttention {
         }
         for (int row = 0; row < rows; row++) {
             // Apply the causal mask. Masked positions get a weight of exactly 0, so they do not affect the output.
-            Arrays.fill(scores, row * width + position + row / queryHeadsPerKvHead + 1, (row + 1) * width, Float.NEGATIVE_INFINITY);
+            Arrays.fill(
+                    scores,
+                    row * width + position + row / queryHeadsPerKvHead + 1,
+                    (row + 1) * width,
+                    Float.NEGATIVE_INFINITY);
             softmaxSums[row] = exponentiate(kernels, row * width, width);
         }
         Arrays.fill(outputs, 0);

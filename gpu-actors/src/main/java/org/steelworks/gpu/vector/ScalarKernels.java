@@ -28,7 +28,8 @@ record ScalarKernels(WeightFormat format) implements Kernels {
     }
 
     @Override
-    public void multiplyTwoPanels(int[] first, int[] second, int offset, int inFeatures, float[] x, int x0, float[] y, int y0, int y1) {
+    public void multiplyTwoPanels(
+            int[] first, int[] second, int offset, int inFeatures, float[] x, int x0, float[] y, int y0, int y1) {
         row(first, offset, inFeatures, x, x0, y, y0);
         if (y1 != y0) {
             row(second, offset, inFeatures, x, x0, y, y1);

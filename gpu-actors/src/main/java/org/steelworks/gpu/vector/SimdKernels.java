@@ -141,7 +141,8 @@ final class SimdKernels implements Kernels {
     }
 
     @Override
-    public void multiplyTwoPanels(int[] first, int[] second, int offset, int inFeatures, float[] x, int x0, float[] y, int y0, int y1) {
+    public void multiplyTwoPanels(
+            int[] first, int[] second, int offset, int inFeatures, float[] x, int x0, float[] y, int y0, int y1) {
         for (int lane = 0; lane < 16; lane += LANES) {
             FloatVector a0 = FloatVector.fromArray(FLOATS, y, y0 + lane);
             FloatVector a1 = FloatVector.fromArray(FLOATS, y, y0 + lane + 16);

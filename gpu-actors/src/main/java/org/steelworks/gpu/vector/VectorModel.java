@@ -23,7 +23,7 @@ public final class VectorModel implements AutoCloseable {
     private static final int LOGIT_ROWS = 32;
 
     /** The new tokens of one sequence, with its KV cache. A sequence may appear at most once in a forward pass. */
-    public record Part(PagedCache cache, int[] ids) {}
+    public record SequenceChunk(PagedCache cache, int[] ids) {}
 
     /**
      * A linear layer and its output buffer.
@@ -33,7 +33,7 @@ public final class VectorModel implements AutoCloseable {
     private record Linear(PackedMatrix weight, float[] bias, Activations out, PackedAdapter.LowRank adapter) {}
 
     /** One matmul of a parallel step. */
-    private record Product(PackedMatrix weight, Activations in, Activations out) {}
+    private record Matmul(PackedMatrix weight, Activations in, Activations out) {}
 
     private record Layer(
             float[] inputNormWeight,
@@ -130,13 +130,13 @@ public final class VectorModel implements AutoCloseable {
      * parts for {@link #logits}. Memory grows with the number of tokens, so long prompts should be chunked. A cancelled
      * pass leaves the caches unchanged.
      */
-    public void forward(List<Part> parts, BooleanSupplier cancelled) {
+    public void forward(List<SequenceChunk> parts, BooleanSupplier cancelled) {
         int rows = parts.stream().mapToInt(part -> part.ids.length).sum();
         List.of(hidden, normed, branchOutput, query, key, value, gate, up, exponentials, ropeCosSin)
                 .forEach(activations -> activations.reserve(rows));
         List<Span> spans = new ArrayList<>();
         int row = 0;
-        for (Part part : parts) {
+        for (SequenceChunk part : parts) {
             embed(part, row);
             for (int i = 0; i < part.ids.length; i += PagedAttention.QUERY_BLOCK_SIZE) {
                 int tokens = Math.min(PagedAttention.QUERY_BLOCK_SIZE, part.ids.length - i);
@@ -155,7 +155,7 @@ public final class VectorModel implements AutoCloseable {
         parts.forEach(part -> part.cache.append(part.ids));
     }
 
-    private void embed(Part part, int firstRow) {
+    private void embed(SequenceChunk part, int firstRow) {
         if (part.cache.length() + part.ids.length > spec.maxPositions()) {
             throw new IllegalArgumentException("a sequence of " + (part.cache.length() + part.ids.length)
                     + " positions is longer than " + spec.maxPositionsKey() + " " + spec.maxPositions());
@@ -265,7 +265,12 @@ public final class VectorModel implements AutoCloseable {
 
     private void norm(int row, float[] normWeight, int toRow) {
         Activations.rmsNorm(
-                hidden.values, row * hidden.stride, normWeight, spec.rmsNormEps(), normed.values, toRow * normed.stride);
+                hidden.values,
+                row * hidden.stride,
+                normWeight,
+                spec.rmsNormEps(),
+                normed.values,
+                toRow * normed.stride);
     }
 
     /**
@@ -273,16 +278,16 @@ public final class VectorModel implements AutoCloseable {
      * base weight.
      */
     private void applyLinears(Activations x, int rows, List<Linear> linears) {
-        List<Product> baseAndLoraA = new ArrayList<>();
-        List<Product> loraB = new ArrayList<>();
+        List<Matmul> baseAndLoraA = new ArrayList<>();
+        List<Matmul> loraB = new ArrayList<>();
         for (Linear linear : linears) {
-            baseAndLoraA.add(new Product(linear.weight, x, linear.out));
+            baseAndLoraA.add(new Matmul(linear.weight, x, linear.out));
             if (linear.adapter != null) {
                 Activations loraHidden =
                         loraBuffers.computeIfAbsent(linear.out, out -> new Activations(linear.adapter.a().outFeatures));
                 loraHidden.reserve(rows);
-                baseAndLoraA.add(new Product(linear.adapter.a(), x, loraHidden));
-                loraB.add(new Product(linear.adapter.b(), loraHidden, linear.out));
+                baseAndLoraA.add(new Matmul(linear.adapter.a(), x, loraHidden));
+                loraB.add(new Matmul(linear.adapter.b(), loraHidden, linear.out));
             }
         }
         run(baseAndLoraA, rows, false);
@@ -291,14 +296,14 @@ public final class VectorModel implements AutoCloseable {
         }
     }
 
-    private void run(List<Product> matmuls, int rows, boolean accumulate) {
+    private void run(List<Matmul> matmuls, int rows, boolean accumulate) {
         int count = 0;
-        for (Product matmul : matmuls) {
+        for (Matmul matmul : matmuls) {
             count += matmul.weight.taskCount(rows);
         }
         threads.run(count, (index, thread) -> {
             int task = index;
-            for (Product matmul : matmuls) {
+            for (Matmul matmul : matmuls) {
                 if (task < matmul.weight.taskCount(rows)) {
                     matmul.weight.multiply(
                             task, matmul.in.values, matmul.in.stride, rows, matmul.out.values, accumulate);

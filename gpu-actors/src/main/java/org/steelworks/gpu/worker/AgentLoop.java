@@ -13,7 +13,7 @@ import org.agrona.concurrent.ManyToOneConcurrentArrayQueue;
  */
 final class AgentLoop implements AutoCloseable {
     /** The polling work of the loop. */
-    interface Duty {
+    interface Poller {
         /** Does the pending work and returns its amount, or 0 if there was none. */
         int doWork(long nowNs);
 
@@ -37,7 +37,7 @@ final class AgentLoop implements AutoCloseable {
         this.onFatalError = onFatalError;
     }
 
-    void start(Duty poller) {
+    void start(Poller poller) {
         thread = new Thread(() -> run(poller), "steel-agent");
         thread.setDaemon(true);
         thread.start();
@@ -46,12 +46,13 @@ final class AgentLoop implements AutoCloseable {
     /** Runs a task on the loop's thread. A full queue means the thread is stuck, which ends the process. */
     void execute(Runnable task) {
         if (running && !tasks.offer(task)) {
-            onFatalError.accept(new IllegalStateException("the agent thread has " + TASKS + " tasks waiting: it is stuck"));
+            onFatalError.accept(
+                    new IllegalStateException("the agent thread has " + TASKS + " tasks waiting: it is stuck"));
         }
         LockSupport.unpark(thread);
     }
 
-    private void run(Duty poller) {
+    private void run(Poller poller) {
         try {
             while (running) {
                 int workCount = tasks.drain(Runnable::run);
@@ -75,7 +76,8 @@ final class AgentLoop implements AutoCloseable {
         running = false;
         try {
             if (!ended.await(CLOSE_SECONDS, TimeUnit.SECONDS)) {
-                onFatalError.accept(new IllegalStateException("the agent thread did not end in " + CLOSE_SECONDS + " s"));
+                onFatalError.accept(
+                        new IllegalStateException("the agent thread did not end in " + CLOSE_SECONDS + " s"));
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

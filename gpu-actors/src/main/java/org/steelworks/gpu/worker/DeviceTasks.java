@@ -101,7 +101,8 @@ final class DeviceTasks {
         } else if (current == Activity.IDLE && validation != null) {
             current = Activity.WAITING_FOR_DATA;
         }
-        return new Progress(current, device.progress().completedUnits(), device.progress().cpuNs(), receivedCount);
+        return new Progress(
+                current, device.progress().completedUnits(), device.progress().cpuNs(), receivedCount);
     }
 
     private <T> T tracked(Activity taskActivity, Callable<T> body) throws Exception {
@@ -119,7 +120,8 @@ final class DeviceTasks {
             if (error == null) {
                 agentExecutor.accept(() -> callback.accept(result));
             } else if (error instanceof RewardFailed) {
-                agentExecutor.accept(() -> report.accept(new StepNotice.Failed(machine.generation(), error.getMessage())));
+                agentExecutor.accept(
+                        () -> report.accept(new StepNotice.Failed(machine.generation(), error.getMessage())));
             } else if (!(error instanceof ComputeCancelled)) {
                 onFatalError.accept(error);
             }
@@ -278,7 +280,9 @@ final class DeviceTasks {
                 Activity.UPDATING,
                 "apply step " + decision.step(),
                 () -> runDevice.apply(
-                        decision, buckets, bucket -> agentExecutor.accept(() -> machine.onUpdated(decision.step(), bucket))),
+                        decision,
+                        buckets,
+                        bucket -> agentExecutor.accept(() -> machine.onUpdated(decision.step(), bucket))),
                 (BitSet lost) -> machine.onApplied(decision.step(), buckets, lost, System.nanoTime()));
     }
 

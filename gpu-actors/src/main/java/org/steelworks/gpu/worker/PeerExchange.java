@@ -130,8 +130,9 @@ final class PeerExchange {
         }
     }
 
-    void updateLinkState(LinkWatch links, long nowNs) {
-        links.update(dataPlane.isReached(), dataPlane.connected(FEED), dataPlane.sharedMemoryShortage(connected), nowNs);
+    void updateLinkState(LinkMonitor links, long nowNs) {
+        links.update(
+                dataPlane.isReached(), dataPlane.connected(FEED), dataPlane.sharedMemoryShortage(connected), nowNs);
     }
 
     void close() {
@@ -324,7 +325,9 @@ final class PeerExchange {
         if (!outage.isEmpty()) {
             outageReported.set(peer);
             report.accept(new StepNotice.WithoutTcp(
-                    machine.generation(), peer, LinkWatch.tcpBlockedReason(endpoints.get(peer), dataPlane.endpoint(), outage)));
+                    machine.generation(),
+                    peer,
+                    LinkMonitor.tcpBlockedReason(endpoints.get(peer), dataPlane.endpoint(), outage)));
         }
     }
 

@@ -69,7 +69,8 @@ final class SnapshotWriter implements AutoCloseable {
     /** Pins the buckets at once and writes them on the snapshot thread. {@code onFinished} is called once, later. */
     void begin(Snapshot snapshot, Consumer<WorkerProtocol.PartReport> onFinished) {
         if (current != null) {
-            agentExecutor.accept(() -> onFinished.accept(failed(snapshot, "the disk has not completed an earlier write")));
+            agentExecutor.accept(
+                    () -> onFinished.accept(failed(snapshot, "the disk has not completed an earlier write")));
             return;
         }
         pins.pin(snapshot.buckets.stream().mapToInt(Bucket::ordinal).toArray());

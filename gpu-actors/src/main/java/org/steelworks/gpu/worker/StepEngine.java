@@ -55,7 +55,7 @@ final class StepEngine implements StepPort {
     private final LeafTree tree;
     private final DeviceTasks tasks;
     private final PeerExchange peers;
-    private final LinkWatch links;
+    private final LinkMonitor links;
     /** The number of item fragments received as of the last tick. */
     private long fragmentsReceived;
     /** The number of fully received items. Partly received large items are counted in {@link #fragmentsReceived}. */
@@ -79,7 +79,7 @@ final class StepEngine implements StepPort {
         this.setup = setup;
         this.self = self;
         this.dataPlane = dataPlane;
-        this.links = new LinkWatch(dataPlane.endpoint());
+        this.links = new LinkMonitor(dataPlane.endpoint());
         this.runDevice = runDevice;
         this.snapshots = snapshots;
         this.coordinator = coordinator;
@@ -88,7 +88,8 @@ final class StepEngine implements StepPort {
         this.blocks = new BlockMemory(setup.train().leafSequences() * setup.sampleLength());
         this.machine = new StepMachine(
                 self, StepSpecs.of(setup, runDevice.memory().buckets().size()), this);
-        this.tasks = new DeviceTasks(setup, device, runDevice, blocks, machine, agentExecutor, this::report, onFatalError);
+        this.tasks =
+                new DeviceTasks(setup, device, runDevice, blocks, machine, agentExecutor, this::report, onFatalError);
         this.peers = new PeerExchange(setup.run().tag(), self, dataPlane, runDevice, machine, this::report);
         runDevice.setAnswerListener(prompt ->
                 coordinator.send(new WorkerProtocol.Answered(setup.run(), self, prompt.truncatedTo(MAX_TEXT_CHARS))));
@@ -238,7 +239,9 @@ final class StepEngine implements StepPort {
 
     @Override
     public void retainState(BitSet heldBuckets) {
-        for (int b = heldBuckets.nextClearBit(0); b < runDevice.memory().buckets().size(); b = heldBuckets.nextClearBit(b + 1)) {
+        for (int b = heldBuckets.nextClearBit(0);
+                b < runDevice.memory().buckets().size();
+                b = heldBuckets.nextClearBit(b + 1)) {
             runDevice.pins().beforeReplace(b);
         }
         tasks.release(runDevice.memory().retain(heldBuckets));

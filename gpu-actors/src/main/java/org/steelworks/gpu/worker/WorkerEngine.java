@@ -16,7 +16,7 @@ import org.steelworks.core.aeron.Endpoint;
 import org.steelworks.core.aeron.LinkFaults;
 import org.steelworks.core.aeron.RemoteItem;
 import org.steelworks.core.frame.FrameKey;
-import org.steelworks.core.frame.FrameRefusal;
+import org.steelworks.core.frame.FrameRejection;
 import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.RunId;
@@ -52,7 +52,7 @@ public final class WorkerEngine implements AutoCloseable {
     private static final int DEVICE_QUEUE = 1 << 14;
 
     private final WorkerSettings settings;
-    private final WorkerParts dependencies;
+    private final WorkerDependencies dependencies;
     private final CoordinatorLink coordinator;
     private final Consumer<Throwable> onFatalError;
     private final DeviceThread device;
@@ -76,7 +76,7 @@ public final class WorkerEngine implements AutoCloseable {
             WorkerSettings settings,
             AeronSettings aeron,
             Path driverFolder,
-            WorkerParts dependencies,
+            WorkerDependencies dependencies,
             CoordinatorLink coordinator,
             Consumer<Throwable> onFatalError) {
         this.settings = settings;
@@ -122,7 +122,7 @@ public final class WorkerEngine implements AutoCloseable {
                         "count tensors",
                         () -> library == null ? 0 : library.memory().openTensors())
                 .thenAccept(open -> coordinator.send(new WorkerProtocol.Counted(
-                        ProcessHandle.current().pid(), dataPlane.counters().refused(FrameRefusal.STALE), open)));
+                        ProcessHandle.current().pid(), dataPlane.counters().refused(FrameRejection.STALE), open)));
     }
 
     private void executeIfCurrentRun(RunId runId, Runnable action) {
@@ -212,7 +212,11 @@ public final class WorkerEngine implements AutoCloseable {
         dataPlane.reclaimMemory();
         DeviceThread.setNumThreads(setup.threadsOn(settings.threads()));
         RunDevice runDevice = RunDevice.open(
-                host, setup, new CountedSource(dependencies.source(setup)), dataPlane.memory(), dependencies.rewardFunction(setup));
+                host,
+                setup,
+                new ProgressReportingSource(dependencies.source(setup)),
+                dataPlane.memory(),
+                dependencies.rewardFunction(setup));
         try {
             double peakFlops = runDevice.peakFlops();
             runDevice.reserve();
@@ -289,7 +293,7 @@ public final class WorkerEngine implements AutoCloseable {
     }
 
     /** The agent thread's polling work. */
-    private final class Polling implements AgentLoop.Duty {
+    private final class Polling implements AgentLoop.Poller {
         @Override
         public int doWork(long nowNs) {
             int workCount = dataPlane.doWork();

@@ -283,9 +283,9 @@ class BatchGeneratorTest {
     @Test
     void shouldApplyBiasAndPenalties() {
         withModel("raw_raw", (decoder, weights) -> {
-            int[] plain = generate(decoder, weights, Adjustments.NONE);
-            int[] forced = generate(decoder, weights, new Adjustments(0, 0, Map.of(17, 100.0)));
-            int[] onceEach = generate(decoder, weights, new Adjustments(0, 100, Map.of(17, 90.0)));
+            int[] plain = generate(decoder, weights, LogitAdjustments.NONE);
+            int[] forced = generate(decoder, weights, new LogitAdjustments(0, 0, Map.of(17, 100.0)));
+            int[] onceEach = generate(decoder, weights, new LogitAdjustments(0, 100, Map.of(17, 90.0)));
             assertThat(plain).isNotEqualTo(forced);
             assertThat(forced).containsOnly(17);
             assertThat(onceEach[0]).isEqualTo(17);
@@ -293,7 +293,7 @@ class BatchGeneratorTest {
         });
     }
 
-    private static int[] generate(SteelDecoder decoder, DeviceVectors weights, Adjustments adjustments) {
+    private static int[] generate(SteelDecoder decoder, DeviceVectors weights, LogitAdjustments adjustments) {
         return new Generator(new TorchDecoder(decoder, weights, 0))
                 .generate(
                         new int[] {5, 17, 17},

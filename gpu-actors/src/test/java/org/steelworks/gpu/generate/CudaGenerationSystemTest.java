@@ -132,7 +132,7 @@ class CudaGenerationSystemTest {
                     new TorchDecoder(network, weights, network.decoding().cacheBytes(1024));
             float[] first = decoder.read(tokens(1, 1030), -1, () -> false).logits();
             SequenceState again = decoder.open(tokens(1, 1030), 1030, -1);
-            Decoder.Prefilled rest = decoder.prefill(again, List.of(), () -> false);
+            Decoder.PrefillResult rest = decoder.prefill(again, List.of(), () -> false);
 
             assertThat(rest.tokens()).isEqualTo(6);
             assertThat(rest.logits()).isEqualTo(first);

@@ -40,7 +40,7 @@ class SamplingEquivalenceTest {
                 TOP_PS[random.nextInt(TOP_PS.length)],
                 random.nextBoolean() ? 1 : 1.3,
                 random.nextLong(),
-                random.nextInt(4) > 0 ? Adjustments.NONE : new Adjustments(0.4, -0.2, Map.of(0, 2.0)));
+                random.nextInt(4) > 0 ? LogitAdjustments.NONE : new LogitAdjustments(0.4, -0.2, Map.of(0, 2.0)));
     }
 
     @Test
@@ -93,7 +93,7 @@ class SamplingEquivalenceTest {
         logits[3] = (float) Math.log(100);
         logits[500] = (float) Math.log(21);
         logits[900] = (float) Math.log(19);
-        Sampling sampling = new Sampling(1, 0, 1, 0.2, 1, 0, Adjustments.NONE);
+        Sampling sampling = new Sampling(1, 0, 1, 0.2, 1, 0, LogitAdjustments.NONE);
 
         // fp32 logits have a relative error of 6e-8
         assertThat(SamplingRule.probabilities(logits, new int[0], sampling)[3]).isCloseTo(100 / 121.0, within(1e-6));

@@ -103,7 +103,8 @@ class SamplingRuleTest {
         double[] probabilities = {0, 0.5, 0, 0.5, 0};
         assertThat(SamplingRule.sampleFromProbabilities(probabilities, 0)).isEqualTo(1);
         assertThat(SamplingRule.sampleFromProbabilities(probabilities, 0.5)).isEqualTo(3);
-        assertThat(SamplingRule.sampleFromProbabilities(probabilities, Math.nextDown(1.0))).isEqualTo(3);
+        assertThat(SamplingRule.sampleFromProbabilities(probabilities, Math.nextDown(1.0)))
+                .isEqualTo(3);
     }
 
     @Test

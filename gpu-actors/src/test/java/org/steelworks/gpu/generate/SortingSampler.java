@@ -12,7 +12,7 @@ final class SortingSampler {
      */
     static int next(float[] logits, int[] context, Sampling sampling, int generated) {
         float[] penalised = penalise(logits, context, sampling.repetitionPenalty());
-        if (!sampling.adjustments().equals(Adjustments.NONE)) {
+        if (!sampling.adjustments().equals(LogitAdjustments.NONE)) {
             sampling.adjustments()
                     .apply(penalised, Arrays.copyOfRange(context, context.length - generated, context.length));
         }

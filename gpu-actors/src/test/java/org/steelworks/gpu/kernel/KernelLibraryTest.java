@@ -79,7 +79,7 @@ class KernelLibraryTest {
     @Test
     void shouldIncludeTheBuildAndCpuInDeviceFacts() {
         OnDevice.run(library -> {
-            Map<String, String> items = DeviceFacts.items(library);
+            Map<String, String> items = DeviceFingerprint.items(library);
             assertThat(items.get("libtorch")).startsWith("2.7.1");
             assertThat(items.get("cpu.capability")).isIn("AVX512", "AVX2", "DEFAULT", "NO AVX");
             assertThat(items.get("threads")).isEqualTo("1");

@@ -63,7 +63,8 @@ class EvaluationKernelsTest {
         ByteBuffer logits =
                 AlignedBuffers.allocate(DType.F32, host.table().spec().vocabSize());
         try (SteelDecoder decoder = new SteelDecoder(library, host.table(), precision);
-                DeviceVectors weights = decoder.bind(precision == TrainSpec.Precision.FP32 ? host : host.withBf16Matrices());
+                DeviceVectors weights =
+                        decoder.bind(precision == TrainSpec.Precision.FP32 ? host : host.withBf16Matrices());
                 KvCache cache = decoder.cache(8);
                 KvCache copy = decoder.cache(8);
                 DeviceTensor before = decoder.dummyHiddenState();

@@ -180,12 +180,12 @@ class ModelFamiliesGoldenTest {
             }
             try (VectorModel model = new VectorModel(packed, 2)) {
                 PagedCache first = new PagedCache(table.spec());
-                model.forward(List.of(new VectorModel.Part(first, Arrays.copyOf(ids, 5))), () -> false);
+                model.forward(List.of(new VectorModel.SequenceChunk(first, Arrays.copyOf(ids, 5))), () -> false);
                 model.logits(0, 5, (logits, row) -> checkLogits("CPU decoder", logits, row));
                 model.forward(
                         List.of(
-                                new VectorModel.Part(first, Arrays.copyOfRange(ids, 5, LENGTH)),
-                                new VectorModel.Part(
+                                new VectorModel.SequenceChunk(first, Arrays.copyOfRange(ids, 5, LENGTH)),
+                                new VectorModel.SequenceChunk(
                                         new PagedCache(table.spec()), Arrays.copyOfRange(ids, LENGTH, 2 * LENGTH))),
                         () -> false);
                 model.logits(0, 2 * LENGTH - 5, (logits, row) -> checkLogits("CPU decoder", logits, 5 + row));

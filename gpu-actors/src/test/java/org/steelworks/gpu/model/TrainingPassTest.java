@@ -47,7 +47,9 @@ class TrainingPassTest {
     private FlatVectors sum(SteelDecoder decoder, double... factors) {
         FlatVectors gradient = FlatVectors.zeros(table);
         try (DeviceVectors bound = decoder.bind(weights);
-                DeviceVectors sums = placement().sharesHostMemory() ? decoder.bindWithoutLoading(gradient) : decoder.deviceOnlyGradient()) {
+                DeviceVectors sums = placement().sharesHostMemory()
+                        ? decoder.bindWithoutLoading(gradient)
+                        : decoder.deviceOnlyGradient()) {
             for (int i = 0; i < factors.length; i++) {
                 GradientTarget target = new GradientTarget(sums, i > 0, factors[i]);
                 decoder.forwardBackward(batch, bound, LOSS, target, 0, SectionListener.NONE, () -> false);

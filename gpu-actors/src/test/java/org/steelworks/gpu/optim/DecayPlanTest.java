@@ -20,7 +20,8 @@ class DecayPlanTest {
     void withoutExceptionsABucketIsOneRun() {
         DecayPlan plan = DecayPlan.of(table, buckets, 0.05, List.of());
         for (Bucket bucket : buckets.buckets()) {
-            assertThat(plan.ranges(bucket.ordinal())).containsExactly(new DecayPlan.Run(0, bucket.length(), 0.05));
+            assertThat(plan.ranges(bucket.ordinal()))
+                    .containsExactly(new DecayPlan.DecayRange(0, bucket.length(), 0.05));
         }
     }
 
@@ -36,9 +37,9 @@ class DecayPlanTest {
         int biases = 3 * 64;
         assertThat(plan.ranges(layer.ordinal()))
                 .containsExactly(
-                        new DecayPlan.Run(0, weights, 0.05),
-                        new DecayPlan.Run(weights, biases, 0),
-                        new DecayPlan.Run(weights + biases, layer.length() - weights - biases, 0.05));
+                        new DecayPlan.DecayRange(0, weights, 0.05),
+                        new DecayPlan.DecayRange(weights, biases, 0),
+                        new DecayPlan.DecayRange(weights + biases, layer.length() - weights - biases, 0.05));
     }
 
     @Test
@@ -47,7 +48,7 @@ class DecayPlanTest {
         for (Bucket bucket : buckets.buckets()) {
             List<Integer> borders = new ArrayList<>();
             int next = 0;
-            for (DecayPlan.Run run : plan.ranges(bucket.ordinal())) {
+            for (DecayPlan.DecayRange run : plan.ranges(bucket.ordinal())) {
                 assertThat(run.from()).isEqualTo(next);
                 next = run.from() + run.length();
                 borders.add(next);

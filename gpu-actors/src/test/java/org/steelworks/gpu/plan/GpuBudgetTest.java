@@ -54,11 +54,14 @@ class GpuBudgetTest {
 
         assertThat(bf16.rejectionReason(CARD, 64)).isEmpty();
         assertThat(fp32.rejectionReason(CARD, 64).orElseThrow()).endsWith("has 24.00 GiB: use --precision bf16-mixed");
-        assertThat(fp32.rejectionReason(new GpuBudget(75, 24 * GIB, 24 * GIB), 64).orElseThrow())
+        assertThat(fp32.rejectionReason(new GpuBudget(75, 24 * GIB, 24 * GIB), 64)
+                        .orElseThrow())
                 .endsWith("(this one has no bf16)");
-        assertThat(bf16.rejectionReason(new GpuBudget(89, 24 * GIB, 12 * GIB), 64).orElseThrow())
+        assertThat(bf16.rejectionReason(new GpuBudget(89, 24 * GIB, 12 * GIB), 64)
+                        .orElseThrow())
                 .contains("has 12.00 GiB free of 24.00 GiB: stop the other programs");
-        assertThat(bf16.rejectionReason(new GpuBudget(89, 12 * GIB, 6 * GIB), 64).orElseThrow())
+        assertThat(bf16.rejectionReason(new GpuBudget(89, 12 * GIB, 6 * GIB), 64)
+                        .orElseThrow())
                 .doesNotContain("stop");
     }
 
@@ -68,7 +71,8 @@ class GpuBudgetTest {
 
         // 128 KiB for a token, beside 15.94 GiB of weights
         assertThat(fit.sequenceRejectionReason(CARD, 65_536)).isEmpty();
-        assertThat(fit.sequenceRejectionReason(CARD, 67_000).orElseThrow()).contains("limit the prompt and the new tokens to");
+        assertThat(fit.sequenceRejectionReason(CARD, 67_000).orElseThrow())
+                .contains("limit the prompt and the new tokens to");
     }
 
     @Test
@@ -86,7 +90,8 @@ class GpuBudgetTest {
         GpuBudget card = GpuBudget.ofSize(80 * GIB);
 
         assertThat(training(8192, SFT).rejectionReason(card, 0)).isEmpty();
-        assertThat(training(8192, SFT).rejectionReason(card, 8192).orElseThrow()).contains("train.recompute_layers=32");
+        assertThat(training(8192, SFT).rejectionReason(card, 8192).orElseThrow())
+                .contains("train.recompute_layers=32");
         assertThat(training(8192, null).rejectionReason(card, 0)).isPresent();
         assertThat(training(512, SFT).rejectionReason(CARD, 0).orElseThrow()).contains("lora.rank");
     }

@@ -182,7 +182,8 @@ class MemoryPlanTest {
     void aGpuGeneratesAWholeMicroBatchIfItsLogitsFit(int completions, int prompts, int expectedGroups) {
         TrainSpec onGpu = train(TrainSpec.Precision.BF16_MIXED, 0, TrainSpec.Device.CUDA);
 
-        assertThat(RolloutRule.groupsPerBatch(table.spec(), onGpu, grpo(completions, 16).grpo(), prompts))
+        assertThat(RolloutRule.groupsPerBatch(
+                        table.spec(), onGpu, grpo(completions, 16).grpo(), prompts))
                 .isEqualTo(expectedGroups);
     }
 

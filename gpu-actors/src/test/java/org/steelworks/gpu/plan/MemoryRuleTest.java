@@ -16,9 +16,11 @@ class MemoryRuleTest {
     @Test
     void shouldRejectAMachineBelowTheMinimumMemory() {
         // a process alone has 270 MiB; weights, a gradient and a share of the moments are another 2 MiB at most
-        assertThat(MemoryRule.rejectionReason(table, train, 48, null, 256, 1L << 30).english())
+        assertThat(MemoryRule.rejectionReason(table, train, 48, null, 256, 1L << 30)
+                        .english())
                 .isEmpty();
-        assertThat(MemoryRule.rejectionReason(table, train, 48, null, 256, 200L << 20).english())
+        assertThat(MemoryRule.rejectionReason(table, train, 48, null, 256, 200L << 20)
+                        .english())
                 .contains("its machine has 0.2 GiB")
                 .contains("needs 0.3 GiB");
     }

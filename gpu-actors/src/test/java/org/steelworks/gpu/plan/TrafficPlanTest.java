@@ -44,8 +44,10 @@ class TrafficPlanTest {
     void bf16SumsHalveGradientsButNotWeights() {
         TrainSpec train = train(8).withReduceDtype(TrainSpec.ReduceDtype.BF16);
 
-        assertThat(TrafficPlan.of(table, train, Machines.even(2, 2), 2).totalBytes()).isEqualTo(table.elements() * (2 + 2));
-        assertThat(TrafficPlan.of(table, train, Machines.even(2, 2), 1).totalBytes()).isEqualTo(table.elements() * (2 + 4));
+        assertThat(TrafficPlan.of(table, train, Machines.even(2, 2), 2).totalBytes())
+                .isEqualTo(table.elements() * (2 + 2));
+        assertThat(TrafficPlan.of(table, train, Machines.even(2, 2), 1).totalBytes())
+                .isEqualTo(table.elements() * (2 + 4));
     }
 
     @Test

@@ -24,7 +24,7 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.fixture.OnDevice;
 import org.steelworks.gpu.fixture.StandIn;
-import org.steelworks.gpu.kernel.DeviceFacts;
+import org.steelworks.gpu.kernel.DeviceFingerprint;
 import org.steelworks.gpu.kernel.GemmRate;
 import org.steelworks.gpu.model.DeviceVectors;
 import org.steelworks.gpu.model.GradientTarget;
@@ -205,7 +205,7 @@ class CudaKernelsSystemTest {
     @Test
     void theFingerprintHasWhatCublasResultsDependOn() {
         OnDevice.run(Placement.CUDA, gpu -> {
-            Map<String, String> items = DeviceFacts.items(gpu);
+            Map<String, String> items = DeviceFingerprint.items(gpu);
 
             assertThat(items).containsEntry("cuda.device", "Stand-in").containsEntry("cuda.multiprocessors", "132");
             assertThat(items.get("cuda.cublas")).matches("12\\.\\d+\\.\\d+");

@@ -32,7 +32,8 @@ class SnapshotPinsTest {
     private List<Float> written() throws IOException {
         List<Float> first = new ArrayList<>();
         for (int bucket : allBuckets) {
-            pins.withBucket(memory.buckets().bucket(bucket), (weights, moment, square) -> first.add(weights.getFloat(0)));
+            pins.withBucket(
+                    memory.buckets().bucket(bucket), (weights, moment, square) -> first.add(weights.getFloat(0)));
         }
         return first;
     }

@@ -36,9 +36,9 @@ class GrpoWorkTest {
     /** Only the answers to a prompt of five tokens differ in their rewards. */
     private static final class Judge implements RewardFunction {
         @Override
-        public List<Judged> score(int[] prompt, String row, List<Answer> answers, Runnable working) {
+        public List<ScoredAnswer> score(int[] prompt, String row, List<Answer> answers, Runnable working) {
             return IntStream.range(0, answers.size())
-                    .mapToObj(i -> new Judged("", prompt.length == 5 ? i : 1, Verdict.RIGHT))
+                    .mapToObj(i -> new ScoredAnswer("", prompt.length == 5 ? i : 1, Verdict.RIGHT))
                     .toList();
         }
 
@@ -101,7 +101,10 @@ class GrpoWorkTest {
                             sections::add,
                             () -> false);
             return new Result(
-                    loss.targetCount(), loss.metricSums()[GrpoLoss.Metric.TOKENS.ordinal()], sections, values(gradient));
+                    loss.targetCount(),
+                    loss.metricSums()[GrpoLoss.Metric.TOKENS.ordinal()],
+                    sections,
+                    values(gradient));
         }
     }
 

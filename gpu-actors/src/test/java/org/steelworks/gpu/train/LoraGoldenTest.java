@@ -90,7 +90,8 @@ class LoraGoldenTest {
     void shouldPassGradientsThroughFrozenMixtures(String variant) {
         ModelSpec model = GoldenFiles.spec(variant);
         FlatVectors base = TinyModels.weights(variant);
-        FlatVectors adapter = FlatVectors.initial(ParameterTable.of(model.withLora(LoraSpec.allLinear(model, 1, 2))), 1);
+        FlatVectors adapter =
+                FlatVectors.initial(ParameterTable.of(model.withLora(LoraSpec.allLinear(model, 1, 2))), 1);
         MicroBatch batch =
                 MicroBatch.ofBlocks(IntStream.range(0, 26).map(i -> i * i % 97).toArray(), 2, 12);
         OnDevice.run(library -> {
@@ -256,9 +257,9 @@ class LoraGoldenTest {
             packed.fill(source);
             try (VectorModel model = new VectorModel(packed, packedAdapter, 2)) {
                 PagedCache cache = new PagedCache(table.spec());
-                model.forward(List.of(new VectorModel.Part(cache, Arrays.copyOf(ids, 7))), () -> false);
+                model.forward(List.of(new VectorModel.SequenceChunk(cache, Arrays.copyOf(ids, 7))), () -> false);
                 model.logits(0, 7, (logits, row) -> checkLogits(label, logits, row));
-                model.forward(List.of(new VectorModel.Part(cache, new int[] {ids[7]})), () -> false);
+                model.forward(List.of(new VectorModel.SequenceChunk(cache, new int[] {ids[7]})), () -> false);
                 model.logits(0, 1, (logits, row) -> checkLogits(label, logits, 7));
             }
         }

@@ -22,8 +22,8 @@ import org.steelworks.core.tensor.BufferSource;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.gpu.fixture.OnDevice;
 import org.steelworks.gpu.model.DeviceVectors;
+import org.steelworks.gpu.model.GradientSumTransfer;
 import org.steelworks.gpu.model.SteelDecoder;
-import org.steelworks.gpu.model.SumTransfer;
 import org.steelworks.gpu.objective.CausalLmLoss;
 import org.steelworks.gpu.reduce.RootMemory;
 import org.steelworks.gpu.tensor.FlatVectors;
@@ -97,7 +97,7 @@ class PartialSumsTest {
         OnDevice.run(placement, library -> {
             long open = library.memory().openTensors();
             RootMemory roots = new RootMemory(buckets, dtype, BufferSource.PRIVATE);
-            SumTransfer transfer = new SumTransfer(library, table, dtype, BufferSource.PRIVATE);
+            GradientSumTransfer transfer = new GradientSumTransfer(library, table, dtype, BufferSource.PRIVATE);
             try (SteelDecoder decoder = new SteelDecoder(library, table, TrainSpec.Precision.FP32);
                     DeviceVectors weights = decoder.bindWithoutLoading(FlatVectors.initial(table, 1));
                     LeafComputation computation = new LeafComputation(

@@ -145,7 +145,8 @@ class SameResultsTest {
     private static List<ByteBuffer> fineTune(
             KernelLibrary library, ParameterTable table, TrainSpec.Precision precision, Arithmetic arithmetic) {
         int[] tokens = IntStream.range(0, 32)
-                .map(i -> i % 11 == 0 ? MarkedToken.withExampleStart(MarkedToken.context(i)) : MarkedToken.target(7 * i))
+                .map(i ->
+                        i % 11 == 0 ? MarkedToken.withExampleStart(MarkedToken.context(i)) : MarkedToken.target(7 * i))
                 .toArray();
         TokenObjective objective = new TokenObjective() {
             @Override

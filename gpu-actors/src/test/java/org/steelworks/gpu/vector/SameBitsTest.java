@@ -83,7 +83,7 @@ class SameBitsTest {
             PagedCache cache = new PagedCache(SPEC);
             for (int from = 0; from < TOKENS; from += rows) {
                 int[] part = Arrays.copyOfRange(ids, from, Math.min(TOKENS, from + rows));
-                model.forward(List.of(new VectorModel.Part(cache, part)), () -> false);
+                model.forward(List.of(new VectorModel.SequenceChunk(cache, part)), () -> false);
                 model.logits(0, part.length, (logits, row) -> all.add(logits));
             }
         }

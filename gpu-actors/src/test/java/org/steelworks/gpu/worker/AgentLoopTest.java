@@ -52,7 +52,7 @@ class AgentLoopTest {
 
     @Test
     void shouldReturnFromCloseEvenIfTheDutyFailsToClose() throws Exception {
-        loop.start(new AgentLoop.Duty() {
+        loop.start(new AgentLoop.Poller() {
             @Override
             public int doWork(long nowNs) {
                 return 0;
@@ -82,7 +82,7 @@ class AgentLoopTest {
         int done();
     }
 
-    private final class RecordingDuty implements AgentLoop.Duty {
+    private final class RecordingDuty implements AgentLoop.Poller {
         private final Work work;
 
         RecordingDuty(Work work) {

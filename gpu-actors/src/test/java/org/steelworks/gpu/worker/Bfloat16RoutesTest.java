@@ -99,6 +99,7 @@ class Bfloat16RoutesTest {
                 TrainSpec.Device.CPU,
                 List.of(),
                 sums);
-        return new RunSetup(new RunId("sums"), base.withLora(LoraSpec.allLinear(base, 3, 6)), train, 12, "", "", 1000, 0);
+        return new RunSetup(
+                new RunId("sums"), base.withLora(LoraSpec.allLinear(base, 3, 6)), train, 12, "", "", 1000, 0);
     }
 }

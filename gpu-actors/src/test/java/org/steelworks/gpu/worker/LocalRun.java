@@ -208,7 +208,9 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
 
     /** The reason why the run's state is suspect, or empty. Such a run is not driven any further. */
     String doubt() {
-        return machine.pendingRollback() == null ? "" : machine.pendingRollback().reason().english();
+        return machine.pendingRollback() == null
+                ? ""
+                : machine.pendingRollback().reason().english();
     }
 
     void runToEnd() throws InterruptedException {
@@ -365,7 +367,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
     }
 
     /** Initial weights of the seed; snapshots go to memory. */
-    private final class Parts implements WorkerParts {
+    private final class Parts implements WorkerDependencies {
         private final boolean flipBit;
 
         private Parts(boolean flipBit) {

@@ -51,9 +51,9 @@ final class TestSamples {
     /** Rewards each odd token. */
     static final class OddTokens implements RewardFunction {
         @Override
-        public List<Judged> score(int[] prompt, String row, List<Answer> answers, Runnable working) {
+        public List<ScoredAnswer> score(int[] prompt, String row, List<Answer> answers, Runnable working) {
             return answers.stream()
-                    .map(answer -> new Judged(
+                    .map(answer -> new ScoredAnswer(
                             "", Arrays.stream(answer.ids()).map(id -> id % 2).sum(), Verdict.WRONG))
                     .toList();
         }

@@ -102,8 +102,9 @@ public final class CafeOrders {
         try (BufferedWriter out = Files.newBufferedWriter(file)) {
             for (int i = 0; i < count; i++) {
                 Order order = next();
-                out.write(
-                        JSON.createObjectNode().put("prompt", textWithCorrection(order)).put("answer", order.json()) + "\n");
+                out.write(JSON.createObjectNode()
+                                .put("prompt", textWithCorrection(order))
+                                .put("answer", order.json()) + "\n");
             }
         }
     }
@@ -136,8 +137,8 @@ public final class CafeOrders {
                 detail == 1 ? otherIndex(intended.size(), SIZES.size()) : intended.size(),
                 detail == 2 ? 1 + otherIndex(intended.count() - 1, NUMBERS.size()) : intended.count(),
                 (detail == 3) != intended.toGo());
-        String change =
-                List.of(item(intended), size(intended), count(intended), takeawayPhrase(intended)).get(detail);
+        String change = List.of(item(intended), size(intended), count(intended), takeawayPhrase(intended))
+                .get(detail);
         return text(wrong) + " " + String.format(Locale.ROOT, random.pick(CHANGES), change);
     }
 

@@ -69,7 +69,8 @@ public final class ExampleFolder {
         ChatExamples.write(dir, QuickstartCorpus.DEFAULT_SEED);
         List<Path> paths = new ArrayList<>();
         for (Path recipe : recipes) {
-            Files.writeString(recipe, readResource(recipe.getFileName().toString()).replace("@MODEL@", initialModel));
+            Files.writeString(
+                    recipe, readResource(recipe.getFileName().toString()).replace("@MODEL@", initialModel));
             paths.add(recipe);
         }
         return paths;

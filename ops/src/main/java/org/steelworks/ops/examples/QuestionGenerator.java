@@ -116,7 +116,8 @@ final class QuestionGenerator {
      * Returns {@code correct} and three distractors. These are everyday things that no question asks about, but one may
      * be replaced by {@code hardDistractor}.
      */
-    private List<World.Name> options(World.Name correct, World.Name hardDistractor, int answerIndex, CounterRandom random) {
+    private List<World.Name> options(
+            World.Name correct, World.Name hardDistractor, int answerIndex, CounterRandom random) {
         List<World.Category> everyday =
                 world.categories().stream().filter(c -> c.subject().isEmpty()).toList();
         List<World.Name> names = new ArrayList<>();

@@ -22,7 +22,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.steelworks.core.io.ChildProcess;
 import org.steelworks.core.s3.S3Cache;
-import org.steelworks.ops.admin.join.Authority;
+import org.steelworks.ops.admin.join.CertificateAuthority;
 import org.steelworks.ops.admin.join.JobStorage;
 import org.steelworks.ops.admin.join.JoinBundle;
 import org.steelworks.ops.node.process.WorkerProcesses;
@@ -43,7 +43,7 @@ public final class LabCluster implements AutoCloseable {
     private final List<String> launcher;
     private final int workers;
     private final Lab lab;
-    private final Authority authority;
+    private final CertificateAuthority authority;
     private final Map<Integer, ChildProcess> nodes = new HashMap<>();
     private final Map<Integer, Integer> workerCountByMachine = new HashMap<>();
     /** The control nodes, in order of their latest start. */
@@ -68,7 +68,7 @@ public final class LabCluster implements AutoCloseable {
         this.launcher = launcher;
         this.workers = workers;
         this.lab = new Lab(this.dir.resolve("machines"));
-        this.authority = Authority.create(this.dir.resolve("certificates"));
+        this.authority = CertificateAuthority.create(this.dir.resolve("certificates"));
     }
 
     /** The network and its machines. */
@@ -142,7 +142,13 @@ public final class LabCluster implements AutoCloseable {
         Files.copy(bundle(machine), copy, StandardCopyOption.REPLACE_EXISTING);
         nodes.put(
                 machine,
-                run(machine, "node", "--join", copy.toString(), "--workers", String.valueOf(workerCountByMachine.get(machine))));
+                run(
+                        machine,
+                        "node",
+                        "--join",
+                        copy.toString(),
+                        "--workers",
+                        String.valueOf(workerCountByMachine.get(machine))));
         if (machine <= controlNodes) {
             controls.remove(Integer.valueOf(machine));
             controls.add(machine);
@@ -251,7 +257,10 @@ public final class LabCluster implements AutoCloseable {
         List<Integer> aliveControls = controls.stream()
                 .filter(machine -> nodes.get(machine).isAlive())
                 .toList();
-        return aliveControls.stream().filter(this::isCoordinator).findFirst().orElse(aliveControls.isEmpty() ? 1 : aliveControls.get(0));
+        return aliveControls.stream()
+                .filter(this::isCoordinator)
+                .findFirst()
+                .orElse(aliveControls.isEmpty() ? 1 : aliveControls.get(0));
     }
 
     /**

@@ -48,9 +48,10 @@ final class ActiveCompletion {
         long seed = params.wishes().seed().orElseGet(() -> ThreadLocalRandom.current()
                 .nextLong());
         List<CallFormat> toolCallFormats = params.tools().callable().isEmpty() ? List.of() : model.callFormats();
-        Set<Integer> tagTokenIds = !toolCallFormats.isEmpty() || !params.grammars().isEmpty()
-                ? model.markupTokenIds()
-                : params.reasoning().isPresent() ? model.reasoningTokenIds() : Set.of();
+        Set<Integer> tagTokenIds =
+                !toolCallFormats.isEmpty() || !params.grammars().isEmpty()
+                        ? model.markupTokenIds()
+                        : params.reasoning().isPresent() ? model.reasoningTokenIds() : Set.of();
         for (int index = 0; index < params.choiceCount(); index++) {
             int[] prompt = params.prompts().get(index / params.wishes().choices());
 
@@ -63,7 +64,9 @@ final class ActiveCompletion {
                     params.wishes().stops(),
                     params.alternatives() >= 0,
                     params.reasoning(),
-                    toolCallFormats.isEmpty() ? choiceListener : new CallReader(index, params.tools(), toolCallFormats, choiceListener)));
+                    toolCallFormats.isEmpty()
+                            ? choiceListener
+                            : new ToolCallExtractor(index, params.tools(), toolCallFormats, choiceListener)));
         }
         for (int index = 0; index < choices.size(); index++) {
             begin(index, seed + index % params.wishes().choices());
@@ -104,7 +107,7 @@ final class ActiveCompletion {
                 params.grammars().isEmpty()
                         ? Optional.empty()
                         : Optional.of(new GrammarFilter(params.grammars(), model, stopIds)));
-        GenerationListener listener = includePromptLogprobs ? new Echoing(choice, prompt) : choice;
+        GenerationListener listener = includePromptLogprobs ? new EchoListener(choice, prompt) : choice;
         try {
             model.generator().begin(prompt, request, listener, () -> cancelled || disconnected.getAsBoolean());
         } catch (RejectedExecutionException e) {
@@ -134,7 +137,7 @@ final class ActiveCompletion {
     }
 
     /** Emits the prompt and its logprobs before the generated tokens. */
-    private record Echoing(Choice choice, int[] prompt) implements GenerationListener {
+    private record EchoListener(Choice choice, int[] prompt) implements GenerationListener {
         @Override
         public void onPrompt(List<TopLogProbs> scores) {
             choice.echo(prompt, scores);

@@ -13,7 +13,7 @@ interface AnswerFormat {
      * @param tokens empty unless logprobs were requested
      */
     record FinishedChoice(
-            String text, String reasoning, List<OutputToken> tokens, List<Call> calls, String finishReason) {}
+            String text, String reasoning, List<OutputToken> tokens, List<ToolCall> calls, String finishReason) {}
 
     /**
      * A generated tool call.
@@ -21,7 +21,7 @@ interface AnswerFormat {
      * @param index its position among the choice's calls
      * @param arguments a JSON object as text
      */
-    record Call(int index, String id, String name, String arguments) {}
+    record ToolCall(int index, String id, String name, String arguments) {}
 
     /** Returns the event that opens a streamed choice, or null if the format has none. */
     ObjectNode startEvent(int choice);
@@ -35,7 +35,7 @@ interface AnswerFormat {
     }
 
     /** Returns an event with a complete tool call. */
-    default ObjectNode call(int choice, Call call) {
+    default ObjectNode call(int choice, ToolCall call) {
         throw new IllegalStateException("only a chat has tool calls");
     }
 

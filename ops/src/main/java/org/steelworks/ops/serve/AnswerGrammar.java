@@ -34,7 +34,9 @@ final class AnswerGrammar {
 
     private static final Grammar ANY_TEXT = repeat(range(0, 0xFF), 0, UNBOUNDED);
     private static final Grammar CALL_ID = repeat(
-            choice(range('0', '9'), range('A', 'Z'), range('a', 'z')), CallFormat.ID_PLACEHOLDER.length(), CallFormat.ID_PLACEHOLDER.length());
+            choice(range('0', '9'), range('A', 'Z'), range('a', 'z')),
+            CallFormat.ID_PLACEHOLDER.length(),
+            CallFormat.ID_PLACEHOLDER.length());
 
     /** SentencePiece models start an answer with a space, which decoding removes. */
     private final Grammar leadingSpace;
@@ -48,7 +50,7 @@ final class AnswerGrammar {
 
     private final Map<String, Grammar> argumentsByName = new LinkedHashMap<>();
 
-    AnswerGrammar(Fields fields, ToolOptions tools, ServedModel model) {
+    AnswerGrammar(RequestFields fields, ToolOptions tools, ServedModel model) {
         this.tools = tools;
         this.leadingSpace = model.dropsLeadingSpace() ? optional(literal(" ")) : Grammar.EMPTY;
         this.responseFormatGrammar = responseFormatGrammar(fields);
@@ -93,22 +95,23 @@ final class AnswerGrammar {
         if (startsInReasoning) {
             return List.of(reasoningThenAnswer);
         }
-        return List.of(
-                sequence(leadingSpace, mayReason ? choice(answer, sequence(literal(Reasoning.OPEN), reasoningThenAnswer)) : answer));
+        return List.of(sequence(
+                leadingSpace,
+                mayReason ? choice(answer, sequence(literal(Reasoning.OPEN), reasoningThenAnswer)) : answer));
     }
 
-    private Optional<Grammar> responseFormatGrammar(Fields fields) {
+    private Optional<Grammar> responseFormatGrammar(RequestFields fields) {
         if (fields.node(FORMAT).isEmpty()) {
             return Optional.empty();
         }
-        Fields format = fields.object(FORMAT);
+        RequestFields format = fields.object(FORMAT);
         Optional<Grammar> grammar =
                 switch (format.text("type").orElse("")) {
                     case "text" -> Optional.empty();
                     // llama.cpp's clients put a schema here
                     case "json_object" -> Optional.of(schema(format));
                     case "json_schema" -> {
-                        Fields jsonSchema = format.object("json_schema").ignore("name", "description", "strict");
+                        RequestFields jsonSchema = format.object("json_schema").ignore("name", "description", "strict");
                         Grammar json = schema(jsonSchema);
                         jsonSchema.rejectUnknown();
                         yield Optional.of(json);
@@ -121,7 +124,7 @@ final class AnswerGrammar {
         return grammar;
     }
 
-    private Grammar schema(Fields parent) {
+    private Grammar schema(RequestFields parent) {
         return parent.node("schema")
                 .map(schema -> compiled(parent.path("schema"), () -> compiler.compile(schema)))
                 .orElse(JsonGrammar.OBJECT);
@@ -145,7 +148,9 @@ final class AnswerGrammar {
                 ? sequence(space, choice(callsAfterMarker(format), untaggedText()))
                 : Grammar.textUntil(format.marker(), callsAfterMarker(format));
         Grammar reasoningThenAnswer = Grammar.textUntil(Reasoning.CLOSE, answer);
-        return startsInReasoning ? reasoningThenAnswer : choice(answer, sequence(space, literal(Reasoning.OPEN), reasoningThenAnswer));
+        return startsInReasoning
+                ? reasoningThenAnswer
+                : choice(answer, sequence(space, literal(Reasoning.OPEN), reasoningThenAnswer));
     }
 
     /**
@@ -173,7 +178,8 @@ final class AnswerGrammar {
                 ? repeat(sequence(literalWithOptionalId(format.between()), call), 0, UNBOUNDED)
                 : Grammar.EMPTY;
         return sequence(
-                literalWithOptionalId(format.beforeName().substring(format.marker().length())),
+                literalWithOptionalId(
+                        format.beforeName().substring(format.marker().length())),
                 call,
                 additionalCalls,
                 literalWithOptionalId(format.afterArguments()));
@@ -188,12 +194,14 @@ final class AnswerGrammar {
         if (idOffset < 0) {
             return literal(part);
         }
-        Grammar withId =
-                sequence(literal(part.substring(0, idOffset)), CALL_ID, literalWithOptionalId(part.substring(idOffset + CallFormat.ID_PLACEHOLDER.length())));
+        Grammar withId = sequence(
+                literal(part.substring(0, idOffset)),
+                CALL_ID,
+                literalWithOptionalId(part.substring(idOffset + CallFormat.ID_PLACEHOLDER.length())));
         return choice(withId, literal(CallFormat.withoutId(part)));
     }
 
-    private Grammar arguments(Fields function) {
+    private Grammar arguments(RequestFields function) {
         if (!tools.required() && !function.flag("strict")) {
             return JsonGrammar.OBJECT;
         }

@@ -6,21 +6,21 @@ import java.util.concurrent.CompletableFuture;
 
 /** Buffers all choices of a non-streaming response. */
 final class BufferedAnswer implements Choice.Listener {
-    private static final class Part {
+    private static final class ChoiceBuffer {
         private final StringBuilder text = new StringBuilder();
         private final StringBuilder reasoning = new StringBuilder();
         private final List<OutputToken> tokens = new ArrayList<>();
-        private final List<AnswerFormat.Call> calls = new ArrayList<>();
+        private final List<AnswerFormat.ToolCall> calls = new ArrayList<>();
         private String finishReason;
     }
 
-    private final List<Part> buffers = new ArrayList<>();
+    private final List<ChoiceBuffer> buffers = new ArrayList<>();
     private final CompletableFuture<List<AnswerFormat.FinishedChoice>> done = new CompletableFuture<>();
     private int unfinishedChoices;
 
     BufferedAnswer(int choices) {
         for (int i = 0; i < choices; i++) {
-            buffers.add(new Part());
+            buffers.add(new ChoiceBuffer());
         }
         unfinishedChoices = choices;
     }
@@ -42,7 +42,7 @@ final class BufferedAnswer implements Choice.Listener {
     }
 
     @Override
-    public synchronized void call(int choice, AnswerFormat.Call call) {
+    public synchronized void call(int choice, AnswerFormat.ToolCall call) {
         buffers.get(choice).calls.add(call);
     }
 
@@ -53,7 +53,11 @@ final class BufferedAnswer implements Choice.Listener {
         if (unfinishedChoices == 0) {
             done.complete(buffers.stream()
                     .map(part -> new AnswerFormat.FinishedChoice(
-                            part.text.toString(), part.reasoning.toString(), part.tokens, part.calls, part.finishReason))
+                            part.text.toString(),
+                            part.reasoning.toString(),
+                            part.tokens,
+                            part.calls,
+                            part.finishReason))
                     .toList());
         }
     }

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
 import org.steelworks.gpu.generate.TopLogProbs;
-import org.steelworks.ops.node.http.Call;
 
 /**
  * The response format of {@code /v1/chat/completions}.
@@ -49,7 +48,7 @@ record ChatFormat(String id, long created, String model, TokenLabels labels, boo
     }
 
     @Override
-    public ObjectNode call(int choice, Call call) {
+    public ObjectNode call(int choice, ToolCall call) {
         ObjectNode body = emptyEvent();
         ObjectNode choiceNode = body.withArray("choices").addObject().put("index", choice);
         addToolCall(call, choiceNode.putObject("delta"), true);
@@ -57,7 +56,7 @@ record ChatFormat(String id, long created, String model, TokenLabels labels, boo
         return body;
     }
 
-    private void addToolCall(Call call, ObjectNode message, boolean indexed) {
+    private void addToolCall(ToolCall call, ObjectNode message, boolean indexed) {
         ObjectNode function = message.objectNode().put("name", call.name()).put("arguments", call.arguments());
         if (legacy) {
             message.set("function_call", function);

@@ -19,7 +19,7 @@ final class ChatMessages {
 
     private ChatMessages() {}
 
-    static List<ChatMessage> of(Fields fields) {
+    static List<ChatMessage> of(RequestFields fields) {
         JsonNode value = fields.node("messages")
                 .filter(JsonNode::isArray)
                 .orElseThrow(() -> ApiError.invalid(
@@ -29,12 +29,12 @@ final class ChatMessages {
         }
         List<ChatMessage> messages = new ArrayList<>();
         for (int i = 0; i < value.size(); i++) {
-            messages.add(message(Fields.nested(value.get(i), "messages[" + i + "]")));
+            messages.add(message(RequestFields.nested(value.get(i), "messages[" + i + "]")));
         }
         return messages;
     }
 
-    private static ChatMessage message(Fields fields) {
+    private static ChatMessage message(RequestFields fields) {
         String rawRole = fields.text("role").orElse("");
         String role = ALIASES.getOrDefault(rawRole, rawRole);
         if (!ROLES.contains(role)) {
@@ -60,7 +60,7 @@ final class ChatMessages {
                 textOrEmpty(fields, "name"));
     }
 
-    private static String reasoning(Fields message) {
+    private static String reasoning(RequestFields message) {
         return message.text("reasoning_content")
                 .filter(text -> !text.isEmpty())
                 .or(() -> message.node("reasoning").map(JsonNode::textValue))
@@ -71,11 +71,11 @@ final class ChatMessages {
      * Returns an ID or name field as text, or an empty string if it is absent. Numbers are accepted, because some
      * clients send numeric call IDs.
      */
-    private static String textOrEmpty(Fields parent, String name) {
+    private static String textOrEmpty(RequestFields parent, String name) {
         return parent.node(name).map(JsonNode::asText).orElse("");
     }
 
-    private static String content(Fields fields, String role) {
+    private static String content(RequestFields fields, String role) {
         String path = fields.path("content");
         JsonNode content = fields.node("content").orElse(null);
         if (content == null) {
@@ -93,17 +93,17 @@ final class ChatMessages {
             return content.toString();
         }
         if (!content.isArray()) {
-            throw ApiError.invalid(path, path + " must be a string, not " + Fields.describe(content));
+            throw ApiError.invalid(path, path + " must be a string, not " + RequestFields.describe(content));
         }
         StringBuilder text = new StringBuilder();
         for (int i = 0; i < content.size(); i++) {
             JsonNode part = content.get(i);
-            text.append(part.isTextual() ? part.textValue() : part(Fields.nested(part, path + "[" + i + "]")));
+            text.append(part.isTextual() ? part.textValue() : part(RequestFields.nested(part, path + "[" + i + "]")));
         }
         return text.toString();
     }
 
-    private static String part(Fields part) {
+    private static String part(RequestFields part) {
         String type = part.text("type").orElse("");
         if (type.equals("refusal")) {
             return part.text("refusal").orElse("");
@@ -114,9 +114,10 @@ final class ChatMessages {
         return part.text("text").orElse("");
     }
 
-    private static List<ToolCall> calls(Fields message) {
+    private static List<ToolCall> calls(RequestFields message) {
         List<ToolCall> calls = new ArrayList<>();
-        message.objects("tool_calls").forEach(call -> calls.add(call(call.object("function"), textOrEmpty(call, "id"))));
+        message.objects("tool_calls")
+                .forEach(call -> calls.add(call(call.object("function"), textOrEmpty(call, "id"))));
         if (calls.isEmpty()
                 && message.node("function_call").filter(call -> !call.isEmpty()).isPresent()) {
             calls.add(call(message.object("function_call"), ""));
@@ -125,11 +126,12 @@ final class ChatMessages {
     }
 
     /** Arguments that are not JSON stay a string, as in fine-tuning. */
-    private static ToolCall call(Fields function, String id) {
+    private static ToolCall call(RequestFields function, String id) {
         JsonNode arguments = function.node("arguments")
                 .filter(value -> !value.isTextual() || !value.textValue().isBlank())
-                .map(value ->
-                        value.isTextual() ? Fields.parse(value.textValue()).orElse(value) : value)
+                .map(value -> value.isTextual()
+                        ? RequestFields.parse(value.textValue()).orElse(value)
+                        : value)
                 .orElseGet(JsonNodeFactory.instance::objectNode);
         return new ToolCall(function.name(), arguments, id);
     }

@@ -35,7 +35,7 @@ final class Choice implements GenerationListener {
         void reasoning(int choice, String textDelta);
 
         /** Receives a tool call. */
-        void call(int choice, AnswerFormat.Call call);
+        void call(int choice, AnswerFormat.ToolCall call);
 
         /** Returns false to stop generation. */
         default boolean wantsMore() {

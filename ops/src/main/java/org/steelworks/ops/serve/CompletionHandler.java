@@ -47,7 +47,7 @@ record CompletionHandler(Materializer materializer, ServeMetrics metrics, InFlig
 
     /** Generates the response, and releases the model lease when it completes or fails. */
     CompletionStage<HttpResponse> handle(
-            ModelRegistry.Lease lease, Client client, Function<ServedModel, Job> jobFactory) {
+            ModelRegistry.Lease lease, ClientConnection client, Function<ServedModel, Job> jobFactory) {
         inFlight.begin();
         AtomicBoolean released = new AtomicBoolean();
         Runnable release = () -> {
@@ -58,7 +58,8 @@ record CompletionHandler(Materializer materializer, ServeMetrics metrics, InFlig
         };
         try {
             Job job = jobFactory.apply(lease.model());
-            ActiveCompletion completion = new ActiveCompletion(lease.model(), job.order, job.stops, client::disconnected);
+            ActiveCompletion completion =
+                    new ActiveCompletion(lease.model(), job.order, job.stops, client::disconnected);
             return job.order.wishes().stream()
                     ? respondStreaming(job, completion, client, release)
                     : respondBuffered(job, completion, release);
@@ -70,7 +71,7 @@ record CompletionHandler(Materializer materializer, ServeMetrics metrics, InFlig
 
     private CompletionStage<HttpResponse> respondBuffered(Job job, ActiveCompletion completion, Runnable release) {
         BufferedAnswer collector = new BufferedAnswer(job.order.choiceCount());
-        Timing timing = new Timing(collector);
+        TimingListener timing = new TimingListener(collector);
         completion.begin(timing);
         return collector
                 .done()
@@ -87,7 +88,7 @@ record CompletionHandler(Materializer materializer, ServeMetrics metrics, InFlig
     }
 
     private CompletionStage<HttpResponse> respondStreaming(
-            Job job, ActiveCompletion completion, Client client, Runnable release) {
+            Job job, ActiveCompletion completion, ClientConnection client, Runnable release) {
         // A token that completes a tool call can produce three events: preceding text, the call and following text.
         int eventsPerToken = job.order.tools().callable().isEmpty() ? 1 : 3;
         long maxEvents = job.order.mostTokens().stream()
@@ -96,7 +97,7 @@ record CompletionHandler(Materializer materializer, ServeMetrics metrics, InFlig
                 * job.order.wishes().choices();
         Pair<BoundedSourceQueue<ByteString>, Source<ByteString, NotUsed>> queue =
                 Source.<ByteString>queue((int) Math.min(maxEvents, MAX_EVENTS)).preMaterialize(materializer);
-        StreamedAnswer stream = new StreamedAnswer(
+        SseResponseWriter stream = new SseResponseWriter(
                 job.order.choiceCount(),
                 job.format,
                 queue.first(),
@@ -107,7 +108,7 @@ record CompletionHandler(Materializer materializer, ServeMetrics metrics, InFlig
                         release.run();
                     }
                 });
-        Timing timing = new Timing(stream);
+        TimingListener timing = new TimingListener(stream);
         try {
             completion.begin(timing);
         } catch (RuntimeException e) {

@@ -23,7 +23,9 @@ final class InFlightRequests {
     /** Waits until no request is in progress or the timeout expires. */
     synchronized void awaitNone(Duration timeout) throws InterruptedException {
         long deadlineNs = System.nanoTime() + timeout.toNanos();
-        for (long remainingNs = timeout.toNanos(); open > 0 && remainingNs > 0; remainingNs = deadlineNs - System.nanoTime()) {
+        for (long remainingNs = timeout.toNanos();
+                open > 0 && remainingNs > 0;
+                remainingNs = deadlineNs - System.nanoTime()) {
             TimeUnit.NANOSECONDS.timedWait(this, remainingNs);
         }
     }

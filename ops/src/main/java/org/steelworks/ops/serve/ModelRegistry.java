@@ -57,7 +57,7 @@ final class ModelRegistry implements AutoCloseable {
         /** The model's memory, excluding weights shared with other models. */
         private long bytes;
 
-        private ModelSize.Shared shared;
+        private ModelSize.SharedWeights shared;
         private int leases;
         private long lastUse;
         /** The newest checkpoint step at load time. Accessed only on the loader thread. */
@@ -114,7 +114,8 @@ final class ModelRegistry implements AutoCloseable {
         locations.forEach(location -> entries.put(location.name, new ModelEntry(location)));
         this.settings = settings;
         this.gpu = settings.device.isGpu() ? GpuProbe.find() : Optional.empty();
-        this.memoryBytes = Math.min(settings.memory, gpu.map(GpuBudget::usableBytes).orElse(Long.MAX_VALUE));
+        this.memoryBytes =
+                Math.min(settings.memory, gpu.map(GpuBudget::usableBytes).orElse(Long.MAX_VALUE));
     }
 
     /** Returns all model names, starting with the default. */
@@ -233,7 +234,8 @@ final class ModelRegistry implements AutoCloseable {
      * evicts others.
      */
     private long unsharedBytes(String name, ModelSize size) {
-        gpu.flatMap(budget -> GpuMemoryPlan.rejectionReason(name, size, budget, settings.slots, CacheRule.MIN_CONTEXT))
+        gpu.flatMap(budget ->
+                        GpuMemoryPlan.rejectionReason(name, size, budget, settings.slots, KvCacheRule.MIN_CONTEXT))
                 .ifPresent(reason -> {
                     throw ApiError.failed(reason);
                 });
@@ -245,22 +247,24 @@ final class ModelRegistry implements AutoCloseable {
     }
 
     private SharedGenerator.Limits limits(ModelSize size) {
-        long cacheBytes = CacheRule.bytes(size, settings.slots, memoryBytes);
+        long cacheBytes = KvCacheRule.bytes(size, settings.slots, memoryBytes);
         return new SharedGenerator.Limits(settings.slots, settings.waiting, cacheBytes, cacheBytes / 2);
     }
 
-    private void evictUntilFits(String name, long unsharedBytes, ModelSize.Shared base) {
+    private void evictUntilFits(String name, long unsharedBytes, ModelSize.SharedWeights base) {
         for (; ; ) {
             ModelEntry victim;
             synchronized (this) {
-                Set<ModelSize.Shared> bases = entries.values().stream()
+                Set<ModelSize.SharedWeights> bases = entries.values().stream()
                         .filter(entry -> entry.loaded != null)
                         .map(entry -> entry.shared)
                         .collect(Collectors.toSet());
                 long used = entries.values().stream()
                                 .mapToLong(entry -> entry.bytes)
                                 .sum()
-                        + bases.stream().mapToLong(ModelSize.Shared::bytes).sum();
+                        + bases.stream()
+                                .mapToLong(ModelSize.SharedWeights::bytes)
+                                .sum();
                 long bytes = unsharedBytes + (bases.contains(base) ? 0 : base.bytes());
                 if (used + bytes <= memoryBytes) {
                     return;
@@ -281,7 +285,8 @@ final class ModelRegistry implements AutoCloseable {
     }
 
     private ApiError tooLarge(String name, long bytes, long used) {
-        String sizes = "the model " + name + " needs " + mebibytes(bytes) + " MiB of the server's " + mebibytes(memoryBytes);
+        String sizes =
+                "the model " + name + " needs " + mebibytes(bytes) + " MiB of the server's " + mebibytes(memoryBytes);
         return used == 0
                 ? ApiError.failed(sizes + ": start the server with more --memory, or with fewer --slots")
                 : ApiError.unavailable(sizes + ", and " + mebibytes(used) + " are in use: try again in a moment");

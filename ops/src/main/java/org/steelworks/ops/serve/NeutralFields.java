@@ -79,14 +79,15 @@ final class NeutralFields {
 
     private NeutralFields() {}
 
-    static void check(Fields fields) {
+    static void check(RequestFields fields) {
         fields.ignore(IGNORED)
                 .rejectUnlessNeutral(
                         "store",
                         "the server stores no completions",
                         Set.of("[]", "{}", "false", "\"none\"", "\"auto\""))
-                .rejectUnlessNeutral("service_tier", "there is only one service tier", Set.of("\"auto\"", "\"default\""));
-        NEUTRAL.forEach((values, names) -> names.forEach(
-                name -> fields.rejectUnlessNeutral(name, "omit it, or send " + String.join(" or ", new TreeSet<>(values)), values)));
+                .rejectUnlessNeutral(
+                        "service_tier", "there is only one service tier", Set.of("\"auto\"", "\"default\""));
+        NEUTRAL.forEach((values, names) -> names.forEach(name -> fields.rejectUnlessNeutral(
+                name, "omit it, or send " + String.join(" or ", new TreeSet<>(values)), values)));
     }
 }

@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import org.steelworks.eval.inference.GenerationDefaults;
-import org.steelworks.gpu.generate.Adjustments;
+import org.steelworks.gpu.generate.LogitAdjustments;
 
 /**
  * The generation options common to text and chat completions.
@@ -26,7 +26,7 @@ record SamplingParams(
         int choices,
         OptionalLong mostTokens,
         GenerationDefaults.Overrides sampling,
-        Adjustments adjustments,
+        LogitAdjustments adjustments,
         OptionalLong seed,
         List<String> stops,
         boolean stream,
@@ -37,14 +37,15 @@ record SamplingParams(
     private static final double MAX_PENALTY = 2;
     private static final double MAX_BIAS = 100;
 
-    static SamplingParams of(Fields fields, int vocabSize) {
+    static SamplingParams of(RequestFields fields, int vocabSize) {
         boolean stream = fields.flag("stream");
         boolean streamUsage = fields.node("stream_options")
                 .map(node -> {
-                    Fields options = Fields.nested(node, "stream_options");
+                    RequestFields options = RequestFields.nested(node, "stream_options");
                     boolean includeUsage = options.flag("include_usage");
                     options.ignore("include_obfuscation")
-                            .rejectUnlessNeutral("continuous_usage_stats", "usage comes in the last event", Set.of("false"))
+                            .rejectUnlessNeutral(
+                                    "continuous_usage_stats", "usage comes in the last event", Set.of("false"))
                             .rejectUnknown();
                     return includeUsage;
                 })
@@ -60,7 +61,7 @@ record SamplingParams(
                         fields.number("top_p", 0, 1).map(p -> Math.max(p, Double.MIN_VALUE)),
                         fields.number("min_p", 0, 1),
                         repetitionPenalty(fields)),
-                new Adjustments(
+                new LogitAdjustments(
                         fields.number("frequency_penalty", -MAX_PENALTY, MAX_PENALTY)
                                 .orElse(0.0),
                         fields.number("presence_penalty", -MAX_PENALTY, MAX_PENALTY)
@@ -73,7 +74,7 @@ record SamplingParams(
     }
 
     /** llama.cpp and Ollama call it {@code repeat_penalty}. */
-    private static Optional<Double> repetitionPenalty(Fields fields) {
+    private static Optional<Double> repetitionPenalty(RequestFields fields) {
         Optional<Double> standard = fields.number("repetition_penalty", Double.MIN_VALUE, 100);
         Optional<Double> alias = fields.number("repeat_penalty", Double.MIN_VALUE, 100);
         if (standard.isPresent() && alias.isPresent() && !standard.equals(alias)) {
@@ -90,7 +91,7 @@ record SamplingParams(
         return penalty;
     }
 
-    private static OptionalLong maxTokens(Fields fields) {
+    private static OptionalLong maxTokens(RequestFields fields) {
         // clients of llama.cpp send -1 for no limit
         OptionalLong legacyLimit =
                 optional(fields.integer("max_tokens", -1, Integer.MAX_VALUE).filter(limit -> limit >= 0));
@@ -110,17 +111,16 @@ record SamplingParams(
         return value.map(OptionalLong::of).orElseGet(OptionalLong::empty);
     }
 
-    private static Map<Integer, Double> bias(Fields fields, int vocabSize) {
+    private static Map<Integer, Double> bias(RequestFields fields, int vocabSize) {
         Map<Integer, Double> bias = new HashMap<>();
         fields.node("logit_bias").ifPresent(node -> {
-            Fields entries = Fields.nested(node, "logit_bias");
+            RequestFields entries = RequestFields.nested(node, "logit_bias");
             for (Iterator<String> ids = node.fieldNames(); ids.hasNext(); ) {
                 String id = ids.next();
                 int token = id.matches("[0-9]{1,9}") ? Integer.parseInt(id) : vocabSize;
                 if (token >= vocabSize) {
                     throw ApiError.invalid(
-                            "logit_bias",
-                            "logit_bias names token '" + id + "': give ids from 0 to " + (vocabSize - 1));
+                            "logit_bias", "logit_bias names token '" + id + "': give ids from 0 to " + (vocabSize - 1));
                 }
                 entries.number(id, -MAX_BIAS, MAX_BIAS).ifPresent(value -> bias.put(token, value));
             }
@@ -128,7 +128,7 @@ record SamplingParams(
         return bias;
     }
 
-    private static List<String> stopStrings(Fields fields) {
+    private static List<String> stopStrings(RequestFields fields) {
         List<String> stopStrings = new ArrayList<>();
         fields.node("stop").ifPresent(node -> {
             if (node.isArray()) {
@@ -148,7 +148,7 @@ record SamplingParams(
             throw ApiError.invalid(
                     "stop",
                     "stop must be a string of 1 to " + MAX_STOP_LENGTH + " characters or a list of them, not "
-                            + Fields.describe(node));
+                            + RequestFields.describe(node));
         }
         return node.textValue();
     }

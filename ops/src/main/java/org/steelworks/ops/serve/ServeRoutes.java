@@ -26,7 +26,7 @@ final class ServeRoutes {
     /** Handles one request. */
     @FunctionalInterface
     interface Handler {
-        CompletionStage<HttpResponse> handle(byte[] body, Client client);
+        CompletionStage<HttpResponse> handle(byte[] body, ClientConnection client);
     }
 
     /** An endpoint's HTTP method and handler. */
@@ -78,19 +78,19 @@ final class ServeRoutes {
                 "/v1/completions", new Route("POST", this::complete),
                 "/v1/chat/completions", new Route("POST", this::chat),
                 "/tokenizer_info", new Route("GET", (body, client) -> tokenizerInfo()),
-                "/tokenize", new Route("POST", (body, client) -> tokenize(Fields.of(body))),
-                "/detokenize", new Route("POST", (body, client) -> detokenize(Fields.of(body))));
+                "/tokenize", new Route("POST", (body, client) -> tokenize(RequestFields.of(body))),
+                "/detokenize", new Route("POST", (body, client) -> detokenize(RequestFields.of(body))));
     }
 
     private static CompletionStage<HttpResponse> respond(JsonNode body) {
         return CompletableFuture.completedFuture(Responses.json(200, body));
     }
 
-    private CompletionStage<HttpResponse> complete(byte[] body, Client client) {
-        Fields fields = Fields.of(body);
+    private CompletionStage<HttpResponse> complete(byte[] body, ClientConnection client) {
+        RequestFields fields = RequestFields.of(body);
         return registry.lease(fields.text("model").orElse(null))
                 .thenCompose(lease -> completions.handle(lease, client, model -> {
-                    GenerationRequest request = Requests.completion(fields, model);
+                    GenerationRequest request = RequestParser.completion(fields, model);
                     return new CompletionHandler.Job(
                             request,
                             model.stopTokenIds(),
@@ -103,11 +103,11 @@ final class ServeRoutes {
                 }));
     }
 
-    private CompletionStage<HttpResponse> chat(byte[] body, Client client) {
-        Fields fields = Fields.of(body);
+    private CompletionStage<HttpResponse> chat(byte[] body, ClientConnection client) {
+        RequestFields fields = RequestFields.of(body);
         return registry.lease(fields.text("model").orElse(null))
                 .thenCompose(lease -> completions.handle(lease, client, model -> {
-                    GenerationRequest request = Requests.chat(fields, model, reasoning);
+                    GenerationRequest request = RequestParser.chat(fields, model, reasoning);
                     return new CompletionHandler.Job(
                             request,
                             model.chatStopTokenIds(),
@@ -199,14 +199,14 @@ final class ServeRoutes {
         return id.isPresent() ? model.labels().of(id.getAsInt()) : null;
     }
 
-    private CompletionStage<HttpResponse> tokenize(Fields fields) {
+    private CompletionStage<HttpResponse> tokenize(RequestFields fields) {
         return registry.lease(fields.text("model").orElse(null)).thenApply(lease -> {
             try (lease) {
                 String text = fields.text("prompt")
                         .orElseThrow(() -> ApiError.invalid("prompt", "prompt is missing: give a string"));
                 boolean bos = fields.node("add_special_tokens").isEmpty() || fields.flag("add_special_tokens");
                 fields.rejectUnknown();
-                int[] ids = Requests.encode(text, bos, lease.model(), "prompt");
+                int[] ids = RequestParser.encode(text, bos, lease.model(), "prompt");
                 ObjectNode body = JsonNodeFactory.instance
                         .objectNode()
                         .put("count", ids.length)
@@ -220,14 +220,14 @@ final class ServeRoutes {
         });
     }
 
-    private CompletionStage<HttpResponse> detokenize(Fields fields) {
+    private CompletionStage<HttpResponse> detokenize(RequestFields fields) {
         return registry.lease(fields.text("model").orElse(null)).thenApply(lease -> {
             try (lease) {
                 JsonNode tokens = fields.node("tokens")
                         .filter(JsonNode::isArray)
                         .orElseThrow(() -> ApiError.invalid("tokens", "tokens must be a list of token ids"));
                 fields.rejectUnknown();
-                int[] ids = Requests.ids(tokens, lease.model(), "tokens");
+                int[] ids = RequestParser.ids(tokens, lease.model(), "tokens");
                 return Responses.json(
                         200,
                         JsonNodeFactory.instance

@@ -102,7 +102,7 @@ final class ServeServer implements AutoCloseable {
     }
 
     private void onConnection(IncomingConnection connection) {
-        Client client = new Client();
+        ClientConnection client = new ClientConnection();
         connection.handleWith(
                 Flow.of(HttpRequest.class)
                         .map(client::onRequest)
@@ -115,7 +115,7 @@ final class ServeServer implements AutoCloseable {
     }
 
     /** Handles a request. Failures become error responses, so the stage never fails. */
-    private CompletionStage<HttpResponse> handle(HttpRequest request, Client client) {
+    private CompletionStage<HttpResponse> handle(HttpRequest request, ClientConnection client) {
         String path = request.getUri().path();
         CompletionStage<HttpResponse> pending;
         try {
@@ -127,13 +127,15 @@ final class ServeServer implements AutoCloseable {
         return pending.exceptionally(failure -> error(path, failure)).thenApply(response -> {
             metrics.recordRequest(
                     routes.metricLabel(path),
-                    client.disconnected() ? CLIENT_CLOSED_REQUEST : response.status().intValue());
+                    client.disconnected()
+                            ? CLIENT_CLOSED_REQUEST
+                            : response.status().intValue());
             return response.addHeader(RawHeader.create("X-Content-Type-Options", "nosniff"))
                     .addHeader(RawHeader.create("Referrer-Policy", "no-referrer"));
         });
     }
 
-    private CompletionStage<HttpResponse> route(HttpRequest request, String path, Client client) {
+    private CompletionStage<HttpResponse> route(HttpRequest request, String path, ClientConnection client) {
         auth.checkOrigin(request);
         boolean isGetOrHead =
                 request.method().equals(HttpMethods.GET) || request.method().equals(HttpMethods.HEAD);

@@ -84,7 +84,7 @@ final class ServedModel implements AutoCloseable {
                         model,
                         generator,
                         GenerationDefaults.of(choice.path(), choice.base()),
-                        CacheRule.maxContextLength(model.size(), generatorLimits.kvCacheBudgetBytes()));
+                        KvCacheRule.maxContextLength(model.size(), generatorLimits.kvCacheBudgetBytes()));
             } catch (IOException | RuntimeException e) {
                 generator.close();
                 throw e;
@@ -214,7 +214,8 @@ final class ServedModel implements AutoCloseable {
      */
     synchronized TokenTrie trie() {
         if (trie == null) {
-            Set<Integer> nonTextTokenIds = new HashSet<>(tokenizer().specialTokens().byText().values());
+            Set<Integer> nonTextTokenIds =
+                    new HashSet<>(tokenizer().specialTokens().byText().values());
             nonTextTokenIds.addAll(chatStopTokenIds());
             nonTextTokenIds.removeAll(markupTokenIds());
             trie = new TokenTrie(IntStream.range(0, vocabSize())

@@ -37,7 +37,8 @@ final class TemplateOptions {
      * @param templateUses whether the template uses a variable
      * @param supportsReasoning whether the model supports reasoning
      */
-    static Map<String, JsonNode> of(Fields fields, Predicate<String> templateUses, BooleanSupplier supportsReasoning) {
+    static Map<String, JsonNode> of(
+            RequestFields fields, Predicate<String> templateUses, BooleanSupplier supportsReasoning) {
         Map<String, JsonNode> options = new HashMap<>();
         for (String name : List.of(EFFORT, "reasoning", "thinking", "think", "include_reasoning", THINKING)) {
             fields.node(name).ifPresent(value -> {
@@ -53,7 +54,7 @@ final class TemplateOptions {
             });
         }
         fields.node(KWARGS).ifPresent(kwargs -> {
-            Fields kwargFields = Fields.nested(kwargs, KWARGS);
+            RequestFields kwargFields = RequestFields.nested(kwargs, KWARGS);
             if (kwargs.size() > MAX_OPTIONS) {
                 throw ApiError.invalid(KWARGS, KWARGS + " has " + kwargs.size() + " keys: give at most " + MAX_OPTIONS);
             }

@@ -19,23 +19,23 @@ import java.util.Set;
  * @param legacy whether the request uses {@code functions}, so that the response uses {@code function_call}
  */
 record ToolOptions(
-        JsonNode definitions, Map<String, Fields> callable, boolean required, boolean parallel, boolean legacy) {
+        JsonNode definitions, Map<String, RequestFields> callable, boolean required, boolean parallel, boolean legacy) {
     static final ToolOptions NONE = new ToolOptions(null, Map.of(), false, false, false);
 
-    static ToolOptions of(Fields fields) {
+    static ToolOptions of(RequestFields fields) {
         ArrayNode definitions = JsonNodeFactory.instance.arrayNode();
-        Map<String, Fields> functions = new LinkedHashMap<>();
-        for (Fields tool : fields.objects("tools")) {
+        Map<String, RequestFields> functions = new LinkedHashMap<>();
+        for (RequestFields tool : fields.objects("tools")) {
             tool.rejectUnlessNeutral("type", "the only type of tool is function", Set.of("\"function\""));
             add(tool.object("function"), functions);
             definitions.add(tool.json());
         }
-        List<Fields> legacyFunctions = fields.objects("functions");
+        List<RequestFields> legacyFunctions = fields.objects("functions");
         boolean legacy = !legacyFunctions.isEmpty();
         if (legacy && !functions.isEmpty()) {
             throw ApiError.invalid("functions", "functions is the older form of tools: give one of them");
         }
-        for (Fields function : legacyFunctions) {
+        for (RequestFields function : legacyFunctions) {
             add(function, functions);
             definitions.addObject().put("type", "function").set("function", function.json());
         }
@@ -71,7 +71,7 @@ record ToolOptions(
         };
     }
 
-    private static void add(Fields function, Map<String, Fields> functions) {
+    private static void add(RequestFields function, Map<String, RequestFields> functions) {
         function.flag("strict");
         if (function.node("parameters").isPresent()) {
             function.object("parameters");
@@ -82,9 +82,10 @@ record ToolOptions(
         }
     }
 
-    private static Map<String, Fields> forcedFunction(Fields choice, Map<String, Fields> functions) {
+    private static Map<String, RequestFields> forcedFunction(
+            RequestFields choice, Map<String, RequestFields> functions) {
         choice.rejectUnlessNeutral("type", "name one function, or send none, auto or required", Set.of("\"function\""));
-        Fields function = choice.node("function").isPresent() ? choice.object("function") : choice;
+        RequestFields function = choice.node("function").isPresent() ? choice.object("function") : choice;
         String name = function.name();
         if (!functions.containsKey(name)) {
             throw ApiError.invalid(

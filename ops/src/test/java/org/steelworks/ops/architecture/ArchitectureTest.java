@@ -96,7 +96,7 @@ class ArchitectureTest {
 
     /** Classes outside commands and drills that sleep between polls. Do not add to this list. */
     private static final List<String> POLLING = List.of(
-            "org.steelworks.core.node.LateJournal",
+            "org.steelworks.core.node.DeferredJournalOpener",
             "org.steelworks.ops.admin.join.RegistryAdministration",
             "org.steelworks.ops.node.wiring.JoinedNode");
 

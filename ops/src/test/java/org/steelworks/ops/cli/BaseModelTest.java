@@ -27,7 +27,7 @@ import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.eval.inference.Detokenizer;
 import org.steelworks.ops.cli.recipe.RecipeWarnings;
-import org.steelworks.ops.run.finetune.AnswerJudge;
+import org.steelworks.ops.run.finetune.CompletionScorer;
 import org.steelworks.ops.run.finetune.TuningRun;
 import org.steelworks.text.tokens.Tokenizer;
 
@@ -205,7 +205,7 @@ class BaseModelTest {
     }
 
     private static Set<Integer> rolloutEnds(RunSpec.Training run) {
-        try (AnswerJudge judge = AnswerJudge.of(new RunSetup(
+        try (CompletionScorer judge = CompletionScorer.of(new RunSetup(
                 null, run.model().spec(), run.train(), 1, run.model().init(), "", 1, 0, run.objective()))) {
             return judge.stopTokens();
         }

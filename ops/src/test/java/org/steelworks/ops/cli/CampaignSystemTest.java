@@ -18,7 +18,7 @@ import org.steelworks.ops.lab.drill.DrillRun;
 import org.steelworks.ops.lab.drill.FaultKind;
 import org.steelworks.ops.lab.drill.FaultOutcome;
 import org.steelworks.ops.lab.drill.FaultPlan;
-import org.steelworks.ops.lab.drill.Recoveries;
+import org.steelworks.ops.lab.drill.RecoveryStats;
 import org.steelworks.ops.lab.drill.StepClock;
 
 /**
@@ -163,7 +163,7 @@ class CampaignSystemTest {
                     "seed %d: %d faults, %d of them done, %d steps%n",
                     seed, faults.size(), injectedKinds(faults).size(), steps.lastStep());
 
-            Recoveries.byKind(faults)
+            RecoveryStats.byKind(faults)
                     .forEach(result -> System.out.printf(
                             "  %-14s %3d  median %.2f s, 99 of 100 within %.2f s%n",
                             result.kind().key(),

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * A submitter trains and verifies on a real node that has a hub token. The short forms are {@code RoleTableTest}, {@code
- * ConfinementTest} and {@code RewardProgramTest}.
+ * AccessGuardTest} and {@code RewardProgramTest}.
  */
 @Tag("long")
 @Timeout(600)

@@ -18,8 +18,8 @@ import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.DataSpec;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.order.SampleOrder;
+import org.steelworks.ops.cli.recipe.RecipeEpochs;
 import org.steelworks.ops.cli.recipe.RecipeOptions;
-import org.steelworks.ops.cli.recipe.RecipePasses;
 import org.steelworks.ops.run.data.RunData;
 import org.steelworks.ops.run.finetune.TuningRun;
 import org.steelworks.ops.run.history.ForkRequest;
@@ -93,7 +93,7 @@ class EpochTest {
         assertThat(List.of(
                         TuningRun.examples(spec, run),
                         plan.out() + plan.err(),
-                        RecipePasses.ofJob(recipe).toString()))
+                        RecipeEpochs.ofJob(recipe).toString()))
                 .allSatisfy(output -> assertThat(output)
                         .contains(
                                 "0.56 passes through " + folder.resolve("large.jsonl") + " (36 samples)",
@@ -114,7 +114,7 @@ class EpochTest {
                 train: {steps: 18, global_batch: 4, micro_batch: 1}
                 """);
 
-        assertThat(RecipePasses.ofJob(OnePromptTest.read(file, List.of())).toString())
+        assertThat(RecipeEpochs.ofJob(OnePromptTest.read(file, List.of())).toString())
                 .contains("1.00 passes through", "9.00 passes through", "train-2 is repeated far more");
     }
 

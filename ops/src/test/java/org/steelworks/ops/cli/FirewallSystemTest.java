@@ -15,7 +15,7 @@ import org.steelworks.core.testkit.Faults;
 /**
  * Tests a firewall that allows a machine's control connection but blocks its data plane.
  *
- * <p>The short forms, without a lab, are {@code LinkWatchTest}, {@code PeerRouteTest} and {@code SlotTableTest}.
+ * <p>The short forms, without a lab, are {@code LinkMonitorTest}, {@code PeerRouteTest} and {@code SlotTableTest}.
  */
 @Tag("long")
 @Faults(42)

@@ -10,8 +10,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
+import org.steelworks.checkpoint.huggingface.InitialModelOrigin;
 import org.steelworks.checkpoint.huggingface.ModelImport;
-import org.steelworks.checkpoint.huggingface.StartOrigin;
 import org.steelworks.checkpoint.ledger.StepLedgerFile;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.generation.Chapter;
@@ -149,7 +149,7 @@ class KeptInputsTest {
         Path rows = run.resolve("examples/rows.json");
         Files.writeString(rows, Files.readString(rows).replace(run + "/start", base.toString()));
         Disk.delete(run.resolve("start"));
-        Files.delete(run.resolve(StartOrigin.FILE));
+        Files.delete(run.resolve(InitialModelOrigin.FILE));
 
         changeInPlace(base);
         TuningRun.prepare(read(base, run).training(), run);

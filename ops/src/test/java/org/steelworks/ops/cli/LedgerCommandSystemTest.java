@@ -12,9 +12,9 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.checkpoint.format.Manifest;
-import org.steelworks.checkpoint.format.ManifestText;
+import org.steelworks.checkpoint.format.ManifestCodec;
 import org.steelworks.core.generation.Fingerprint;
 
 /** Tests {@code ledger verify}, which recomputes a two-worker run on one device. */
@@ -142,11 +142,11 @@ class LedgerCommandSystemTest {
     }
 
     private static void recordOtherCpu(Path file) throws IOException {
-        Manifest manifest = ManifestText.parse(Files.readAllBytes(file), file.toString());
-        CheckpointFacts facts = manifest.facts();
+        Manifest manifest = ManifestCodec.parse(Files.readAllBytes(file), file.toString());
+        CheckpointMetadata facts = manifest.facts();
         Map<String, String> items = new HashMap<>(facts.fingerprint().items());
         items.put("cpu.vendor", "Other");
-        CheckpointFacts other = new CheckpointFacts(
+        CheckpointMetadata other = new CheckpointMetadata(
                 facts.recipeDigest(),
                 new Fingerprint(items),
                 facts.step(),
@@ -156,7 +156,7 @@ class LedgerCommandSystemTest {
                 facts.model(),
                 facts.tokenizerDigest(),
                 facts.base());
-        Files.write(file, ManifestText.write(Manifest.of(other, manifest.buckets())));
+        Files.write(file, ManifestCodec.write(Manifest.of(other, manifest.buckets())));
     }
 
     private CliRun verify(Object... options) {

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.ops.admin.join.Authority;
+import org.steelworks.ops.admin.join.CertificateAuthority;
 import org.steelworks.ops.admin.join.JoinBundle;
 import org.steelworks.ops.lab.Lab;
 import org.steelworks.ops.lab.drill.DrillRun;
@@ -95,11 +95,14 @@ class NatSystemTest {
 
     /** Machines 1 and 2 are the routers of machines 3 and 4, whose join files have the routers' addresses. */
     private void setUpNetwork(Lab lab) throws Exception {
-        Authority authority = Authority.create(dir.resolve("certificates"));
+        CertificateAuthority authority = CertificateAuthority.create(dir.resolve("certificates"));
         for (int router : List.of(lab.add(), lab.add())) {
             int machine = lab.add();
             String number = String.valueOf(router);
-            output(lab.wrapCommand(router, new ProcessBuilder("sh", "-c", ROUTER_SCRIPT, "sh", number, lab.address(router))), 0);
+            output(
+                    lab.wrapCommand(
+                            router, new ProcessBuilder("sh", "-c", ROUTER_SCRIPT, "sh", number, lab.address(router))),
+                    0);
             output(lab.wrapCommand(machine, new ProcessBuilder("sh", "-c", PRIVATE_HOST_SCRIPT, "sh", number)), 0);
             List<String> roles = machine == CONTROL ? List.of("control", "data", "gpu") : List.of("gpu");
             List<String> seeds = List.of(lab.address(1) + ":7701");

@@ -30,7 +30,7 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.ops.cli.recipe.RecipeOptions;
 import org.steelworks.ops.run.files.RunRecipes;
-import org.steelworks.ops.run.finetune.AnswerJudge;
+import org.steelworks.ops.run.finetune.CompletionScorer;
 import org.steelworks.ops.run.finetune.TuningRun;
 import org.steelworks.ops.serve.Serving;
 import org.steelworks.text.tokens.Tokenizer;
@@ -204,7 +204,8 @@ public class OnePromptTest {
 
         RunSpec.Training prepared = TuningRun.prepare(spec, Files.createDirectories(folder.resolve("run")));
 
-        assertThat(AnswerJudge.eosTokenIds(Path.of(prepared.model().init()))).containsExactlyInAnyOrder(259, 261);
+        assertThat(CompletionScorer.eosTokenIds(Path.of(prepared.model().init())))
+                .containsExactlyInAnyOrder(259, 261);
     }
 
     public static Recipe read(Path recipe, List<String> overrides) {

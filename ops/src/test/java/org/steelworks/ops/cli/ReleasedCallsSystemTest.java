@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.steelworks.checkpoint.ledger.StepLedgerReader;
 import org.steelworks.checkpoint.store.DirectoryStore;
-import org.steelworks.core.recipe.WeightDefault;
+import org.steelworks.core.recipe.MixtureWeightDefault;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.ops.cli.recipe.RecipeOptions;
 import org.steelworks.ops.run.finetune.TuningRun;
@@ -71,7 +71,8 @@ class ReleasedCallsSystemTest {
     @Test
     void shouldResolveTheRecipeAsThatCommitDidForARepeatedKey() throws IOException {
         assertThat(Files.readString(RUN.resolve("recipe.resolved.yaml")))
-                .endsWith(WeightDefault.withLegacyDefaults(OnePromptTest.read(RECIPE, List.of("cluster.workers.max=1")))
+                .endsWith(MixtureWeightDefault.withLegacyDefaults(
+                                OnePromptTest.read(RECIPE, List.of("cluster.workers.max=1")))
                         .resolvedYaml());
     }
 

@@ -24,8 +24,8 @@ import org.steelworks.checkpoint.ledger.StepLedgerReader;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.generation.Chapter;
 import org.steelworks.core.io.Disk;
-import org.steelworks.ops.admin.join.Applicant;
 import org.steelworks.ops.admin.join.Enrolment;
+import org.steelworks.ops.admin.join.EnrolmentOptions;
 import org.steelworks.ops.admin.join.Invitation;
 import org.steelworks.ops.admin.join.JoinBundle;
 
@@ -113,7 +113,7 @@ class ReleasedLoraSystemTest {
     private static JoinBundle enrol(String name) throws IOException {
         return new Enrolment(
                         Invitation.read(INVITATION).orElseThrow(),
-                        new Applicant(name, "127.0.0.1", 0, 0, ROOT.resolve(name), ""))
+                        new EnrolmentOptions(name, "127.0.0.1", 0, 0, ROOT.resolve(name), ""))
                 .enrolIfNeeded();
     }
 

@@ -24,8 +24,8 @@ import org.steelworks.core.node.JoinRefusals;
 import org.steelworks.core.node.Node;
 import org.steelworks.core.node.NodeSettings;
 import org.steelworks.core.node.PeerCertificates;
-import org.steelworks.ops.admin.join.Applicant;
 import org.steelworks.ops.admin.join.Enrolment;
+import org.steelworks.ops.admin.join.EnrolmentOptions;
 import org.steelworks.ops.admin.join.Invitation;
 import org.steelworks.ops.admin.join.JoinBundle;
 import org.steelworks.ops.admin.join.RegistryService;
@@ -76,7 +76,7 @@ class RevokedNodeTest {
     }
 
     private JoinBundle enrol(Invitation invitation, String name) throws IOException {
-        return new Enrolment(invitation, new Applicant(name, null, 0, 0, dir.resolve(name), "")).enrolIfNeeded();
+        return new Enrolment(invitation, new EnrolmentOptions(name, null, 0, 0, dir.resolve(name), "")).enrolIfNeeded();
     }
 
     private static void contact(Node from, Node to) {

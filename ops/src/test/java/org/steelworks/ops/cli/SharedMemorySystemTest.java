@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A {@code /dev/shm} that is too small, in a mount namespace of the test. The short form is {@code LinkWatchTest}. */
+/** A {@code /dev/shm} that is too small, in a mount namespace of the test. The short form is {@code LinkMonitorTest}. */
 @Tag("long")
 @Timeout(600)
 class SharedMemorySystemTest {

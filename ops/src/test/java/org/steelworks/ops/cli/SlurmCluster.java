@@ -58,7 +58,8 @@ final class SlurmCluster {
     SlurmCluster(Lab lab, int machine) throws Exception {
         this.lab = lab;
         this.machine = machine;
-        this.network = "--net=/run/netns/" + output(lab.wrapCommand(machine, new ProcessBuilder("ip", "netns", "identify")));
+        this.network =
+                "--net=/run/netns/" + output(lab.wrapCommand(machine, new ProcessBuilder("ip", "netns", "identify")));
         Files.writeString(folder().resolve("slurm.conf"), CONFIGURATION);
         run("sh", "-c", DAEMONS);
         await("Slurm's node is idle")

@@ -12,7 +12,7 @@ import java.util.Random;
 import org.steelworks.checkpoint.bucket.BucketGroup;
 import org.steelworks.checkpoint.bucket.BucketGroupWriter;
 import org.steelworks.checkpoint.catalog.CheckpointPublisher;
-import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.checkpoint.huggingface.AdaptedModel;
 import org.steelworks.checkpoint.huggingface.ModelImport;
 import org.steelworks.checkpoint.ledger.StepLedgerFile;
@@ -45,7 +45,7 @@ public final class TinyLora {
                     values.flip();
                     use.accept(values.duplicate(), values.duplicate(), values.duplicate());
                 });
-        CheckpointFacts facts = new CheckpointFacts(
+        CheckpointMetadata facts = new CheckpointMetadata(
                 "recipe-a",
                 new Fingerprint(Map.of("threads", "1")),
                 1,

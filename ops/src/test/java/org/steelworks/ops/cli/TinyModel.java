@@ -10,7 +10,7 @@ import java.util.Map;
 import org.steelworks.checkpoint.bucket.BucketGroup;
 import org.steelworks.checkpoint.bucket.BucketGroupWriter;
 import org.steelworks.checkpoint.catalog.CheckpointPublisher;
-import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.checkpoint.huggingface.ModelImport;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.bucket.Bucket;
@@ -74,7 +74,7 @@ public final class TinyModel {
                                 buckets,
                                 (bucket, use) -> use.accept(
                                         weights.bytes(bucket), weights.bytes(bucket), doubled(weights.bytes(bucket))));
-                CheckpointFacts facts = new CheckpointFacts(
+                CheckpointMetadata facts = new CheckpointMetadata(
                         "recipe-a",
                         new Fingerprint(Map.of("threads", "1")),
                         step,

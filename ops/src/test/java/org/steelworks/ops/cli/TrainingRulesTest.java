@@ -9,10 +9,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.spec.TrainSpec;
-import org.steelworks.ops.cli.recipe.PassesRule;
-import org.steelworks.ops.cli.train.IdleStepsRule;
+import org.steelworks.ops.cli.recipe.MaxEpochsRule;
 import org.steelworks.ops.cli.train.RepeatedSteps;
-import org.steelworks.ops.run.data.SourcePasses;
+import org.steelworks.ops.cli.train.ZeroLearningRateRule;
+import org.steelworks.ops.run.data.SourceEpochs;
 import org.steelworks.ops.run.files.RunRecipes;
 
 /**
@@ -48,14 +48,14 @@ class TrainingRulesTest {
     })
     void shouldRejectStepsWithZeroLearningRate(
             String schedule, long completedSteps, long steps, String expectedMessage) {
-        assertThat(IdleStepsRule.reason(train(schedule, steps), completedSteps, RUN))
+        assertThat(ZeroLearningRateRule.reason(train(schedule, steps), completedSteps, RUN))
                 .contains(expectedMessage);
     }
 
     @ParameterizedTest
     @CsvSource({"constant, 300, 400", "cosine, 280, 300", "linear, 10, 300"})
     void shouldAllowStepsWithAPositiveLearningRate(String schedule, long completedSteps, long steps) {
-        assertThat(IdleStepsRule.reason(train(schedule, steps), completedSteps, RUN))
+        assertThat(ZeroLearningRateRule.reason(train(schedule, steps), completedSteps, RUN))
                 .isNull();
     }
 
@@ -74,16 +74,16 @@ class TrainingRulesTest {
 
     @Test
     void shouldNameTheSetOfAMixtureThatIsRepeatedMost() {
-        List<SourcePasses.Source> sets =
-                List.of(new SourcePasses.Source("/large", 1, 1000), new SourcePasses.Source("/small", 3, 100));
+        List<SourceEpochs.Source> sets =
+                List.of(new SourceEpochs.Source("/large", 1, 1000), new SourceEpochs.Source("/small", 3, 100));
 
         // 100 steps of 10 samples: 750 from the set of 100, and 250 from the set of 1000
-        assertThat(PassesRule.advice(100, 10, SourcePasses.of(100, 10, sets)))
+        assertThat(MaxEpochsRule.advice(100, 10, SourceEpochs.of(100, 10, sets)))
                 .hasValueSatisfying(message ->
                         assertThat(message.problem()).contains("read 7.5 times").contains("/small"));
-        assertThat(PassesRule.advice(50, 10, SourcePasses.of(50, 10, sets))).isEmpty();
-        assertThat(PassesRule.advice(
-                        50_000, 10, SourcePasses.of(50_000, 10, List.of(new SourcePasses.Source("/unknown", 1, 0)))))
+        assertThat(MaxEpochsRule.advice(50, 10, SourceEpochs.of(50, 10, sets))).isEmpty();
+        assertThat(MaxEpochsRule.advice(
+                        50_000, 10, SourceEpochs.of(50_000, 10, List.of(new SourceEpochs.Source("/unknown", 1, 0)))))
                 .isEmpty();
     }
 }

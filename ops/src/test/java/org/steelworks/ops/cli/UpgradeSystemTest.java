@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.protocol.WireProtocol;
 import org.steelworks.core.testkit.Faults;
-import org.steelworks.ops.admin.join.Authority;
+import org.steelworks.ops.admin.join.CertificateAuthority;
 import org.steelworks.ops.admin.join.JoinBundle;
 import org.steelworks.ops.lab.Lab;
 import org.steelworks.ops.lab.drill.DrillRun;
@@ -63,7 +63,7 @@ class UpgradeSystemTest {
         boolean sameProtocol = Files.readAllLines(dir.resolve("said")).contains("protocol " + WireProtocol.version());
         try (Lab lab = new Lab(dir.resolve("machines"));
                 SshMachine ssh = new SshMachine(dir, (user, shell) -> lab.wrapCommand(Integer.parseInt(user), shell))) {
-            Authority authority = Authority.create(dir.resolve("certificates"));
+            CertificateAuthority authority = CertificateAuthority.create(dir.resolve("certificates"));
             install(lab, authority, oldCommand, "control", "data", "gpu");
             install(lab, authority, oldCommand, "gpu");
             Path inventory =
@@ -129,7 +129,7 @@ class UpgradeSystemTest {
     }
 
     /** Adds a machine with a release installed. Uses only settings that every multi-machine release supports. */
-    private static void install(Lab lab, Authority authority, List<String> command, String... roles)
+    private static void install(Lab lab, CertificateAuthority authority, List<String> command, String... roles)
             throws IOException {
         int machine = lab.add();
         Path folder = lab.folder(machine);

@@ -30,7 +30,7 @@ import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.node.http.RunningServer;
-import org.steelworks.ops.transfer.upload.UploadCopies;
+import org.steelworks.ops.transfer.upload.UploadReplicator;
 import org.steelworks.ops.transfer.upload.UploadStore;
 import org.steelworks.ops.transfer.upload.Uploads;
 
@@ -226,7 +226,7 @@ class UploadCommandsTest {
     /** Sweeps the uploads at a later time, with a new store as after a restart. */
     private static void sweepAfter(Duration time) {
         UploadStore later = new UploadStore(server.uploads.store().settings(), Clock.offset(Clock.systemUTC(), time));
-        new Uploads(later, server.uploads.references(), UploadCopies.NONE).sweep();
+        new Uploads(later, server.uploads.references(), UploadReplicator.NONE).sweep();
     }
 
     @Test

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.job.PostgresServer;
 import org.steelworks.core.node.NodeProcess;
 import org.steelworks.core.testkit.Faults;
-import org.steelworks.ops.admin.join.Authority;
+import org.steelworks.ops.admin.join.CertificateAuthority;
 import org.steelworks.ops.admin.join.JobStorage;
 import org.steelworks.ops.admin.join.JoinBundle;
 
@@ -48,7 +48,7 @@ class SplitSystemTest {
     void start() throws Exception {
         lab = new Lab(dir.resolve("machines"));
         database = PostgresServer.start(lab.bridge(), lab.bridgeCommandPrefix());
-        Authority authority = Authority.create(dir.resolve("certificates"));
+        CertificateAuthority authority = CertificateAuthority.create(dir.resolve("certificates"));
         List<String> seeds = new ArrayList<>();
         for (int machine = 1; machine <= MACHINES; machine++) {
             seeds.add(lab.address(lab.add()) + ":" + PORT);

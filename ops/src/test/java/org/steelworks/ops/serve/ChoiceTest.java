@@ -57,7 +57,7 @@ class ChoiceTest {
         }
 
         @Override
-        public void call(int choice, AnswerFormat.Call call) {
+        public void call(int choice, AnswerFormat.ToolCall call) {
             throw new AssertionError("a choice finds no calls by itself");
         }
 

@@ -301,7 +301,7 @@ class ServingTest {
         assertThat(metric("steel_serve_requests_total{route=\"/v1/completions\",status=\"503\"}"))
                 .isZero();
         assertThat(log.list)
-                .filteredOn(event -> event.getLoggerName().equals(StreamedAnswer.class.getName()))
+                .filteredOn(event -> event.getLoggerName().equals(SseResponseWriter.class.getName()))
                 .isEmpty();
     }
 

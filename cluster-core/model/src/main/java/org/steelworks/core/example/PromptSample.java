@@ -37,7 +37,9 @@ public final class PromptSample {
         sample[1 + prompt.length] = bytes.length;
         ByteBuffer packed = ByteBuffer.allocate((bytes.length + Integer.BYTES - 1) / Integer.BYTES * Integer.BYTES)
                 .order(ByteOrder.LITTLE_ENDIAN);
-        packed.put(0, bytes).asIntBuffer().get(sample, LENGTH_FIELDS + prompt.length, packed.capacity() / Integer.BYTES);
+        packed.put(0, bytes)
+                .asIntBuffer()
+                .get(sample, LENGTH_FIELDS + prompt.length, packed.capacity() / Integer.BYTES);
         return sample;
     }
 

@@ -33,9 +33,7 @@ final class ModelLimits {
         requireAtMost("head_dim", model.attention().headSize(), MAX_HEAD_SIZE);
         requireAtMost("max_position_embeddings", model.maxPositionEmbeddings(), MAX_POSITIONS);
         requireAtMost(
-                "n_experts x num_hidden_layers",
-                (long) feedForward.experts() * model.layers(),
-                MAX_TOTAL_EXPERTS);
+                "n_experts x num_hidden_layers", (long) feedForward.experts() * model.layers(), MAX_TOTAL_EXPERTS);
         requireAtMost("slots_per_expert", feedForward.slotsPerExpert(), MAX_SLOTS);
         // the limits above keep this table small and its sum far from overflow
         requireAtMost("the number of parameters", ParameterTable.of(model).elements(), MAX_PARAMETERS);

@@ -89,7 +89,8 @@ public record HubCache(Map<String, String> environment) {
             return Optional.of(name);
         }
         try {
-            return Optional.of(name.withRevision(Files.readString(ref(repository, name)).strip()))
+            return Optional.of(name.withRevision(
+                            Files.readString(ref(repository, name)).strip()))
                     .filter(HubName::pinned);
         } catch (IOException e) {
             return Optional.empty();

@@ -21,12 +21,12 @@ public final class Futures {
 
     /** Work that reads or writes files. */
     @FunctionalInterface
-    public interface Blocking<T> {
+    public interface IoSupplier<T> {
         T get() throws IOException;
     }
 
     /** Runs work on an executor; an {@link IOException} fails the future. */
-    public static <T> CompletableFuture<T> supply(Executor executor, Blocking<T> work) {
+    public static <T> CompletableFuture<T> supply(Executor executor, IoSupplier<T> work) {
         return CompletableFuture.supplyAsync(
                 () -> {
                     try {

@@ -70,8 +70,11 @@ public final class AppendRule {
                 return positionRefusal;
             }
             if (!entries.isEmpty()) {
-                Segment segment =
-                        new Segment(firstSampleInSet, ledger.sets().get(set).remainingInEpoch(firstSampleInSet), updated.segmentCount(), entries);
+                Segment segment = new Segment(
+                        firstSampleInSet,
+                        ledger.sets().get(set).remainingInEpoch(firstSampleInSet),
+                        updated.segmentCount(),
+                        entries);
                 updated = updated.with(set, segment);
                 reasons.add(reason(segment, setSuffix(ledger, set)));
             }
@@ -99,9 +102,9 @@ public final class AppendRule {
         long currentSegmentStart = segments.get(segments.size() - 1).firstSample();
         return entries.isEmpty() || firstSampleInSet >= currentSegmentStart
                 ? null
-                : new Refuse(
-                        "sample " + firstSampleInSet + setSuffix(ledger, set) + " lies before the current segment, which begins at "
-                                + currentSegmentStart + ": data that were decided cannot be changed");
+                : new Refuse("sample " + firstSampleInSet + setSuffix(ledger, set)
+                        + " lies before the current segment, which begins at " + currentSegmentStart
+                        + ": data that were decided cannot be changed");
     }
 
     private static String setSuffix(DataLedger ledger, int set) {

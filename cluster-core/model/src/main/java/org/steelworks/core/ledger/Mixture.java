@@ -127,7 +127,8 @@ public final class Mixture {
         if (suffixSums[set].signum() == 0) {
             return 0;
         }
-        BigInteger[] quotientAndRemainder = BigInteger.valueOf(remainingSamples).multiply(weights[set]).divideAndRemainder(suffixSums[set]);
+        BigInteger[] quotientAndRemainder =
+                BigInteger.valueOf(remainingSamples).multiply(weights[set]).divideAndRemainder(suffixSums[set]);
         return quotientAndRemainder[0].longValueExact() + quotientAndRemainder[1].signum();
     }
 }

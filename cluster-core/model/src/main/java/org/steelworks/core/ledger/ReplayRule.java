@@ -13,7 +13,7 @@ public final class ReplayRule {
     }
 
     /** The replay matches the ledger. */
-    public record Repeats(String reason) implements Decision {}
+    public record Matches(String reason) implements Decision {}
 
     /** The replay differs, so the current run does not reproduce the recorded history. */
     public record Differs(long step, String what) implements Decision {
@@ -45,7 +45,7 @@ public final class ReplayRule {
         compare(differences, "first sample", recorded.firstSample(), replayed.firstSample());
         compare(differences, "end sample", recorded.endSample(), replayed.endSample());
         if (differences.isEmpty()) {
-            return new Repeats("step " + recorded.step() + " repeats the ledger: outcome, gradient digest"
+            return new Matches("step " + recorded.step() + " repeats the ledger: outcome, gradient digest"
                     + (weightsKnown ? ", weights digest" : "") + " and samples are equal");
         }
         return new Differs(recorded.step(), String.join("; ", differences));

@@ -23,12 +23,15 @@ public record SetLedger(long weight, List<Segment> segments) {
     }
 
     private static void checkContinuity(List<Segment> earlierSegments, Segment segment) {
-        long previousStart = earlierSegments.isEmpty() ? 0 : earlierSegments.get(earlierSegments.size() - 1).firstSample();
-        boolean misplaced = earlierSegments.isEmpty() ? segment.firstSample() != 0 : segment.firstSample() < previousStart;
+        long previousStart = earlierSegments.isEmpty()
+                ? 0
+                : earlierSegments.get(earlierSegments.size() - 1).firstSample();
+        boolean misplaced =
+                earlierSegments.isEmpty() ? segment.firstSample() != 0 : segment.firstSample() < previousStart;
         if (misplaced) {
-            throw new IllegalArgumentException(
-                    "segment " + earlierSegments.size() + " of the data ledger begins at sample " + segment.firstSample()
-                            + "; the first begins at 0 and no segment before its predecessor, at " + previousStart);
+            throw new IllegalArgumentException("segment " + earlierSegments.size()
+                    + " of the data ledger begins at sample " + segment.firstSample()
+                    + "; the first begins at 0 and no segment before its predecessor, at " + previousStart);
         }
         long carried = remainingInEpoch(earlierSegments, segment.firstSample());
         if (segment.carried() != carried) {

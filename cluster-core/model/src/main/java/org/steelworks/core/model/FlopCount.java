@@ -29,10 +29,12 @@ public final class FlopCount {
         double attentionMacs = (double) tokens * tokens * model.attention().queryWidth();
         double lmHeadMacs = (double) tokens * model.vocabSize() * model.hiddenSize();
         if (model.hasLora()) {
-            return FLOPS_PER_FROZEN_MAC * (model.layers() * (projectionMacs + feedForwardMacs(table, tokens)) + lmHeadMacs)
+            return FLOPS_PER_FROZEN_MAC
+                            * (model.layers() * (projectionMacs + feedForwardMacs(table, tokens)) + lmHeadMacs)
                     + FLOPS_PER_MAC * (model.layers() * attentionMacs + (double) tokens * trainable.elements());
         }
-        return FLOPS_PER_MAC * (model.layers() * (projectionMacs + attentionMacs + feedForwardMacs(table, tokens)) + lmHeadMacs);
+        return FLOPS_PER_MAC
+                * (model.layers() * (projectionMacs + attentionMacs + feedForwardMacs(table, tokens)) + lmHeadMacs);
     }
 
     private static double feedForwardMacs(ParameterTable table, double tokens) {

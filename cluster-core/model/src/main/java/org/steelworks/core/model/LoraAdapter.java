@@ -26,12 +26,12 @@ public record LoraAdapter(int rank, float scale, SortedMap<String, LowRank> modu
     public record LowRank(float[] a, float[] b) {}
 
     /** Reads a range of a parameter as little-endian fp32, up to the buffer's limit. */
-    public interface Source {
+    public interface ParameterReader {
         void read(Parameter parameter, long startIndex, ByteBuffer out) throws IOException;
     }
 
     /** Reads the adapter listed in {@code table}, whose model must have one. */
-    public static LoraAdapter read(ParameterTable table, Source source) throws IOException {
+    public static LoraAdapter read(ParameterTable table, ParameterReader source) throws IOException {
         SortedMap<String, LowRank> modules = new TreeMap<>();
         for (Parameter a : table.parameters()) {
             if (a.name().endsWith(A_SUFFIX)) {
@@ -43,7 +43,7 @@ public record LoraAdapter(int rank, float scale, SortedMap<String, LowRank> modu
         return new LoraAdapter(lora.rank(), (float) lora.scale(), modules);
     }
 
-    private static float[] values(Parameter parameter, Source source) throws IOException {
+    private static float[] values(Parameter parameter, ParameterReader source) throws IOException {
         float[] values = new float[Math.toIntExact(parameter.length())];
         ByteBuffer bytes = ByteBuffer.allocate(values.length * Float.BYTES).order(ByteOrder.LITTLE_ENDIAN);
         source.read(parameter, 0, bytes);

@@ -134,7 +134,7 @@ public final class ParameterTable {
                 .filter(spec.lora()::adapts)
                 .toList();
         int rank = spec.lora().rank();
-        Section section = new Section(layer + 1);
+        SectionBuilder section = new SectionBuilder(layer + 1);
         for (String module : modules) {
             long inFeatures = base.find(module + ".weight").shape().extent(1);
             Parameter.Init init = new Parameter.Init(0, 1 / StrictMath.sqrt(3.0 * inFeatures), true);
@@ -142,32 +142,39 @@ public final class ParameterTable {
         }
         for (String module : modules) {
             long outFeatures = base.find(module + ".weight").shape().extent(0);
-            section.add(VectorKind.FP32, module + LoraAdapter.B_SUFFIX, Shape.of(outFeatures, rank), Parameter.Init.ZERO);
+            section.add(
+                    VectorKind.FP32, module + LoraAdapter.B_SUFFIX, Shape.of(outFeatures, rank), Parameter.Init.ZERO);
         }
         section.close();
     }
 
     private void addEmbedding() {
-        Section section = new Section(0);
+        SectionBuilder section = new SectionBuilder(0);
         section.add(
-                VectorKind.FP32, "model.embed_tokens.weight", Shape.of(spec.vocabSize(), spec.hiddenSize()), linearInit());
+                VectorKind.FP32,
+                "model.embed_tokens.weight",
+                Shape.of(spec.vocabSize(), spec.hiddenSize()),
+                linearInit());
         section.close();
     }
 
     private void addLayer(int layer) {
         String prefix = "model.layers." + layer + ".";
         Shape normShape = Shape.of(spec.hiddenSize());
-        Section section = new Section(layer + 1);
+        SectionBuilder section = new SectionBuilder(layer + 1);
         addAttention(section, prefix + "self_attn.");
         section.add(LayerPart.INPUT_GAIN, prefix + "input_layernorm.weight", normShape, Parameter.Init.ONE);
         section.add(
-                LayerPart.POST_ATTENTION_GAIN, prefix + "post_attention_layernorm.weight", normShape, Parameter.Init.ONE);
+                LayerPart.POST_ATTENTION_GAIN,
+                prefix + "post_attention_layernorm.weight",
+                normShape,
+                Parameter.Init.ONE);
         addFeedForward(section, prefix + "mlp.");
         addMixture(section, prefix + "mlp.");
         section.close();
     }
 
-    private void addAttention(Section section, String prefix) {
+    private void addAttention(SectionBuilder section, String prefix) {
         AttentionSpec attention = spec.attention();
         int d = spec.hiddenSize();
         for (String name : List.of("q_proj", "k_proj", "v_proj")) {
@@ -192,7 +199,7 @@ public final class ParameterTable {
      * Stores the corresponding matrices of all experts next to each other, so that one plain or batched matmul computes
      * them all.
      */
-    private void addFeedForward(Section section, String prefix) {
+    private void addFeedForward(SectionBuilder section, String prefix) {
         int d = spec.hiddenSize();
         int intermediateSize = spec.feedForward().innerSize();
         boolean senet = spec.feedForward().mlp() == MlpKind.SENET;
@@ -208,13 +215,15 @@ public final class ParameterTable {
         }
         addPerExpert(section, LayerPart.MLP_OUT, prefix, "down_proj.weight", Shape.of(d, intermediateSize));
         if (spec.feedForward().bias()) {
-            section.add(LayerPart.MLP_IN_BIAS, prefix + "gate_proj.bias", Shape.of(intermediateSize), Parameter.Init.ZERO);
-            section.add(LayerPart.MLP_IN_BIAS, prefix + "up_proj.bias", Shape.of(intermediateSize), Parameter.Init.ZERO);
+            section.add(
+                    LayerPart.MLP_IN_BIAS, prefix + "gate_proj.bias", Shape.of(intermediateSize), Parameter.Init.ZERO);
+            section.add(
+                    LayerPart.MLP_IN_BIAS, prefix + "up_proj.bias", Shape.of(intermediateSize), Parameter.Init.ZERO);
             section.add(LayerPart.MLP_OUT_BIAS, prefix + "down_proj.bias", Shape.of(d), Parameter.Init.ZERO);
         }
     }
 
-    private void addPerExpert(Section section, LayerPart part, String prefix, String name, Shape shape) {
+    private void addPerExpert(SectionBuilder section, LayerPart part, String prefix, String name, Shape shape) {
         if (spec.feedForward().kind() == FeedForwardKind.RAW) {
             section.add(part, prefix + name, shape, linearInit());
             return;
@@ -228,7 +237,7 @@ public final class ParameterTable {
      * Adds the MoE router parameters with Steel-LLM's initialization: standard deviation 1 for {@code score}, 1 /
      * sqrt(hidden size) for {@code phi}, and the constant 1 for {@code scale}.
      */
-    private void addMixture(Section section, String prefix) {
+    private void addMixture(SectionBuilder section, String prefix) {
         int d = spec.hiddenSize();
         int experts = spec.feedForward().experts();
         int slots = spec.feedForward().slotsPerExpert();
@@ -256,9 +265,10 @@ public final class ParameterTable {
     }
 
     private void addHead() {
-        Section section = new Section(spec.layers() + 1);
+        SectionBuilder section = new SectionBuilder(spec.layers() + 1);
         if (!spec.tied()) {
-            section.add(VectorKind.MATMUL, "lm_head.weight", Shape.of(spec.vocabSize(), spec.hiddenSize()), linearInit());
+            section.add(
+                    VectorKind.MATMUL, "lm_head.weight", Shape.of(spec.vocabSize(), spec.hiddenSize()), linearInit());
         }
         section.add(VectorKind.FP32, "model.norm.weight", Shape.of(spec.hiddenSize()), Parameter.Init.ONE);
         section.close();
@@ -269,14 +279,14 @@ public final class ParameterTable {
     }
 
     /** Collects one section's parameters by kind, then lays its vectors out. */
-    private final class Section {
+    private final class SectionBuilder {
         private record Entry(String name, Shape shape, Parameter.Init init) {}
 
         private final int section;
         private final Map<VectorKind, List<Entry>> entries = new EnumMap<>(VectorKind.class);
         private final Map<LayerPart, List<Entry>> parts = new EnumMap<>(LayerPart.class);
 
-        Section(int section) {
+        SectionBuilder(int section) {
             this.section = section;
         }
 
@@ -300,7 +310,9 @@ public final class ParameterTable {
             for (Map.Entry<VectorKind, List<Entry>> kind : entries.entrySet()) {
                 Entry firstEntry = kind.getValue().get(0);
                 boolean isEmbeddingOrHead = section == 0 || section == spec.layers() + 1;
-                if (isEmbeddingOrHead && firstEntry.shape.rank() == 2 && firstEntry.shape.elements() > maxVectorElements) {
+                if (isEmbeddingOrHead
+                        && firstEntry.shape.rank() == 2
+                        && firstEntry.shape.elements() > maxVectorElements) {
                     layOutInBlocks(kind.getKey(), firstEntry);
                 } else {
                     layOut(kind.getKey(), kind.getValue());

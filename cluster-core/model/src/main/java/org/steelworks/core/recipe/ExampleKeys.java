@@ -1,17 +1,17 @@
 package org.steelworks.core.recipe;
 
-import static org.steelworks.core.recipe.RecipeKey.Fallback.builtIn;
-import static org.steelworks.core.recipe.RecipeKey.Fallback.mandatory;
+import static org.steelworks.core.recipe.RecipeKey.DefaultValue.builtIn;
+import static org.steelworks.core.recipe.RecipeKey.DefaultValue.mandatory;
 import static org.steelworks.core.recipe.RecipeKeys.COUNT;
+import static org.steelworks.core.recipe.RecipeKeys.FINE_TUNING;
 import static org.steelworks.core.recipe.RecipeKeys.SFT;
 import static org.steelworks.core.recipe.RecipeKeys.SFT_OR_DPO;
-import static org.steelworks.core.recipe.RecipeKeys.FINE_TUNING;
 import static org.steelworks.core.recipe.RecipeKeys.key;
 
 import java.util.Arrays;
 import java.util.List;
 import org.steelworks.core.spec.ExamplesSpec;
-import org.steelworks.core.spec.ExamplesSpec.TooLong;
+import org.steelworks.core.spec.ExamplesSpec.OverlengthPolicy;
 import org.steelworks.core.spec.FieldRole;
 import org.steelworks.core.spec.Keyed;
 import org.steelworks.core.spec.Thinking;
@@ -78,8 +78,9 @@ final class ExampleKeys {
                 "Maximum sequence length of an example, in tokens.");
         key(
                 "data.too_long",
-                new ScalarTypes.Choice(
-                        Arrays.stream(TooLong.values()).map(TooLong::key).toList()),
+                new ScalarTypes.Choice(Arrays.stream(OverlengthPolicy.values())
+                        .map(OverlengthPolicy::key)
+                        .toList()),
                 builtIn("drop"),
                 SFT_OR_DPO,
                 "An example longer than data.sequence_length is dropped, truncated with its turn markers kept (cut), "

@@ -1,7 +1,7 @@
 package org.steelworks.core.recipe;
 
-import static org.steelworks.core.recipe.RecipeKey.Fallback.builtIn;
-import static org.steelworks.core.recipe.RecipeKey.Fallback.mandatory;
+import static org.steelworks.core.recipe.RecipeKey.DefaultValue.builtIn;
+import static org.steelworks.core.recipe.RecipeKey.DefaultValue.mandatory;
 import static org.steelworks.core.recipe.RecipeKeys.CONFIGURES_WORKERS;
 import static org.steelworks.core.recipe.RecipeKeys.COUNT;
 import static org.steelworks.core.recipe.RecipeKeys.COUNT_OR_ZERO;
@@ -42,7 +42,7 @@ final class JobKeys {
                 builtIn(PrepareSpec.STEEL_TEXT),
                 PREPARE,
                 "Cleaning operators: the name of a built-in recipe, or a recipe file.");
-        key("prepare.skip_operators", new ListTypes.Texts(), builtIn(List.of()), PREPARE, "Operators to leave out.");
+        key("prepare.skip_operators", new ListTypes.Strings(), builtIn(List.of()), PREPARE, "Operators to leave out.");
         key(
                 "prepare.out",
                 PATH_OR_NULL,
@@ -61,10 +61,10 @@ final class JobKeys {
                 builtIn(PrepareSpec.AUTO),
                 PREPARE,
                 "Encoding of all text files; auto: detected for each file.");
-        key("prepare.trace", new ScalarTypes.Switch(), builtIn(false), PREPARE, "Whether trace.jsonl is written.");
+        key("prepare.trace", new ScalarTypes.BooleanType(), builtIn(false), PREPARE, "Whether trace.jsonl is written.");
         key(
                 "prepare.trace_sample",
-                new ScalarTypes.Whole(0, 1_000_000),
+                new ScalarTypes.IntegerType(0, 1_000_000),
                 builtIn(0L),
                 PREPARE,
                 "Number of documents sampled for trace.jsonl; 0: all or none, according to prepare.trace.");
@@ -80,7 +80,7 @@ final class JobKeys {
                 "Folder or hub name of the tokenizer; null: the model's own.");
         key(
                 "eval.tasks",
-                new ListTypes.Texts(),
+                new ListTypes.Strings(),
                 mandatory(),
                 EVAL,
                 "Benchmarks to run: " + String.join(", ", EvaluationSpec.TASKS) + ".");
@@ -89,25 +89,25 @@ final class JobKeys {
         key("eval.few_shot", COUNT_OR_ZERO, builtIn(0L), EVAL, "Number of few-shot examples in a prompt.");
         key(
                 "eval.chat",
-                new ScalarTypes.Switch(),
+                new ScalarTypes.BooleanType(),
                 builtIn(false),
                 EVAL,
                 "Whether cmmlu is scored by generated chat answers instead of the letters' probabilities.");
         key(
                 "eval.reasoned",
-                new ScalarTypes.Switch(),
+                new ScalarTypes.BooleanType(),
                 builtIn(false),
                 EVAL,
                 "Whether ceval uses chain-of-thought prompts.");
         key(
                 "eval.partial",
-                new ScalarTypes.Switch(),
+                new ScalarTypes.BooleanType(),
                 builtIn(false),
                 EVAL,
                 "Whether a benchmark is scored even if subjects are missing.");
         key(
                 "eval.letters",
-                new ScalarTypes.Switch(),
+                new ScalarTypes.BooleanType(),
                 builtIn(false),
                 EVAL,
                 "Whether ceval is scored by the letters' probabilities instead of generated chat answers.");
@@ -178,14 +178,14 @@ final class JobKeys {
                         + "optimizer state. With train.device cuda, the default is " + ClusterSpec.CUDA_REPLICAS + ".");
         key(
                 "cluster.threads_per_worker",
-                new ScalarTypes.Whole(1, 1024),
+                new ScalarTypes.IntegerType(1, 1024),
                 builtIn(1L),
                 CONFIGURES_WORKERS,
                 "CPU threads per worker. Results depend on this number. With train.device cuda, the default is "
                         + ClusterSpec.CUDA_THREADS + ".");
         key(
                 "cluster.other_machines",
-                choice(ClusterSpec.OtherMachines.values(), ClusterSpec.OtherMachines::key),
+                choice(ClusterSpec.FingerprintMismatchPolicy.values(), ClusterSpec.FingerprintMismatchPolicy::key),
                 builtIn("wait"),
                 TRAINING,
                 "What to do when no available worker reproduces the run's results bit for bit: wait, or start"

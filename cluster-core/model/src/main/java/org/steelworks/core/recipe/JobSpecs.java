@@ -13,7 +13,7 @@ final class JobSpecs {
     private JobSpecs() {}
 
     static RunSpec prepareSpec(RecipeValues values) {
-        ClusterSpec cluster = cluster(values, 1, ClusterSpec.OtherMachines.WAIT);
+        ClusterSpec cluster = cluster(values, 1, ClusterSpec.FingerprintMismatchPolicy.WAIT);
         PrepareSpec prepare = new PrepareSpec(
                 values.list("prepare.in", String.class),
                 values.text("prepare.recipe"),
@@ -40,11 +40,12 @@ final class JobSpecs {
         values.throwIfInvalid();
         return new RunSpec.Verification(
                 new VerificationSpec(values.text("verify.run"), values.text("verify.checkpoints"), from, to),
-                new ClusterSpec(1, values.getInt("cluster.workers.max"), 1, 1, ClusterSpec.OtherMachines.WAIT));
+                new ClusterSpec(
+                        1, values.getInt("cluster.workers.max"), 1, 1, ClusterSpec.FingerprintMismatchPolicy.WAIT));
     }
 
     static RunSpec evalSpec(RecipeValues values) {
-        ClusterSpec cluster = cluster(values, 1, ClusterSpec.OtherMachines.WAIT);
+        ClusterSpec cluster = cluster(values, 1, ClusterSpec.FingerprintMismatchPolicy.WAIT);
         List<String> tasks = values.list("eval.tasks", String.class);
         if (tasks.isEmpty()
                 || tasks.stream().distinct().count() < tasks.size()
@@ -63,7 +64,8 @@ final class JobSpecs {
         boolean chat = (boolean) values.get("eval.chat");
         boolean scoreByLetterProbability = (boolean) values.get("eval.letters");
         boolean chainOfThought = (boolean) values.get("eval.reasoned");
-        if ((scoreByLetterProbability && (chat || chainOfThought)) || ("lm-eval".equals(values.text("eval.style")) && (chat || chainOfThought))) {
+        if ((scoreByLetterProbability && (chat || chainOfThought))
+                || ("lm-eval".equals(values.text("eval.style")) && (chat || chainOfThought))) {
             values.addContradiction(
                     "eval.letters",
                     "scoring by letter probabilities and scoring by chat answers are both selected",
@@ -91,7 +93,8 @@ final class JobSpecs {
                 cluster);
     }
 
-    static ClusterSpec cluster(RecipeValues values, long replicas, ClusterSpec.OtherMachines otherMachines) {
+    static ClusterSpec cluster(
+            RecipeValues values, long replicas, ClusterSpec.FingerprintMismatchPolicy otherMachines) {
         long min = values.getLong("cluster.workers.min");
         long max = values.getLong("cluster.workers.max");
         if (min > max) {

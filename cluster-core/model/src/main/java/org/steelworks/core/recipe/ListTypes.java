@@ -17,9 +17,9 @@ final class ListTypes {
     private ListTypes() {}
 
     /** A possibly empty list of strings. */
-    record Texts() implements ValueType {
+    record Strings() implements ValueType {
         @Override
-        public Object read(YamlValue value, Path folder) throws WrongValue {
+        public Object read(YamlValue value, Path folder) throws InvalidValueException {
             List<String> texts = new ArrayList<>();
             for (YamlValue element : items(value)) {
                 texts.add(scalar(element));
@@ -46,7 +46,7 @@ final class ListTypes {
     /** A possibly empty list of numbers. */
     record Numbers(ValueType element) implements ValueType {
         @Override
-        public Object read(YamlValue value, Path folder) throws WrongValue {
+        public Object read(YamlValue value, Path folder) throws InvalidValueException {
             List<Object> numbers = new ArrayList<>();
             for (YamlValue number : items(value)) {
                 numbers.add(element.read(number, folder));
@@ -67,13 +67,13 @@ final class ListTypes {
 
     /** One name, or a list of at least one. */
     record Names() implements ValueType {
-        private static final Texts LIST = new Texts();
+        private static final Strings LIST = new Strings();
 
         @Override
-        public Object read(YamlValue value, Path folder) throws WrongValue {
+        public Object read(YamlValue value, Path folder) throws InvalidValueException {
             Object names = value instanceof YamlValue.Scalar ? List.of(scalar(value)) : LIST.read(value, folder);
             if (((List<?>) names).isEmpty()) {
-                throw new WrongValue(value.place(), "is an empty list");
+                throw new InvalidValueException(value.place(), "is an empty list");
             }
             return names;
         }
@@ -101,9 +101,9 @@ final class ListTypes {
         private static final Decimal RATE = new Decimal(0, false, 1);
 
         @Override
-        public Object read(YamlValue value, Path folder) throws WrongValue {
-            if (!(value instanceof YamlValue.Items items) || items.values().size() != 2) {
-                throw new WrongValue(value.place(), "is " + value.describe());
+        public Object read(YamlValue value, Path folder) throws InvalidValueException {
+            if (!(value instanceof YamlValue.Sequence items) || items.values().size() != 2) {
+                throw new InvalidValueException(value.place(), "is " + value.describe());
             }
             return List.of(
                     RATE.read(items.values().get(0), folder),
@@ -126,14 +126,14 @@ final class ListTypes {
         private static final int MAX_STAGES = 32;
 
         @Override
-        public Object read(YamlValue value, Path folder) throws WrongValue {
-            List<YamlValue> stages = value instanceof YamlValue.Items items ? items.values() : List.of();
+        public Object read(YamlValue value, Path folder) throws InvalidValueException {
+            List<YamlValue> stages = value instanceof YamlValue.Sequence items ? items.values() : List.of();
             if (stages.isEmpty() || stages.size() > MAX_STAGES) {
-                throw new WrongValue(value.place(), "is " + value.describe());
+                throw new InvalidValueException(value.place(), "is " + value.describe());
             }
             for (YamlValue stage : stages) {
-                if (!(stage instanceof YamlValue.Fields || (stage instanceof Scalar path && path.text() != null))) {
-                    throw new WrongValue(stage.place(), "has " + stage.describe() + " instead of a recipe");
+                if (!(stage instanceof YamlValue.Mapping || (stage instanceof Scalar path && path.text() != null))) {
+                    throw new InvalidValueException(stage.place(), "has " + stage.describe() + " instead of a recipe");
                 }
             }
             return stages;

@@ -26,20 +26,20 @@ final class LoraKeys {
     static void declare() {
         RecipeKeys.key(
                 RANK,
-                new ScalarTypes.Whole(0, MAX_RANK),
-                RecipeKey.Fallback.builtIn(0L),
+                new ScalarTypes.IntegerType(0, MAX_RANK),
+                RecipeKey.DefaultValue.builtIn(0L),
                 RecipeKeys.TRAINING,
                 "Rank of a LoRA adapter, which is trained while the model stays frozen; 0: train all weights.");
         RecipeKeys.key(
                 ALPHA,
                 new ScalarTypes.Decimal(0, true, Double.POSITIVE_INFINITY),
-                RecipeKey.Fallback.builtIn(8.0),
+                RecipeKey.DefaultValue.builtIn(8.0),
                 RecipeKeys.TRAINING,
                 "The adapter's output is multiplied by lora.alpha / lora.rank.");
         RecipeKeys.key(
                 TARGETS,
                 new ListTypes.Names(),
-                RecipeKey.Fallback.builtIn(List.of(ALL_LINEAR)),
+                RecipeKey.DefaultValue.builtIn(List.of(ALL_LINEAR)),
                 RecipeKeys.TRAINING,
                 "Linear layers that get the adapter, such as [q_proj, v_proj]; all-linear: all but the head and"
                         + " Steel-LLM's mixtures.");
@@ -85,7 +85,8 @@ final class LoraKeys {
         return base.withLora(new LoraSpec(rank, allLinear.alpha(), targets));
     }
 
-    private static void reportInvalidTarget(RecipeValues values, ModelSpec model, String target, List<String> validTargets) {
+    private static void reportInvalidTarget(
+            RecipeValues values, ModelSpec model, String target, List<String> validTargets) {
         String choicesHint = "Choose from " + String.join(", ", validTargets);
         if (LoraSpec.matches(target, "model.embed_tokens") || target.equals("lm_head")) {
             values.addContradiction(

@@ -1,6 +1,6 @@
 package org.steelworks.core.recipe;
 
-import static org.steelworks.core.recipe.RecipeKey.Fallback.builtIn;
+import static org.steelworks.core.recipe.RecipeKey.DefaultValue.builtIn;
 import static org.steelworks.core.recipe.RecipeKeys.COUNT;
 import static org.steelworks.core.recipe.RecipeKeys.DPO;
 import static org.steelworks.core.recipe.RecipeKeys.GRPO;
@@ -32,7 +32,7 @@ final class ObjectiveKeys {
                 "Label smoothing: the assumed probability that a preference label is flipped.");
         key(
                 "dpo.length_normalized",
-                new ScalarTypes.Switch(),
+                new ScalarTypes.BooleanType(),
                 builtIn(false),
                 DPO,
                 "Whether log-probabilities are averaged over tokens instead of summed.");
@@ -45,7 +45,7 @@ final class ObjectiveKeys {
         key("dpo.reference", MODEL_OR_NULL, builtIn(null), DPO, "Reference model; null: model.init.");
         key(
                 "dpo.keep_reference",
-                new ScalarTypes.Switch(),
+                new ScalarTypes.BooleanType(),
                 builtIn(true),
                 DPO,
                 "Whether the reference log-probabilities are precomputed before the first step.");
@@ -54,7 +54,7 @@ final class ObjectiveKeys {
     static void declareGrpo() {
         key(
                 "grpo.completions",
-                new ScalarTypes.Whole(2, 1024),
+                new ScalarTypes.IntegerType(2, 1024),
                 builtIn(8L),
                 GRPO,
                 "Completions sampled per prompt (group size).");

@@ -4,8 +4,8 @@ import static org.steelworks.core.recipe.ValueType.anyOf;
 import static org.steelworks.core.recipe.ValueType.items;
 import static org.steelworks.core.recipe.ValueType.quoted;
 import static org.steelworks.core.recipe.ValueType.scalar;
-import static org.steelworks.core.recipe.ValueType.text;
 import static org.steelworks.core.recipe.ValueType.schemaOfType;
+import static org.steelworks.core.recipe.ValueType.text;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.nio.file.Files;
@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubPart;
-import org.steelworks.core.recipe.ListTypes.Texts;
+import org.steelworks.core.recipe.ListTypes.Strings;
 import org.steelworks.core.recipe.YamlValue.Location;
 import org.steelworks.core.recipe.YamlValue.Scalar;
 import org.steelworks.core.s3.S3Url;
@@ -27,9 +27,9 @@ final class PathTypes {
     private PathTypes() {}
 
     /** A path, optionally nullable. The keywords in {@code keywords} are not resolved as paths. */
-    record PathText(boolean nullable, List<String> keywords) implements ValueType {
+    record PathType(boolean nullable, List<String> keywords) implements ValueType {
         @Override
-        public Object read(YamlValue value, Path folder) throws WrongValue {
+        public Object read(YamlValue value, Path folder) throws InvalidValueException {
             if (nullable && value instanceof Scalar scalar && scalar.text() == null) {
                 return null;
             }
@@ -37,15 +37,15 @@ final class PathTypes {
             return keywords.contains(text) ? text : resolve(text, value.place(), folder);
         }
 
-        static String resolve(String text, Location location, Path folder) throws WrongValue {
+        static String resolve(String text, Location location, Path folder) throws InvalidValueException {
             if (text.isBlank() || text.indexOf('\0') >= 0) {
-                throw new WrongValue(location, "is not a path");
+                throw new InvalidValueException(location, "is not a path");
             }
             if (S3Url.isUrl(text)) {
                 try {
                     return S3Url.parse(text).toString();
                 } catch (IllegalArgumentException e) {
-                    throw new WrongValue(location, "is " + e.getMessage());
+                    throw new InvalidValueException(location, "is " + e.getMessage());
                 }
             }
             return folder.resolve(text).toAbsolutePath().normalize().toString();
@@ -69,10 +69,10 @@ final class PathTypes {
     }
 
     /** A local path or a {@link HubName}. {@code part} is the part of a hub model that is needed. */
-    record ModelText(boolean nullable, HubPart part) implements ValueType {
+    record ModelRefType(boolean nullable, HubPart part) implements ValueType {
         @Override
-        public Object read(YamlValue value, Path folder) throws WrongValue {
-            Object path = new PathText(nullable, List.of()).read(value, folder);
+        public Object read(YamlValue value, Path folder) throws InvalidValueException {
+            Object path = new PathType(nullable, List.of()).read(value, folder);
             HubName name = path == null
                     ? null
                     : HubName.parseUnlessLocal(scalar(value), folder).orElse(null);
@@ -98,14 +98,14 @@ final class PathTypes {
     /** A list of paths, or a single one; never empty. */
     record Paths() implements ValueType {
         @Override
-        public Object read(YamlValue value, Path folder) throws WrongValue {
-            List<YamlValue> values = value instanceof YamlValue.Items items ? items.values() : List.of(value);
+        public Object read(YamlValue value, Path folder) throws InvalidValueException {
+            List<YamlValue> values = value instanceof YamlValue.Sequence items ? items.values() : List.of(value);
             List<String> paths = new ArrayList<>();
             for (YamlValue element : values) {
-                paths.add(PathText.resolve(scalar(element), element.place(), folder));
+                paths.add(PathType.resolve(scalar(element), element.place(), folder));
             }
             if (paths.isEmpty()) {
-                throw new WrongValue(value.place(), "is an empty list");
+                throw new InvalidValueException(value.place(), "is an empty list");
             }
             return paths;
         }
@@ -126,7 +126,9 @@ final class PathTypes {
 
         @Override
         public ObjectNode schema() {
-            return anyOf(schemaOfType("string"), schemaOfType("array").put("minItems", 1).set("items", schemaOfType("string")));
+            return anyOf(
+                    schemaOfType("string"),
+                    schemaOfType("array").put("minItems", 1).set("items", schemaOfType("string")));
         }
     }
 
@@ -134,14 +136,14 @@ final class PathTypes {
      * A command line, possibly empty. Arguments that name a file in the recipe's folder are resolved to absolute paths.
      */
     record Command() implements ValueType {
-        private static final Texts ARGUMENTS_TYPE = new Texts();
+        private static final Strings ARGUMENTS_TYPE = new Strings();
 
         @Override
-        public Object read(YamlValue value, Path folder) throws WrongValue {
+        public Object read(YamlValue value, Path folder) throws InvalidValueException {
             List<String> arguments = new ArrayList<>();
             for (Object argument : (List<?>) ARGUMENTS_TYPE.read(value, folder)) {
                 String text = (String) argument;
-                arguments.add(isFile(text, folder) ? PathText.resolve(text, value.place(), folder) : text);
+                arguments.add(isFile(text, folder) ? PathType.resolve(text, value.place(), folder) : text);
             }
             return arguments;
         }
@@ -172,13 +174,13 @@ final class PathTypes {
 
     /** Returns the type of a preprocessing job's operator recipe: a built-in name or a path. */
     static ValueType operators() {
-        return new PathText(false, PrepareSpec.BUILT_IN);
+        return new PathType(false, PrepareSpec.BUILT_IN);
     }
 
     /** A folder in object storage that the job writes to, or null. */
     record StorageUrl() implements ValueType {
         @Override
-        public Object read(YamlValue value, Path folder) throws WrongValue {
+        public Object read(YamlValue value, Path folder) throws InvalidValueException {
             if (value instanceof Scalar scalar && scalar.text() == null) {
                 return null;
             }
@@ -186,7 +188,8 @@ final class PathTypes {
             try {
                 return S3Url.parse(text);
             } catch (IllegalArgumentException e) {
-                throw new WrongValue(value.place(), S3Url.isUrl(text) ? "is " + e.getMessage() : "is not an S3 URL");
+                throw new InvalidValueException(
+                        value.place(), S3Url.isUrl(text) ? "is " + e.getMessage() : "is not an S3 URL");
             }
         }
 

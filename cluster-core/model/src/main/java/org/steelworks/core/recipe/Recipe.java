@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.steelworks.core.hub.HubUse;
+import org.steelworks.core.hub.HubReference;
 import org.steelworks.core.spec.EvaluationSpec;
 import org.steelworks.core.spec.PrepareSpec;
 import org.steelworks.core.spec.RunSpec;
@@ -46,8 +46,8 @@ public record Recipe(RunSpec spec, List<Setting> settings, List<Recipe> stages) 
 
     private <T extends RunSpec> T specAs(Class<T> type, String expectedKinds) {
         if (!type.isInstance(spec)) {
-            throw new IllegalArgumentException(
-                    location("kind") + ": the recipe is of kind " + spec.kind().key() + "; give one of kind " + expectedKinds);
+            throw new IllegalArgumentException(location("kind") + ": the recipe is of kind "
+                    + spec.kind().key() + "; give one of kind " + expectedKinds);
         }
         return type.cast(spec);
     }
@@ -55,7 +55,7 @@ public record Recipe(RunSpec spec, List<Setting> settings, List<Recipe> stages) 
     /**
      * Returns the pinned hub models of the recipe and its stages. {@link #spec} refers to their folders in the cache.
      */
-    public List<HubUse> hubModels() {
+    public List<HubReference> hubModels() {
         return Stream.concat(
                         settings.stream().map(Setting::hub).filter(Objects::nonNull),
                         stages.stream().flatMap(stage -> stage.hubModels().stream()))
@@ -117,7 +117,8 @@ public record Recipe(RunSpec spec, List<Setting> settings, List<Recipe> stages) 
         if (!stages.isEmpty()) {
             out.append(RecipeKeys.STAGES).append(":\n");
             stages.forEach(stage -> out.append("  - ")
-                    .append(LINE_START.matcher(stage.yaml(includeOrigins, allKeys))
+                    .append(LINE_START
+                            .matcher(stage.yaml(includeOrigins, allKeys))
                             .replaceAll("    ")
                             .substring("    ".length())));
         }

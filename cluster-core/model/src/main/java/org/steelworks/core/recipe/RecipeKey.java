@@ -11,20 +11,20 @@ import org.steelworks.core.spec.RunKind;
  * @param kinds the run kinds that read the key
  * @param description the help text for the manual and for editors
  */
-record RecipeKey(String path, ValueType type, Fallback defaultValue, Set<RunKind> kinds, String description) {
+record RecipeKey(String path, ValueType type, DefaultValue defaultValue, Set<RunKind> kinds, String description) {
 
     /** The default of a key that a recipe does not set. */
-    record Fallback(boolean required, boolean derived, Object value) {
-        static Fallback mandatory() {
-            return new Fallback(true, false, null);
+    record DefaultValue(boolean required, boolean derived, Object value) {
+        static DefaultValue mandatory() {
+            return new DefaultValue(true, false, null);
         }
 
-        static Fallback derivedAs(String formula) {
-            return new Fallback(false, true, formula);
+        static DefaultValue derivedAs(String formula) {
+            return new DefaultValue(false, true, formula);
         }
 
-        static Fallback builtIn(Object value) {
-            return new Fallback(false, false, value);
+        static DefaultValue builtIn(Object value) {
+            return new DefaultValue(false, false, value);
         }
     }
 

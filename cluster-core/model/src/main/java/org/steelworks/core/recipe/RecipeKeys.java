@@ -1,6 +1,6 @@
 package org.steelworks.core.recipe;
 
-import static org.steelworks.core.recipe.RecipeKey.Fallback.mandatory;
+import static org.steelworks.core.recipe.RecipeKey.DefaultValue.mandatory;
 
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -9,7 +9,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import org.steelworks.core.hub.HubPart;
-import org.steelworks.core.recipe.RecipeKey.Fallback;
+import org.steelworks.core.recipe.RecipeKey.DefaultValue;
 import org.steelworks.core.spec.FieldRole;
 import org.steelworks.core.spec.RunKind;
 
@@ -39,18 +39,18 @@ final class RecipeKeys {
     /** The run kinds whose worker settings come from their own recipe rather than from another run's. */
     static final Set<RunKind> CONFIGURES_WORKERS = EnumSet.complementOf(EnumSet.of(RunKind.PIPELINE, RunKind.VERIFY));
 
-    static final ValueType COUNT = new ScalarTypes.Whole(1, Integer.MAX_VALUE);
-    static final ValueType COUNT_OR_ZERO = new ScalarTypes.Whole(0, Integer.MAX_VALUE);
-    static final ValueType STEPS = new ScalarTypes.Whole(1, Long.MAX_VALUE);
-    static final ValueType STEPS_OR_ZERO = new ScalarTypes.Whole(0, Long.MAX_VALUE);
+    static final ValueType COUNT = new ScalarTypes.IntegerType(1, Integer.MAX_VALUE);
+    static final ValueType COUNT_OR_ZERO = new ScalarTypes.IntegerType(0, Integer.MAX_VALUE);
+    static final ValueType STEPS = new ScalarTypes.IntegerType(1, Long.MAX_VALUE);
+    static final ValueType STEPS_OR_ZERO = new ScalarTypes.IntegerType(0, Long.MAX_VALUE);
     static final ValueType POSITIVE = new ScalarTypes.Decimal(0, true, Double.POSITIVE_INFINITY);
     static final ValueType NOT_NEGATIVE = new ScalarTypes.Decimal(0, false, Double.POSITIVE_INFINITY);
-    static final ValueType PATH = new PathTypes.PathText(false, List.of());
-    static final ValueType PATH_OR_NULL = new PathTypes.PathText(true, List.of());
-    static final ValueType CONFIG = new PathTypes.ModelText(false, HubPart.CONFIG);
-    static final ValueType MODEL = new PathTypes.ModelText(false, HubPart.MODEL);
-    static final ValueType MODEL_OR_NULL = new PathTypes.ModelText(true, HubPart.MODEL);
-    static final ValueType TOKENIZER = new PathTypes.ModelText(true, HubPart.TOKENIZER);
+    static final ValueType PATH = new PathTypes.PathType(false, List.of());
+    static final ValueType PATH_OR_NULL = new PathTypes.PathType(true, List.of());
+    static final ValueType CONFIG = new PathTypes.ModelRefType(false, HubPart.CONFIG);
+    static final ValueType MODEL = new PathTypes.ModelRefType(false, HubPart.MODEL);
+    static final ValueType MODEL_OR_NULL = new PathTypes.ModelRefType(true, HubPart.MODEL);
+    static final ValueType TOKENIZER = new PathTypes.ModelRefType(true, HubPart.TOKENIZER);
 
     /**
      * Keys that older resolved recipes lack. They are written only if set explicitly, so that a recipe resolves to the
@@ -107,7 +107,7 @@ final class RecipeKeys {
 
     private RecipeKeys() {}
 
-    static void key(String path, ValueType type, Fallback fallback, Set<RunKind> kinds, String description) {
+    static void key(String path, ValueType type, DefaultValue fallback, Set<RunKind> kinds, String description) {
         KEYS.add(new RecipeKey(path, type, fallback, kinds, description));
     }
 

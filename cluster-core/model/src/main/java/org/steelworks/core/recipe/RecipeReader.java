@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.function.Function;
 import org.steelworks.core.hub.HubModels;
 import org.steelworks.core.hub.HubName;
-import org.steelworks.core.hub.HubUse;
+import org.steelworks.core.hub.HubReference;
 import org.steelworks.core.recipe.RecipeProblem.Code;
 import org.steelworks.core.recipe.YamlValue.Location;
 import org.steelworks.core.s3.S3Cache;
@@ -39,14 +39,15 @@ public final class RecipeReader {
     public static final int MAX_BYTES = 128 << 10;
 
     /** A placeholder, since a pipeline has no workers of its own. */
-    private static final ClusterSpec PLACEHOLDER_CLUSTER = new ClusterSpec(1, 1, 1, 1, ClusterSpec.OtherMachines.WAIT);
+    private static final ClusterSpec PLACEHOLDER_CLUSTER =
+            new ClusterSpec(1, 1, 1, 1, ClusterSpec.FingerprintMismatchPolicy.WAIT);
 
     private final Function<Path, ModelSpec> modelConfigLoader;
     private final Function<ModelSource, String> templateDetector;
     private final HubModels hub;
     private final S3Keys.MetadataFetcher s3;
     /**
-     * The run folder that holds the saved copies of inputs ({@link KeptInputs}), or null to use the recipe's folder.
+     * The run folder that holds the saved copies of inputs ({@link RunInputCopies}), or null to use the recipe's folder.
      */
     private final Path runDir;
 
@@ -123,7 +124,8 @@ public final class RecipeReader {
      * @throws RecipeException if the recipe is invalid
      */
     public Recipe read(String text, String name, Path folder, Overrides overrides) {
-        return TemplateDefault.applyModelDefault(read(parse(text, name), name, folder, overrides, null), templateDetector);
+        return TemplateDefault.applyModelDefault(
+                read(parse(text, name), name, folder, overrides, null), templateDetector);
     }
 
     /** @param previousModel the previous stage's model if the recipe is a later stage of a pipeline, otherwise null */
@@ -131,7 +133,7 @@ public final class RecipeReader {
         RecipeValues values = values(root, name, folder, overrides, previousModel != null);
         RunKind kind = values.kind();
         if (kind.trains()) {
-            KeptInputs.apply(values, runDir == null ? folder : runDir);
+            RunInputCopies.apply(values, runDir == null ? folder : runDir);
         }
         values.pinHubModels(kind, hub, folder);
         S3Keys.redirectToCache(values, s3);
@@ -139,7 +141,8 @@ public final class RecipeReader {
         RunSpec spec =
                 switch (kind) {
                     case PREPARE -> JobSpecs.prepareSpec(values);
-                    case PRETRAIN, SFT, DPO, GRPO -> new TrainingSpecs(modelConfigLoader).build(kind, values, previousModel);
+                    case PRETRAIN, SFT, DPO, GRPO ->
+                        new TrainingSpecs(modelConfigLoader).build(kind, values, previousModel);
                     case EVAL -> JobSpecs.evalSpec(values);
                     case VERIFY -> JobSpecs.verifySpec(values);
                     case PIPELINE -> new RunSpec.Pipeline(PLACEHOLDER_CLUSTER);
@@ -154,8 +157,12 @@ public final class RecipeReader {
             YamlValue stage = (YamlValue) element;
             int stageNumber = stages.size() + 1;
             try {
-                Recipe recipe =
-                        stage(source(stage, name, folder), stageNumber, folder, overrides.forStage(stageNumber), previousModel);
+                Recipe recipe = stage(
+                        source(stage, name, folder),
+                        stageNumber,
+                        folder,
+                        overrides.forStage(stageNumber),
+                        previousModel);
                 requireDistinctMirror(recipe, stages);
                 stages.add(recipe);
                 previousModel = recipe.spec().kind().trains()
@@ -174,8 +181,8 @@ public final class RecipeReader {
         String mirror = Setting.yamlValuesByKey(stage.settings()).getOrDefault(key, "null");
         if (!mirror.equals("null")
                 && earlier.stream()
-                        .anyMatch(other ->
-                                mirror.equals(Setting.yamlValuesByKey(other.settings()).get(key)))) {
+                        .anyMatch(other -> mirror.equals(
+                                Setting.yamlValuesByKey(other.settings()).get(key)))) {
             throw new RecipeException(List.of(new RecipeProblem(
                     Code.CONTRADICTION,
                     stage.location(key),
@@ -204,7 +211,11 @@ public final class RecipeReader {
             try {
                 Source source = source((YamlValue) stages.get(stageNumber - 1), name, folder);
                 RecipeValues stage = values(
-                        source.root(), source.name(), source.folder(), overrides.forStage(stageNumber), !runs.isEmpty());
+                        source.root(),
+                        source.name(),
+                        source.folder(),
+                        overrides.forStage(stageNumber),
+                        !runs.isEmpty());
                 if (stage.kind().trains()) {
                     runs.put(dir.resolve(stageNumber + "-" + stage.kind().key()), TrainingSpecs.checkpoint(stage));
                 }
@@ -247,7 +258,7 @@ public final class RecipeReader {
 
     /** Throws if the recipe's kind is not allowed as a pipeline stage. */
     static void requireValidStageKind(YamlValue root) {
-        if (root instanceof YamlValue.Fields fields
+        if (root instanceof YamlValue.Mapping fields
                 && fields.fields().containsKey("kind")
                 && fields.fields().get("kind").value() instanceof YamlValue.Scalar kindValue) {
             checkStageKind(kindValue);
@@ -258,7 +269,7 @@ public final class RecipeReader {
      * Returns the hub names in a recipe and its stages, as written. Does not access models or the hub. Returns an empty
      * list if the recipe is invalid.
      */
-    public List<HubUse> hubNames(String text, String name, Path folder) {
+    public List<HubReference> hubNames(String text, String name, Path folder) {
         try {
             return hubNames(new Source(parse(text, name), name, folder), false);
         } catch (RecipeException e) {
@@ -266,9 +277,9 @@ public final class RecipeReader {
         }
     }
 
-    private static List<HubUse> hubNames(Source source, boolean inheritsModel) {
+    private static List<HubReference> hubNames(Source source, boolean inheritsModel) {
         RecipeValues values = values(source.root(), source.name(), source.folder(), Overrides.none(), inheritsModel);
-        List<HubUse> uses = values.hubNames(values.kind());
+        List<HubReference> uses = values.hubNames(values.kind());
         boolean hasEarlierTrainingStage = false;
         if (values.get(RecipeKeys.STAGES) instanceof List<?> stages) {
             for (Object element : stages) {
@@ -360,7 +371,7 @@ public final class RecipeReader {
                 + "\nmodel: {init: model}\ndata: {train: [{path: rows}]}\ntrain: {global_batch: 1}\n";
         RecipeValues values =
                 values(parse(minimalRecipe, ""), "", Path.of(""), new Overrides(options, Map.of()), false);
-        return TuningKeys.objective(kind, values);
+        return FineTuningKeys.objective(kind, values);
     }
 
     static YamlValue parse(String text, String name) {

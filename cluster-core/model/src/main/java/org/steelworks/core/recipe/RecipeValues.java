@@ -15,9 +15,9 @@ import org.steelworks.core.hub.HubException;
 import org.steelworks.core.hub.HubModels;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubPart;
-import org.steelworks.core.hub.HubUse;
+import org.steelworks.core.hub.HubReference;
 import org.steelworks.core.recipe.RecipeProblem.Code;
-import org.steelworks.core.recipe.ValueType.WrongValue;
+import org.steelworks.core.recipe.ValueType.InvalidValueException;
 import org.steelworks.core.recipe.YamlValue.Location;
 import org.steelworks.core.spec.Keyed;
 import org.steelworks.core.spec.ModelSpec;
@@ -35,7 +35,7 @@ final class RecipeValues {
     private final Map<String, Location> keyLocations = new LinkedHashMap<>();
     private final Map<String, Object> values = new LinkedHashMap<>();
     private final Set<String> inheritedKeys = new HashSet<>();
-    private final Map<String, HubUse> pinnedHubModels = new HashMap<>();
+    private final Map<String, HubReference> pinnedHubModels = new HashMap<>();
     private final Map<String, HubException> hubLookupFailures = new HashMap<>();
     /** The recipe's original value for each key that now points to a local copy. */
     private final Map<String, Object> originals = new HashMap<>();
@@ -54,7 +54,7 @@ final class RecipeValues {
 
     /** Returns the number of pipeline stages. */
     int stageCount() {
-        return rawValues.get(RecipeKeys.STAGES) instanceof YamlValue.Items items
+        return rawValues.get(RecipeKeys.STAGES) instanceof YamlValue.Sequence items
                 ? items.values().size()
                 : 0;
     }
@@ -93,7 +93,7 @@ final class RecipeValues {
     }
 
     private void add(String section, Location keyLocation, YamlValue value) {
-        if (value instanceof YamlValue.Fields fields) {
+        if (value instanceof YamlValue.Mapping fields) {
             fields.fields().forEach((name, field) -> addField(section, name, field.keyPlace(), field.value()));
         } else if (!(value instanceof YamlValue.Scalar scalar && scalar.text() == null)) {
             addProblem(
@@ -111,7 +111,7 @@ final class RecipeValues {
             rawValues.put(path, value);
             keyLocations.put(path, keyLocation);
         } else if (path.equals("lora")
-                && value instanceof YamlValue.Fields keys
+                && value instanceof YamlValue.Mapping keys
                 && keys.fields().isEmpty()) {
             addProblem(
                     Code.MISSING_KEY,
@@ -200,11 +200,11 @@ final class RecipeValues {
         try {
             Object parsed = key.type().read(value, folder);
             if (S3Keys.isUnsupportedUrl(key, parsed)) {
-                throw new WrongValue(value.place(), "is an S3 URL, which this key does not take");
+                throw new InvalidValueException(value.place(), "is an S3 URL, which this key does not take");
             }
             values.put(key.path(), parsed);
             return parsed;
-        } catch (WrongValue e) {
+        } catch (InvalidValueException e) {
             addProblem(
                     Code.WRONG_VALUE,
                     e.location(),
@@ -216,11 +216,11 @@ final class RecipeValues {
     }
 
     /** Returns the keys whose values are hub names that {@link #pinHubModels} has not yet resolved. */
-    List<HubUse> hubNames(RunKind kind) {
-        List<HubUse> uses = new ArrayList<>();
+    List<HubReference> hubNames(RunKind kind) {
+        List<HubReference> uses = new ArrayList<>();
         for (RecipeKey key : RecipeKeys.all()) {
             if (key.kinds().contains(kind) && values.get(key.path()) instanceof HubName name) {
-                uses.add(new HubUse(key.path(), name, ((PathTypes.ModelText) key.type()).part()));
+                uses.add(new HubReference(key.path(), name, ((PathTypes.ModelRefType) key.type()).part()));
             }
         }
         return uses;
@@ -232,12 +232,13 @@ final class RecipeValues {
      */
     void pinHubModels(RunKind kind, HubModels hub, Path folder) {
         Map<HubName, HubName> commits = new HashMap<>();
-        for (HubUse use : hubNames(kind)) {
+        for (HubReference use : hubNames(kind)) {
             try {
                 // Pin each name only once, so that keys sharing a name get the same commit even if the branch moves.
-                HubName name = hub.pin(new HubUse(use.key(), commits.getOrDefault(use.name(), use.name()), use.part()));
+                HubName name =
+                        hub.pin(new HubReference(use.key(), commits.getOrDefault(use.name(), use.name()), use.part()));
                 commits.put(use.name(), name);
-                pinnedHubModels.put(use.key(), new HubUse(use.key(), name, use.part()));
+                pinnedHubModels.put(use.key(), new HubReference(use.key(), name, use.part()));
                 Path files = hub.folder(name);
                 values.put(use.key(), (use.part() == HubPart.CONFIG ? files.resolve("config.json") : files).toString());
             } catch (HubException e) {
@@ -360,7 +361,7 @@ final class RecipeValues {
             if (key.kinds().contains(kind)
                     && !inheritedKeys.contains(key.path())
                     && !key.path().equals(RecipeKeys.STAGES)) {
-                HubUse hub = pinnedHubModels.get(key.path());
+                HubReference hub = pinnedHubModels.get(key.path());
                 Object value = originals.getOrDefault(key.path(), values.get(key.path()));
                 String text = key.type().write(hub == null ? value : hub.name());
                 settings.add(new Setting(key.path(), text, origin(key), hub, hubLookupFailures.get(key.path())));

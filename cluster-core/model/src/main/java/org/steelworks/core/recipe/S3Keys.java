@@ -23,7 +23,7 @@ public final class S3Keys {
 
     /** Whether a value is a URL although its key takes only local paths. */
     static boolean isUnsupportedUrl(RecipeKey key, Object value) {
-        boolean isPathKey = key.type() instanceof PathTypes.PathText || key.type() instanceof PathTypes.ModelText;
+        boolean isPathKey = key.type() instanceof PathTypes.PathType || key.type() instanceof PathTypes.ModelRefType;
         return isPathKey && !MODEL_KEYS.contains(key.path()) && value instanceof String text && S3Url.isUrl(text);
     }
 

@@ -3,8 +3,8 @@ package org.steelworks.core.recipe;
 import static org.steelworks.core.recipe.ValueType.anyOf;
 import static org.steelworks.core.recipe.ValueType.quoted;
 import static org.steelworks.core.recipe.ValueType.scalar;
-import static org.steelworks.core.recipe.ValueType.text;
 import static org.steelworks.core.recipe.ValueType.schemaOfType;
+import static org.steelworks.core.recipe.ValueType.text;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.math.BigDecimal;
@@ -21,7 +21,7 @@ final class ScalarTypes {
     /** One of a fixed set of strings. */
     record Choice(List<String> words) implements ValueType {
         @Override
-        public Object read(YamlValue value, Path folder) throws WrongValue {
+        public Object read(YamlValue value, Path folder) throws InvalidValueException {
             String text = scalar(value);
             if (words.contains(text)) {
                 return text;
@@ -29,7 +29,7 @@ final class ScalarTypes {
             String nearest = NearestName.of(text, words)
                     .map(word -> " (did you mean " + word + "?)")
                     .orElse("");
-            throw new WrongValue(value.place(), "is '" + text + "'" + nearest);
+            throw new InvalidValueException(value.place(), "is '" + text + "'" + nearest);
         }
 
         @Override
@@ -46,9 +46,9 @@ final class ScalarTypes {
     }
 
     /** An integer in an inclusive range. */
-    record Whole(long min, long max) implements ValueType {
+    record IntegerType(long min, long max) implements ValueType {
         @Override
-        public Object read(YamlValue value, Path folder) throws WrongValue {
+        public Object read(YamlValue value, Path folder) throws InvalidValueException {
             String text = scalar(value);
             try {
                 long number = Long.parseLong(text.replace("_", ""));
@@ -56,9 +56,9 @@ final class ScalarTypes {
                     return number;
                 }
             } catch (NumberFormatException e) {
-                throw new WrongValue(value.place(), "is " + value.describe() + ", not a whole number");
+                throw new InvalidValueException(value.place(), "is " + value.describe() + ", not a whole number");
             }
-            throw new WrongValue(value.place(), "is " + text);
+            throw new InvalidValueException(value.place(), "is " + text);
         }
 
         @Override
@@ -88,19 +88,19 @@ final class ScalarTypes {
      */
     record Decimal(double min, boolean minExclusive, double exclusiveMax) implements ValueType {
         @Override
-        public Object read(YamlValue value, Path folder) throws WrongValue {
+        public Object read(YamlValue value, Path folder) throws InvalidValueException {
             String text = scalar(value);
             double number;
             try {
                 number = new BigDecimal(text.replace("_", "")).doubleValue();
             } catch (NumberFormatException e) {
-                throw new WrongValue(value.place(), "is " + value.describe() + ", not a number");
+                throw new InvalidValueException(value.place(), "is " + value.describe() + ", not a number");
             }
             boolean lowEnough = number < exclusiveMax && !Double.isInfinite(number);
             if (lowEnough && (minExclusive ? number > min : number >= min)) {
                 return number;
             }
-            throw new WrongValue(value.place(), "is " + text);
+            throw new InvalidValueException(value.place(), "is " + text);
         }
 
         @Override
@@ -117,17 +117,17 @@ final class ScalarTypes {
     }
 
     /** {@code true} or {@code false}. */
-    record Switch() implements ValueType {
+    record BooleanType() implements ValueType {
         /** The spellings that YAML accepts. */
         private static final Set<String> SPELLINGS = Set.of("true", "True", "TRUE", "false", "False", "FALSE");
 
         @Override
-        public Object read(YamlValue value, Path folder) throws WrongValue {
+        public Object read(YamlValue value, Path folder) throws InvalidValueException {
             String text = scalar(value);
             if (SPELLINGS.contains(text)) {
                 return Boolean.valueOf(text);
             }
-            throw new WrongValue(value.place(), "is '" + text + "'");
+            throw new InvalidValueException(value.place(), "is '" + text + "'");
         }
 
         @Override
@@ -144,7 +144,7 @@ final class ScalarTypes {
     /** Any text, or null. */
     record TextOrNull() implements ValueType {
         @Override
-        public Object read(YamlValue value, Path folder) throws WrongValue {
+        public Object read(YamlValue value, Path folder) throws InvalidValueException {
             return value instanceof Scalar scalar && scalar.text() == null ? null : scalar(value);
         }
 
@@ -166,10 +166,10 @@ final class ScalarTypes {
 
     /** The number of replicas of each bucket: {@code all} or an integer. */
     record Replicas() implements ValueType {
-        private static final Whole COUNT = new Whole(1, Integer.MAX_VALUE - 1);
+        private static final IntegerType COUNT = new IntegerType(1, Integer.MAX_VALUE - 1);
 
         @Override
-        public Object read(YamlValue value, Path folder) throws WrongValue {
+        public Object read(YamlValue value, Path folder) throws InvalidValueException {
             return scalar(value).equals("all") ? (long) ClusterSpec.ALL : COUNT.read(value, folder);
         }
 

@@ -4,7 +4,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.steelworks.core.hub.HubException;
-import org.steelworks.core.hub.HubUse;
+import org.steelworks.core.hub.HubReference;
 
 /**
  * One resolved key of a recipe.
@@ -16,7 +16,7 @@ import org.steelworks.core.hub.HubUse;
  * @param notOnHub the lookup failure if a value that looks like a hub name was treated as a missing path, otherwise
  *     null
  */
-public record Setting(String key, String text, Origin origin, HubUse hub, HubException notOnHub) {
+public record Setting(String key, String text, Origin origin, HubReference hub, HubException notOnHub) {
     /** Creates a setting that does not refer to a hub model. */
     public Setting(String key, String text, Origin origin) {
         this(key, text, origin, null, null);

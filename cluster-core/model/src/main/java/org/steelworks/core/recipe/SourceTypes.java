@@ -15,12 +15,12 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.steelworks.core.recipe.PathTypes.PathText;
+import org.steelworks.core.recipe.PathTypes.PathType;
 import org.steelworks.core.recipe.ScalarTypes.Choice;
 import org.steelworks.core.recipe.ScalarTypes.Decimal;
-import org.steelworks.core.recipe.ValueType.WrongValue;
+import org.steelworks.core.recipe.ValueType.InvalidValueException;
 import org.steelworks.core.spec.DataSpec.ShardSource;
-import org.steelworks.core.spec.ExamplesSpec.Learn;
+import org.steelworks.core.spec.ExamplesSpec.LossScope;
 import org.steelworks.core.spec.ExamplesSpec.Source;
 import org.steelworks.core.spec.Keyed;
 
@@ -34,27 +34,27 @@ final class SourceTypes {
         private static final double DEFAULT_WEIGHT = 1.0;
 
         @Override
-        public Object read(YamlValue value, Path folder) throws WrongValue {
+        public Object read(YamlValue value, Path folder) throws InvalidValueException {
             List<ShardSource> sources = new ArrayList<>();
             Set<Path> seenPaths = new HashSet<>();
             for (YamlValue element : items(value)) {
                 ShardSource source = source(element, folder);
                 if (!seenPaths.add(Path.of(source.path()).normalize())) {
-                    throw new WrongValue(element.place(), "names " + source.path() + " twice");
+                    throw new InvalidValueException(element.place(), "names " + source.path() + " twice");
                 }
                 sources.add(source);
             }
             if (sources.isEmpty() && !mayBeEmpty) {
-                throw new WrongValue(value.place(), "is an empty list");
+                throw new InvalidValueException(value.place(), "is an empty list");
             }
             return sources;
         }
 
-        private static ShardSource source(YamlValue element, Path folder) throws WrongValue {
+        private static ShardSource source(YamlValue element, Path folder) throws InvalidValueException {
             Map<String, YamlValue.Field> fields = requireFieldsWithPath(element);
             for (var field : fields.entrySet()) {
                 if (!Set.of("path", "weight").contains(field.getKey())) {
-                    throw new WrongValue(
+                    throw new InvalidValueException(
                             field.getValue().keyPlace(),
                             "has an element with the unknown key '" + field.getKey() + "'");
                 }
@@ -62,7 +62,7 @@ final class SourceTypes {
             YamlValue path = fields.get("path").value();
             YamlValue.Field weight = fields.get("weight");
             return new ShardSource(
-                    PathText.resolve(scalar(path), path.place(), folder),
+                    PathType.resolve(scalar(path), path.place(), folder),
                     weight == null ? DEFAULT_WEIGHT : (double) WEIGHT.read(weight.value(), folder));
         }
 
@@ -82,7 +82,8 @@ final class SourceTypes {
 
         @Override
         public ObjectNode schema() {
-            return (mayBeEmpty ? schemaOfType("array") : schemaOfType("array").put("minItems", 1)).set("items", weightedPathSchema());
+            return (mayBeEmpty ? schemaOfType("array") : schemaOfType("array").put("minItems", 1))
+                    .set("items", weightedPathSchema());
         }
     }
 
@@ -91,12 +92,12 @@ final class SourceTypes {
      */
     record Examples(boolean forValidation) implements ValueType {
         private static final Decimal VALIDATION_FRACTION = new Decimal(0, true, 0.5);
-        private static final Choice LEARN = new Choice(Keyed.keys(Learn.class));
+        private static final Choice LEARN = new Choice(Keyed.keys(LossScope.class));
 
         @Override
-        public Object read(YamlValue value, Path folder) throws WrongValue {
+        public Object read(YamlValue value, Path folder) throws InvalidValueException {
             if (forValidation
-                    && value instanceof YamlValue.Fields fields
+                    && value instanceof YamlValue.Mapping fields
                     && fields.fields().keySet().equals(Set.of("share"))) {
                 return VALIDATION_FRACTION.read(fields.fields().get("share").value(), folder);
             }
@@ -105,31 +106,31 @@ final class SourceTypes {
             for (YamlValue element : items(value)) {
                 Source source = source(element, folder);
                 if (!seenPaths.add(source.path())) {
-                    throw new WrongValue(element.place(), "names " + source.path() + " twice");
+                    throw new InvalidValueException(element.place(), "names " + source.path() + " twice");
                 }
                 sources.add(source);
             }
             if (sources.isEmpty() && !forValidation) {
-                throw new WrongValue(value.place(), "is an empty list");
+                throw new InvalidValueException(value.place(), "is an empty list");
             }
             boolean concatenated = sources.size() > 1 && sources.stream().noneMatch(Source::hasWeight);
             return concatenated ? sources : Source.withDefaultWeights(sources);
         }
 
-        private static Source source(YamlValue element, Path folder) throws WrongValue {
+        private static Source source(YamlValue element, Path folder) throws InvalidValueException {
             double weight = Source.NO_WEIGHT;
-            Learn learn = Learn.ANSWERS;
+            LossScope learn = LossScope.ANSWERS;
             String path = "";
             for (var field : requireFieldsWithPath(element).entrySet()) {
                 YamlValue fieldValue = field.getValue().value();
                 switch (field.getKey()) {
-                    case "path" -> path = PathText.resolve(scalar(fieldValue), fieldValue.place(), folder);
+                    case "path" -> path = PathType.resolve(scalar(fieldValue), fieldValue.place(), folder);
                     case "weight" -> weight = (double) Shards.WEIGHT.read(fieldValue, folder);
                     case "learn" ->
-                        learn = Learn.valueOf(
+                        learn = LossScope.valueOf(
                                 LEARN.read(fieldValue, folder).toString().toUpperCase(Locale.ROOT));
                     default ->
-                        throw new WrongValue(
+                        throw new InvalidValueException(
                                 field.getValue().keyPlace(),
                                 "has an element with the unknown key '" + field.getKey() + "'");
                 }
@@ -161,7 +162,7 @@ final class SourceTypes {
         public ObjectNode schema() {
             ObjectNode entry = weightedPathSchema();
             entry.withObject("/properties/weight").remove("default");
-            entry.withObject("/properties").set("learn", LEARN.schema().put("default", Learn.ANSWERS.key()));
+            entry.withObject("/properties").set("learn", LEARN.schema().put("default", LossScope.ANSWERS.key()));
             ObjectNode list = schemaOfType("array").set("items", entry);
             if (!forValidation) {
                 return list.put("minItems", 1);
@@ -173,11 +174,11 @@ final class SourceTypes {
     }
 
     /** Returns the fields of a list element. Throws if it has no {@code path} field. */
-    private static Map<String, YamlValue.Field> requireFieldsWithPath(YamlValue element) throws WrongValue {
-        if (element instanceof YamlValue.Fields entry && entry.fields().containsKey("path")) {
+    private static Map<String, YamlValue.Field> requireFieldsWithPath(YamlValue element) throws InvalidValueException {
+        if (element instanceof YamlValue.Mapping entry && entry.fields().containsKey("path")) {
             return entry.fields();
         }
-        throw new WrongValue(element.place(), "has the element " + element.describe() + " without a path");
+        throw new InvalidValueException(element.place(), "has the element " + element.describe() + " without a path");
     }
 
     /** Returns the schema of a list element with a path and a weight. */

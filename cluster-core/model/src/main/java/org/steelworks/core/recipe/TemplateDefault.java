@@ -16,7 +16,8 @@ public final class TemplateDefault {
     /** The recipe key. */
     public static final String KEY = "data.template";
 
-    private static final Origin MODEL_ORIGIN = new Origin(Origin.Kind.DERIVED, "from the starting model's chat template");
+    private static final Origin MODEL_ORIGIN =
+            new Origin(Origin.Kind.DERIVED, "from the starting model's chat template");
     private static final Origin RUN_ORIGIN = new Origin(Origin.Kind.DERIVED, "from the run that is resumed");
 
     private TemplateDefault() {}
@@ -89,7 +90,9 @@ public final class TemplateDefault {
                     : previousStage.model().tokenizer();
             template = templateDetector.apply(new ModelSource(null, initialModel.spec(), null, tokenizer));
         }
-        return template.equals(recipe.training().examples().template()) ? recipe : withTemplate(recipe, template, MODEL_ORIGIN);
+        return template.equals(recipe.training().examples().template())
+                ? recipe
+                : withTemplate(recipe, template, MODEL_ORIGIN);
     }
 
     private static Recipe withTemplate(Recipe recipe, String template, Origin origin) {

@@ -1,12 +1,13 @@
 package org.steelworks.core.recipe;
 
-import static org.steelworks.core.recipe.RecipeKey.Fallback.builtIn;
-import static org.steelworks.core.recipe.RecipeKey.Fallback.derivedAs;
-import static org.steelworks.core.recipe.RecipeKey.Fallback.mandatory;
+import static org.steelworks.core.recipe.RecipeKey.DefaultValue.builtIn;
+import static org.steelworks.core.recipe.RecipeKey.DefaultValue.derivedAs;
+import static org.steelworks.core.recipe.RecipeKey.DefaultValue.mandatory;
 import static org.steelworks.core.recipe.RecipeKeys.CONFIG;
 import static org.steelworks.core.recipe.RecipeKeys.COUNT;
 import static org.steelworks.core.recipe.RecipeKeys.COUNT_OR_ZERO;
 import static org.steelworks.core.recipe.RecipeKeys.CROSS_ENTROPY;
+import static org.steelworks.core.recipe.RecipeKeys.FINE_TUNING;
 import static org.steelworks.core.recipe.RecipeKeys.MODEL;
 import static org.steelworks.core.recipe.RecipeKeys.MODEL_OR_NULL;
 import static org.steelworks.core.recipe.RecipeKeys.NOT_NEGATIVE;
@@ -18,7 +19,6 @@ import static org.steelworks.core.recipe.RecipeKeys.STEPS;
 import static org.steelworks.core.recipe.RecipeKeys.STEPS_OR_ZERO;
 import static org.steelworks.core.recipe.RecipeKeys.TOKENIZER;
 import static org.steelworks.core.recipe.RecipeKeys.TRAINING;
-import static org.steelworks.core.recipe.RecipeKeys.FINE_TUNING;
 import static org.steelworks.core.recipe.RecipeKeys.choice;
 import static org.steelworks.core.recipe.RecipeKeys.key;
 
@@ -94,7 +94,12 @@ final class TrainingKeys {
 
     static void train() {
         key("train.steps", STEPS, mandatory(), PRETRAINING, "Optimizer steps.");
-        key("train.steps", STEPS_OR_ZERO, builtIn(0L), FINE_TUNING, "Optimizer steps; 0: as many as train.epochs takes.");
+        key(
+                "train.steps",
+                STEPS_OR_ZERO,
+                builtIn(0L),
+                FINE_TUNING,
+                "Optimizer steps; 0: as many as train.epochs takes.");
         key("train.epochs", NOT_NEGATIVE, builtIn(0.0), FINE_TUNING, "Number of epochs, if train.steps is not given.");
         key(
                 "train.global_batch",
@@ -130,13 +135,13 @@ final class TrainingKeys {
                 "Type in which gradients are summed and sent between workers. bf16 halves their bytes.");
         key(
                 "train.seed",
-                new ScalarTypes.Whole(Long.MIN_VALUE, Long.MAX_VALUE),
+                new ScalarTypes.IntegerType(Long.MIN_VALUE, Long.MAX_VALUE),
                 builtIn(3407L),
                 TRAINING,
                 "Random seed for weight initialization and sample order.");
         key(
                 "train.ignore_index",
-                new ScalarTypes.Whole(Integer.MIN_VALUE, Integer.MAX_VALUE),
+                new ScalarTypes.IntegerType(Integer.MIN_VALUE, Integer.MAX_VALUE),
                 builtIn(151_643L),
                 PRETRAINING,
                 "Target token id that the loss ignores (padding).");
@@ -198,7 +203,7 @@ final class TrainingKeys {
         key("train.optimizer.weight_decay", NOT_NEGATIVE, builtIn(0.05), TRAINING, "Decoupled weight decay.");
         key(
                 "train.optimizer.no_decay",
-                new ListTypes.Texts(),
+                new ListTypes.Strings(),
                 builtIn(List.of()),
                 TRAINING,
                 "Glob patterns of the parameters that are excluded from weight decay.");

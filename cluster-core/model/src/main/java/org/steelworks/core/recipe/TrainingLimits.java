@@ -56,8 +56,8 @@ final class TrainingLimits {
         } else if (sequencesPerLeaf * sequenceLength > MAX_LEAF_TOKENS) {
             values.addContradiction(
                     "train.micro_batch",
-                    "a leaf of " + sequencesPerLeaf + " sequences of " + sequenceLength + " tokens is above the limit of " + MAX_LEAF_TOKENS
-                            + " tokens",
+                    "a leaf of " + sequencesPerLeaf + " sequences of " + sequenceLength
+                            + " tokens is above the limit of " + MAX_LEAF_TOKENS + " tokens",
                     "Lower train.micro_batch or train.accumulate, or shorten the sequences");
         }
     }

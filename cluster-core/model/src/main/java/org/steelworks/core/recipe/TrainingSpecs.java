@@ -38,7 +38,8 @@ final class TrainingSpecs {
         if (globalBatch % leafSize != 0) {
             values.addContradiction(
                     "train.global_batch",
-                    "the value " + globalBatch + " is not a multiple of train.micro_batch x train.accumulate = " + leafSize,
+                    "the value " + globalBatch + " is not a multiple of train.micro_batch x train.accumulate = "
+                            + leafSize,
                     "Choose " + Math.max(leafSize, globalBatch / leafSize * leafSize) + " or "
                             + (globalBatch / leafSize + 1) * leafSize);
             values.throwIfInvalid();
@@ -50,13 +51,13 @@ final class TrainingSpecs {
             values.overrideDefault(FixedRecipeKeys.THREADS, (long) ClusterSpec.CUDA_THREADS);
         }
         if (kind.isFineTuning()) {
-            TuningKeys.check(values);
+            FineTuningKeys.check(values);
         }
         checkRetentionAndFork(values);
         ClusterSpec cluster = JobSpecs.cluster(
                 values,
                 values.getLong("cluster.replicas"),
-                values.choice("cluster.other_machines", ClusterSpec.OtherMachines.class));
+                values.choice("cluster.other_machines", ClusterSpec.FingerprintMismatchPolicy.class));
         if (cluster.minWorkers() > globalBatch / leafSize) {
             values.addContradiction(
                     "cluster.workers.min",
@@ -69,14 +70,14 @@ final class TrainingSpecs {
             ModelSource initialModel = model(values, INIT, previousModel);
             values.throwIfInvalid();
             TrainingLimits.check(kind, values, initialModel.spec());
-            TuningKeys.checkModel(kind, values, initialModel.spec());
+            FineTuningKeys.checkModel(kind, values, initialModel.spec());
             values.throwIfInvalid();
             return new RunSpec.Training(
                     initialModel,
-                    new DataSpec(List.of(), List.of(), TuningKeys.sequenceLength(kind, values), order(values)),
+                    new DataSpec(List.of(), List.of(), FineTuningKeys.sequenceLength(kind, values), order(values)),
                     train(values),
-                    TuningKeys.examples(values),
-                    TuningKeys.objective(kind, values),
+                    FineTuningKeys.examples(values),
+                    FineTuningKeys.objective(kind, values),
                     checkpoint(values),
                     cluster,
                     fork(values));

@@ -14,7 +14,7 @@ interface ValueType {
     JsonNodeFactory JSON = JsonNodeFactory.instance;
 
     /** Reads a value; relative paths are resolved against {@code folder}. */
-    Object read(YamlValue value, Path folder) throws WrongValue;
+    Object read(YamlValue value, Path folder) throws InvalidValueException;
 
     /** Completes the sentence "it must be …". */
     String describeAllowed();
@@ -27,10 +27,10 @@ interface ValueType {
     ObjectNode schema();
 
     /** Thrown for an invalid value. The message completes the sentence "the value …". */
-    final class WrongValue extends Exception {
+    final class InvalidValueException extends Exception {
         private final transient Location location;
 
-        WrongValue(Location location, String message) {
+        InvalidValueException(Location location, String message) {
             super(message);
             this.location = location;
         }
@@ -40,11 +40,11 @@ interface ValueType {
         }
     }
 
-    static String scalar(YamlValue value) throws WrongValue {
+    static String scalar(YamlValue value) throws InvalidValueException {
         if (value instanceof Scalar scalar && scalar.text() != null) {
             return scalar.text();
         }
-        throw new WrongValue(value.place(), "is " + value.describe());
+        throw new InvalidValueException(value.place(), "is " + value.describe());
     }
 
     static String quoted(String text) {
@@ -65,10 +65,10 @@ interface ValueType {
         return JSON.objectNode().set("anyOf", JSON.arrayNode().add(first).add(second));
     }
 
-    static List<YamlValue> items(YamlValue value) throws WrongValue {
-        if (value instanceof YamlValue.Items items) {
+    static List<YamlValue> items(YamlValue value) throws InvalidValueException {
+        if (value instanceof YamlValue.Sequence items) {
             return items.values();
         }
-        throw new WrongValue(value.place(), "is " + value.describe());
+        throw new InvalidValueException(value.place(), "is " + value.describe());
     }
 }

@@ -26,15 +26,15 @@ public final class YamlText {
 
     private final YAMLParser parser;
     private final IntFunction<Location> locations;
-    private final Errors errors;
+    private final ErrorFactory errors;
     private final boolean dataJuicerMode;
 
     /** Creates the exception for invalid input. */
-    public interface Errors {
+    public interface ErrorFactory {
         RuntimeException at(int line, String message, String hint);
     }
 
-    private YamlText(YAMLParser parser, IntFunction<Location> locations, Errors errors, boolean dataJuicerMode) {
+    private YamlText(YAMLParser parser, IntFunction<Location> locations, ErrorFactory errors, boolean dataJuicerMode) {
         this.parser = parser;
         this.locations = locations;
         this.errors = errors;
@@ -48,7 +48,7 @@ public final class YamlText {
      * @throws RecipeException if the text is invalid or uses unsupported YAML features
      */
     static YamlValue parse(String text, IntFunction<Location> locations) {
-        Errors errors = (line, message, hint) -> new RecipeException(List.of(new RecipeProblem(
+        ErrorFactory errors = (line, message, hint) -> new RecipeException(List.of(new RecipeProblem(
                 RecipeProblem.Code.SYNTAX, locations.apply(line).toString(), "", message, hint)));
         return parse(text, locations, errors, false);
     }
@@ -57,15 +57,16 @@ public final class YamlText {
      * Parses a Data-Juicer recipe. A key may be repeated with the same value, as published recipes do. A syntax error is
      * reported on the line where the scanner stopped, not on the line of the last valid token.
      */
-    public static YamlValue parseDataJuicer(String text, String file, Errors errors) {
+    public static YamlValue parseDataJuicer(String text, String file, ErrorFactory errors) {
         return parse(text, line -> new Location(Origin.Kind.FILE, file, line), errors, true);
     }
 
-    private static YamlValue parse(String text, IntFunction<Location> locations, Errors errors, boolean dataJuicerMode) {
+    private static YamlValue parse(
+            String text, IntFunction<Location> locations, ErrorFactory errors, boolean dataJuicerMode) {
         try (YAMLParser parser = FACTORY.createParser(text)) {
             YamlText yaml = new YamlText(parser, locations, errors, dataJuicerMode);
             if (parser.nextToken() == null) {
-                return new YamlValue.Fields(Map.of(), locations.apply(1));
+                return new YamlValue.Mapping(Map.of(), locations.apply(1));
             }
             YamlValue value = yaml.value(0);
             if (parser.nextToken() != null) {
@@ -78,7 +79,9 @@ public final class YamlText {
             if (e.getCause() instanceof MarkedYAMLException marked && marked.getProblemMark() != null) {
                 checkSpaces(text, marked.getProblemMark().getLine() + 1, errors);
             }
-            if (dataJuicerMode && e.getCause() instanceof MarkedYAMLException marked && marked.getProblemMark() != null) {
+            if (dataJuicerMode
+                    && e.getCause() instanceof MarkedYAMLException marked
+                    && marked.getProblemMark() != null) {
                 line = marked.getProblemMark().getLine() + 1;
                 problem = (marked.getContext() == null ? "" : marked.getContext() + ": ") + marked.getProblem();
             }
@@ -93,13 +96,14 @@ public final class YamlText {
      * Reports a tab or unusual space as the cause of a syntax error. The parser fails on that character's line or on
      * the next line with content.
      */
-    private static void checkSpaces(String text, int errorLine, Errors errors) {
+    private static void checkSpaces(String text, int errorLine, ErrorFactory errors) {
         List<String> lines = text.lines().limit(errorLine).toList();
         for (int line = lines.size(); line > 0; line--) {
             String content = lines.get(line - 1);
-            Optional<String> space = OddSpaces.findInStructure(content);
+            Optional<String> space = LookalikeSpaces.findInStructure(content);
             if (space.isPresent()) {
-                throw errors.at(line, "this line has " + space.get() + " where YAML needs a space", OddSpaces.HINT);
+                throw errors.at(
+                        line, "this line has " + space.get() + " where YAML needs a space", LookalikeSpaces.HINT);
             }
             if (line < lines.size() && !content.isBlank() && !content.strip().startsWith("#")) {
                 return;
@@ -147,9 +151,9 @@ public final class YamlText {
         Map<String, YamlValue.Field> fields = new LinkedHashMap<>();
         while (parser.nextToken() == JsonToken.FIELD_NAME) {
             String name = parser.currentName();
-            Optional<String> space = OddSpaces.findInKey(name);
+            Optional<String> space = LookalikeSpaces.findInKey(name);
             if (space.isPresent()) {
-                throw syntaxError("this line has " + space.get() + " where YAML needs a space", OddSpaces.HINT);
+                throw syntaxError("this line has " + space.get() + " where YAML needs a space", LookalikeSpaces.HINT);
             }
             Location keyLocation = currentLocation();
             YamlValue.Field first = fields.get(name);
@@ -168,7 +172,7 @@ public final class YamlText {
             }
             fields.putIfAbsent(name, new YamlValue.Field(keyLocation, value));
         }
-        return new YamlValue.Fields(fields, start);
+        return new YamlValue.Mapping(fields, start);
     }
 
     private YamlValue items(int depth) throws IOException {
@@ -177,7 +181,7 @@ public final class YamlText {
         while (parser.nextToken() != JsonToken.END_ARRAY) {
             values.add(value(depth + 1));
         }
-        return new YamlValue.Items(values, start);
+        return new YamlValue.Sequence(values, start);
     }
 
     private Location currentLocation() {
@@ -190,7 +194,7 @@ public final class YamlText {
 
     /** Returns a location-independent value for comparing scalars and lists. */
     private static Object content(YamlValue value) {
-        if (value instanceof YamlValue.Items items) {
+        if (value instanceof YamlValue.Sequence items) {
             return items.values().stream().map(YamlText::content).toList();
         }
         return value instanceof YamlValue.Scalar scalar ? Optional.ofNullable(scalar.value()) : new Object();

@@ -39,20 +39,20 @@ public sealed interface YamlValue {
             return text == null
                     ? "null"
                     : "'" + text + "'"
-                            + OddSpaces.findIn(text)
+                            + LookalikeSpaces.findIn(text)
                                     .map(space -> ", which contains " + space)
                                     .orElse("");
         }
     }
 
-    record Items(List<YamlValue> values, Location place) implements YamlValue {
+    record Sequence(List<YamlValue> values, Location place) implements YamlValue {
         @Override
         public String describe() {
             return "a list of " + values.size();
         }
     }
 
-    record Fields(Map<String, Field> fields, Location place) implements YamlValue {
+    record Mapping(Map<String, Field> fields, Location place) implements YamlValue {
         @Override
         public String describe() {
             return "a map with the keys " + fields.keySet();

@@ -42,7 +42,7 @@ public interface RewardFunction extends AutoCloseable {
      *
      * @param text the decoded answer
      */
-    record Judged(String text, double reward, Verdict verdict) {}
+    record ScoredAnswer(String text, double reward, Verdict verdict) {}
 
     /**
      * Scores all answers to one prompt.
@@ -52,7 +52,7 @@ public interface RewardFunction extends AutoCloseable {
      * @return one result per answer, in order
      * @throws RewardFailed if the reward rule itself fails. A failure is never turned into a reward of 0
      */
-    List<Judged> score(int[] prompt, String row, List<Answer> answers, Runnable onProgress);
+    List<ScoredAnswer> score(int[] prompt, String row, List<Answer> answers, Runnable onProgress);
 
     /** Returns the readable text of a prompt. */
     String prompt(int[] prompt, String row);

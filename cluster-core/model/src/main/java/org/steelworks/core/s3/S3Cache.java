@@ -14,8 +14,9 @@ public record S3Cache(Path root) {
 
     public static S3Cache fromEnvironment() {
         HubCache variables = HubCache.ofProcess();
-        return new S3Cache(
-                variables.path(ENV_VARIABLE).orElseGet(() -> variables.userCacheDir().resolve("steelworks/s3")));
+        return new S3Cache(variables
+                .path(ENV_VARIABLE)
+                .orElseGet(() -> variables.userCacheDir().resolve("steelworks/s3")));
     }
 
     private Path objects() {

@@ -10,9 +10,9 @@ package org.steelworks.core.spec;
  * @param otherMachines the policy when no available worker has the run's fingerprint
  */
 public record ClusterSpec(
-        int minWorkers, int maxWorkers, int replicas, int threadsPerWorker, OtherMachines otherMachines) {
+        int minWorkers, int maxWorkers, int replicas, int threadsPerWorker, FingerprintMismatchPolicy otherMachines) {
     /** The policy when no available worker has the run's fingerprint. */
-    public enum OtherMachines implements Keyed {
+    public enum FingerprintMismatchPolicy implements Keyed {
         /** Wait for matching workers. */
         WAIT,
         /** Continue on the available workers in a new chapter. */

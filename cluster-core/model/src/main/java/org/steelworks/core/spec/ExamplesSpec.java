@@ -31,7 +31,7 @@ public record ExamplesSpec(
         String system,
         Thinking thinking,
         String specialInText,
-        TooLong tooLong,
+        OverlengthPolicy tooLong,
         boolean packed,
         double maxBad,
         double epochs) {
@@ -51,14 +51,14 @@ public record ExamplesSpec(
     public static final List<String> SPECIAL_IN_TEXT = List.of("text", "token");
 
     /** The parts of a conversation that contribute to the loss. */
-    public enum Learn implements Keyed {
+    public enum LossScope implements Keyed {
         ANSWERS,
         LAST_ANSWER,
         ALL
     }
 
     /** What happens to an example that is longer than the sequence length. */
-    public enum TooLong implements Keyed {
+    public enum OverlengthPolicy implements Keyed {
         DROP("drop"),
         /** Truncates the message contents and keeps the chat template's turn delimiters. */
         CUT("cut"),
@@ -67,7 +67,7 @@ public record ExamplesSpec(
 
         private final String key;
 
-        TooLong(String key) {
+        OverlengthPolicy(String key) {
             this.key = key;
         }
 
@@ -83,7 +83,7 @@ public record ExamplesSpec(
      *
      * @param weight its share of the mixture, or {@link #NO_WEIGHT}
      */
-    public record Source(String path, double weight, Learn learn) {
+    public record Source(String path, double weight, LossScope learn) {
         /** The weight of every file when the recipe lists several and weights none of them. */
         public static final double NO_WEIGHT = 0;
 
@@ -132,7 +132,7 @@ public record ExamplesSpec(
                 null,
                 Thinking.AUTO,
                 specialInText,
-                truncate ? TooLong.CUT : TooLong.DROP,
+                truncate ? OverlengthPolicy.CUT : OverlengthPolicy.DROP,
                 packed,
                 maxBad,
                 epochs);

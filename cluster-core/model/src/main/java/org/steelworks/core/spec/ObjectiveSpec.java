@@ -187,7 +187,9 @@ public record ObjectiveSpec(int sampleLength, Method method) {
     }
 
     ObjectiveSpec withExtraEosTokenIds(List<Integer> eosTokenIds) {
-        return method instanceof Grpo grpo ? new ObjectiveSpec(sampleLength, grpo.with(grpo.confined, eosTokenIds)) : this;
+        return method instanceof Grpo grpo
+                ? new ObjectiveSpec(sampleLength, grpo.with(grpo.confined, eosTokenIds))
+                : this;
     }
 
     public ObjectiveSpec withSampleLength(int length) {

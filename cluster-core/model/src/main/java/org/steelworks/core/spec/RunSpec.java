@@ -82,7 +82,8 @@ public sealed interface RunSpec {
          * @param rows the location of the encoded rows
          * @param steps the number of steps, which is derived from the rows if the recipe gives epochs
          */
-        public Training withEncodedData(String initFolder, String tokenizer, DataSpec rows, int sampleLength, long steps) {
+        public Training withEncodedData(
+                String initFolder, String tokenizer, DataSpec rows, int sampleLength, long steps) {
             ModelSource initialModel = new ModelSource(model.config(), model.spec(), initFolder, tokenizer);
             return with(initialModel, rows, train.withSteps(steps), examples, objective.withSampleLength(sampleLength));
         }
@@ -123,7 +124,11 @@ public sealed interface RunSpec {
         }
 
         private Training with(
-                ModelSource newModel, DataSpec newData, TrainSpec training, ExamplesSpec newExamples, ObjectiveSpec newObjective) {
+                ModelSource newModel,
+                DataSpec newData,
+                TrainSpec training,
+                ExamplesSpec newExamples,
+                ObjectiveSpec newObjective) {
             return new Training(newModel, newData, training, newExamples, newObjective, checkpoint, cluster, fork);
         }
     }

@@ -237,7 +237,9 @@ public final class SpecDigest {
         }
         ObjectNode out = JSON.objectNode();
         out.set("in", inputs);
-        out.put("recipe", p.operatorsBuiltIn() ? p.operators() : contentDigest("prepare.recipe", p.operators(), digestByPath));
+        out.put(
+                "recipe",
+                p.operatorsBuiltIn() ? p.operators() : contentDigest("prepare.recipe", p.operators(), digestByPath));
         if (!p.skippedOperators().isEmpty()) {
             p.skippedOperators().forEach(out.putArray("skip_operators")::add);
         }

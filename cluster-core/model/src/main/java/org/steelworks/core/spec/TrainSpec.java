@@ -245,7 +245,13 @@ public record TrainSpec(
                 reduceDtype);
     }
 
-    private TrainSpec with(long newSteps, int newGlobalBatch, int newMicroBatch, int newAccumulate, Schedule newSchedule, int newRecomputeLayers) {
+    private TrainSpec with(
+            long newSteps,
+            int newGlobalBatch,
+            int newMicroBatch,
+            int newAccumulate,
+            Schedule newSchedule,
+            int newRecomputeLayers) {
         return new TrainSpec(
                 newSteps,
                 newGlobalBatch,

@@ -35,8 +35,9 @@ public interface BufferSource {
      *
      * @param name identifies the content, using letters, digits and hyphens
      */
-    default CommonBuffer sharedReadOnly(String name, long bytes, CommonBuffer.Filler filler) throws IOException {
-        return CommonBuffer.allocatePrivate(bytes, filler);
+    default SharedReadOnlyBuffer sharedReadOnly(String name, long bytes, SharedReadOnlyBuffer.Filler filler)
+            throws IOException {
+        return SharedReadOnlyBuffer.allocatePrivate(bytes, filler);
     }
 
     /** Returns whether other processes can read this buffer, or slice of a buffer, in place. Thread-safe. */

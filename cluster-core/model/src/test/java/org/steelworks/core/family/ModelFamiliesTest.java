@@ -5,17 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.recipe.ModelConfigReader;
-import org.steelworks.core.spec.ModelSource;
 import org.steelworks.core.spec.ModelSpec;
-import org.steelworks.core.spec.RunSpec;
-import org.steelworks.core.spec.SpecDigest;
+import org.steelworks.core.spec.SpecDigestTest;
 
 class ModelFamiliesTest {
     private static ModelSpec read(String keys) {
@@ -98,11 +95,7 @@ class ModelFamiliesTest {
 
     @Test
     void shouldGiveEachModelItsOwnDigest() {
-        assertThat(models().stream()
-                        .map(keys -> SpecDigest.of(
-                                new RunSpec.Training(
-                                        new ModelSource("config.json", read(keys), null, null), null, null, null, null),
-                                Map.of())))
+        assertThat(models().stream().map(keys -> SpecDigestTest.digestOf(read(keys))))
                 .doesNotHaveDuplicates();
     }
 

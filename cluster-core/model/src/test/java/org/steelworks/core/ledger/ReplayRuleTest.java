@@ -16,7 +16,7 @@ class ReplayRuleTest {
         ReplayRule.Decision decision =
                 ReplayRule.decide(RECORDED, new StepRecord(7, StepRecord.Outcome.APPLIED, G, W, 48, 56, null));
 
-        assertThat(decision).isInstanceOf(ReplayRule.Repeats.class);
+        assertThat(decision).isInstanceOf(ReplayRule.Matches.class);
         assertThat(decision.reason()).contains("step 7").contains("weights digest");
     }
 
@@ -25,7 +25,7 @@ class ReplayRuleTest {
         ReplayRule.Decision decision =
                 ReplayRule.decide(RECORDED, new StepRecord(7, StepRecord.Outcome.APPLIED, G, null, 48, 56, null));
 
-        assertThat(decision).isInstanceOf(ReplayRule.Repeats.class);
+        assertThat(decision).isInstanceOf(ReplayRule.Matches.class);
         assertThat(decision.reason()).doesNotContain("weights digest");
     }
 

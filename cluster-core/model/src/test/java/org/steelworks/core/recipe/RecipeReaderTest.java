@@ -104,7 +104,8 @@ class RecipeReaderTest {
         assertThat(spec.train().device()).isEqualTo(TrainSpec.Device.CPU);
         assertThat(spec.train().precision()).isEqualTo(TrainSpec.Precision.BF16_MIXED);
         assertThat(spec.train().leaves()).isEqualTo(8);
-        assertThat(spec.cluster()).isEqualTo(new ClusterSpec(1, 8, ClusterSpec.ALL, 1, ClusterSpec.OtherMachines.WAIT));
+        assertThat(spec.cluster())
+                .isEqualTo(new ClusterSpec(1, 8, ClusterSpec.ALL, 1, ClusterSpec.FingerprintMismatchPolicy.WAIT));
     }
 
     @ParameterizedTest
@@ -288,7 +289,8 @@ class RecipeReaderTest {
     @Test
     void shouldWriteANewerKeyOnlyIfItWasSet() {
         String given = MINIMAL + "cluster: {other_machines: chapter}\n";
-        assertThat(read(given).spec().cluster().otherMachines()).isEqualTo(ClusterSpec.OtherMachines.CHAPTER);
+        assertThat(read(given).spec().cluster().otherMachines())
+                .isEqualTo(ClusterSpec.FingerprintMismatchPolicy.CHAPTER);
         assertThat(read(given).resolvedYaml()).contains("  other_machines: chapter\n");
         assertThat(read(MINIMAL).resolvedYaml()).doesNotContain("other_machines");
         assertThat(read(MINIMAL).fullYamlWithOrigins()).contains("other_machines: wait  # ");

@@ -49,7 +49,7 @@ class RecipeReferenceTest {
     }
 
     private static String fallback(RecipeKey key) {
-        RecipeKey.Fallback fallback = key.defaultValue();
+        RecipeKey.DefaultValue fallback = key.defaultValue();
         if (fallback.required()) {
             return "required";
         }

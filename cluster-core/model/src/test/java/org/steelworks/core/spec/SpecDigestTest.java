@@ -8,11 +8,24 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.testkit.TestModels;
 
-class SpecDigestTest {
+public class SpecDigestTest {
     private static final ModelSpec MODEL = TestModels.small()
             .feedForward(FeedForwardSpec.steel(FeedForwardKind.SOFTMOE_V3, MlpKind.SENET, 64, 4, 6, 1))
             .tokenIds(-1, 7)
             .build();
+
+    /** Returns the digest of a fixed run of this model. */
+    public static String digestOf(ModelSpec model) {
+        RunSpec.Training run = run("a", 10, 1, ONE_WORKER, 1);
+        return SpecDigest.of(
+                new RunSpec.Training(
+                        new ModelSource("config.json", model, null, null),
+                        run.data(),
+                        run.train(),
+                        run.checkpoint(),
+                        ONE_WORKER),
+                Map.of("a/shards", "content"));
+    }
 
     private static RunSpec.Training run(String folder, long steps, long seed, ClusterSpec cluster, int keep) {
         return new RunSpec.Training(
@@ -44,7 +57,7 @@ class SpecDigestTest {
     }
 
     private static final ClusterSpec ONE_WORKER =
-            new ClusterSpec(1, 1, ClusterSpec.ALL, 1, ClusterSpec.OtherMachines.WAIT);
+            new ClusterSpec(1, 1, ClusterSpec.ALL, 1, ClusterSpec.FingerprintMismatchPolicy.WAIT);
 
     @Test
     void shouldEqualTheDigestComputedFromTheDocumentedText() {
@@ -103,7 +116,12 @@ class SpecDigestTest {
         String digest = SpecDigest.of(run("/a", 20, 3407, ONE_WORKER, 3), Map.of("/a/shards", "ab12"));
 
         assertThat(SpecDigest.of(
-                        run("/b", 99, 3407, new ClusterSpec(2, 8, 1, 4, ClusterSpec.OtherMachines.CHAPTER), 9),
+                        run(
+                                "/b",
+                                99,
+                                3407,
+                                new ClusterSpec(2, 8, 1, 4, ClusterSpec.FingerprintMismatchPolicy.CHAPTER),
+                                9),
                         Map.of("/b/shards", "ab12")))
                 .isEqualTo(digest);
     }

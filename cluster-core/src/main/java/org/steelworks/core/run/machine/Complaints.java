@@ -15,8 +15,8 @@ final class Complaints {
     /** How long complaints about a step are collected before a member is blamed. */
     static final long COLLECTION_WINDOW_NS = 300_000_000L;
 
-    private final Map<Integer, BlameRule.Complaint> received = new TreeMap<>();
-    private List<BlameRule.Complaint> lastRound = List.of();
+    private final Map<Integer, BlameRule.TimeoutReport> received = new TreeMap<>();
+    private List<BlameRule.TimeoutReport> lastRound = List.of();
     private long step = -1;
     private long sinceNs;
     private int rounds;
@@ -30,7 +30,7 @@ final class Complaints {
             }
             step = overdue.step();
         }
-        received.put(member, new BlameRule.Complaint(member, overdue.missing()));
+        received.put(member, new BlameRule.TimeoutReport(member, overdue.missing()));
     }
 
     /** Whether the collection period has expired. */

@@ -23,7 +23,7 @@ import org.steelworks.core.run.machine.RunNotice.Type;
  * answered, and answers for older generations are dropped.
  *
  * <p>This class makes the transitions. {@link Membership} tracks workers, {@link ProgressWatch} detects failures,
- * {@link GenerationPlanner} plans generations, {@link StepRecorder} feeds the ledger, and {@link RunSaves} collects
+ * {@link GenerationPlanner} plans generations, {@link StepRecorder} feeds the ledger, and {@link CheckpointScheduler} collects
  * checkpoints.
  */
 public final class CoordinatorMachine {
@@ -60,16 +60,16 @@ public final class CoordinatorMachine {
     private final Generations generations = new Generations();
     private final PendingData pendingData = new PendingData();
     private final StopRound stopRound = new StopRound();
-    private final LastStep lastStepReports = new LastStep();
+    private final LastStepReports lastStepReports = new LastStepReports();
     private final RunHistory history;
-    private final RunSaves saves;
+    private final CheckpointScheduler saves;
     private final Notices notices;
     private final StopIntent stopIntent;
     private final Membership workers;
     private final StepRecorder recorder;
     private final GenerationPlanner planner;
     private final ProgressWatch progressWatch;
-    private final Takeover takeover;
+    private final CoordinatorRecovery takeover;
 
     private Phase phase = Phase.WAITING;
     /** A worker that is to join after the step in progress, or null. */
@@ -85,21 +85,31 @@ public final class CoordinatorMachine {
      * @param lastRecordedStep the last step in the ledger. Replayed steps are compared with the ledger, not rewritten
      * @param lastCheckpointStep the step of the newest published checkpoint, or 0 if there is none
      */
-    public CoordinatorMachine(RunPlanSettings settings, CoordinatorPort port, long lastRecordedStep, long lastCheckpointStep) {
+    public CoordinatorMachine(
+            RunPlanSettings settings, CoordinatorPort port, long lastRecordedStep, long lastCheckpointStep) {
         this.settings = settings;
         this.port = port;
         Liveness liveness = new Liveness(settings.stateBytes());
         this.history = new RunHistory(lastRecordedStep, lastCheckpointStep);
-        this.saves = new RunSaves(settings, port, history);
+        this.saves = new CheckpointScheduler(settings, port, history);
         this.notices = new Notices(port, generations, history);
         this.stopIntent = new StopIntent(saves);
         this.workers = new Membership(settings, port, generations, history, stopRound, liveness, notices);
         this.recorder = new StepRecorder(settings, port, history, saves, lastStepReports);
-        this.planner =
-                new GenerationPlanner(settings, port, generations, history, saves, recorder, workers, pendingData, stopIntent);
+        this.planner = new GenerationPlanner(
+                settings, port, generations, history, saves, recorder, workers, pendingData, stopIntent);
         this.progressWatch = new ProgressWatch(port, generations, workers, liveness, saves, lastStepReports, notices);
-        this.takeover =
-                new Takeover(settings, generations, history, saves, pendingData, stopIntent, workers, recorder, planner, progressWatch);
+        this.takeover = new CoordinatorRecovery(
+                settings,
+                generations,
+                history,
+                saves,
+                pendingData,
+                stopIntent,
+                workers,
+                recorder,
+                planner,
+                progressWatch);
     }
 
     public Phase phase() {
@@ -127,12 +137,12 @@ public final class CoordinatorMachine {
     }
 
     /** Returns the component that restores the run's durable state. Use it before any other input. */
-    public Takeover takeover() {
+    public CoordinatorRecovery takeover() {
         return takeover;
     }
 
     /** Returns the component that handles the checkpoint inputs that do not change the phase. */
-    public RunSaves saves() {
+    public CheckpointScheduler saves() {
         return saves;
     }
 
@@ -171,7 +181,7 @@ public final class CoordinatorMachine {
     /**
      * Begins a chapter after {@code step}, because the workers' fingerprint has changed or later state may be corrupt.
      * Later records are dropped. Allowed only while the run is waiting with no workers, or has a pending rollback
-     * ({@link Doubt}).
+     * ({@link PendingRollback}).
      */
     public void onChapter(long step) {
         if (workers.pendingRollback() != null) {
@@ -260,7 +270,8 @@ public final class CoordinatorMachine {
         onExited(member, reason, nowNs);
         if (crashes >= MAX_CONSECUTIVE_CRASHES) {
             onFailure(
-                    ReasonCode.WORKERS_CRASH.of(crashes, Math.max(0, lastAcceptedStep()) + 1, member.worker(), reason), nowNs);
+                    ReasonCode.WORKERS_CRASH.of(crashes, Math.max(0, lastAcceptedStep()) + 1, member.worker(), reason),
+                    nowNs);
         }
     }
 
@@ -293,7 +304,10 @@ public final class CoordinatorMachine {
             return;
         }
         boolean isMember = plan() != null && (generations.includes(member) || generations.pendingIncludes(member));
-        if (!isMember || phase == Phase.WAITING || phase == Phase.FINDING_BASE || workers.remainingWorkersHoldAllBuckets()) {
+        if (!isMember
+                || phase == Phase.WAITING
+                || phase == Phase.FINDING_BASE
+                || workers.remainingWorkersHoldAllBuckets()) {
             workers.releaseDrained(member);
             onExited(member, reason, nowNs);
         } else {
@@ -470,7 +484,9 @@ public final class CoordinatorMachine {
         } else if (notice instanceof StepNotice.Finished end) {
             onFinished(member, end, nowNs);
         } else if (notice instanceof StepNotice.Overdue overdue && phase == Phase.RUNNING) {
-            progressWatch.onOverdue(member, overdue, nowNs).ifPresent(reason -> changeGenerationAfterTimeout(reason, nowNs));
+            progressWatch
+                    .onOverdue(member, overdue, nowNs)
+                    .ifPresent(reason -> changeGenerationAfterTimeout(reason, nowNs));
         } else if (notice instanceof StepNotice.NonFinite nonFinite) {
             onNonFinite(nonFinite, nowNs);
         } else if (notice instanceof StepNotice.Differs differs) {
@@ -511,7 +527,9 @@ public final class CoordinatorMachine {
     private void onStable(StepNotice.Stable stable, long nowNs) {
         progressWatch.onStable(stable.decided(), nowNs);
         recorder.record(history.accept(stable.steps()));
-        if (!stable.steps().isEmpty() && stable.steps().get(0).step() > lastAcceptedStep() + 1 && phase == Phase.RUNNING) {
+        if (!stable.steps().isEmpty()
+                && stable.steps().get(0).step() > lastAcceptedStep() + 1
+                && phase == Phase.RUNNING) {
             changeGeneration(history.lostRecordsReason(stable.steps().get(0).step() - 1), nowNs);
             return;
         }
@@ -623,7 +641,7 @@ public final class CoordinatorMachine {
     }
 
     /** Returns the pending rollback of suspect state, or null if there is none. Beginning a chapter clears it. */
-    public Doubt pendingRollback() {
+    public PendingRollback pendingRollback() {
         return workers.pendingRollback();
     }
 
@@ -646,7 +664,9 @@ public final class CoordinatorMachine {
             progressWatch.elapsed(elapsedNs);
             workers.elapsed(elapsedNs);
         }
-        if (stopIntent.isFailing() && phase != Phase.ENDED && stopIntent.shouldAbandonFinalSave(workers.isAnyWorking(), nowNs)) {
+        if (stopIntent.isFailing()
+                && phase != Phase.ENDED
+                && stopIntent.shouldAbandonFinalSave(workers.isAnyWorking(), nowNs)) {
             fail(stopIntent.failure().and(saves.failureReason()));
         }
         switch (phase) {
@@ -691,7 +711,9 @@ public final class CoordinatorMachine {
 
     private void tickRunning(long nowNs) {
         boolean finished = lastStepReports.isFinishedBy(generations.size());
-        if (saves.isRetryDue(nowNs) && (!lastStepReports.hasAnyReport() || (finished && history.lastCheckpointStep() < plan().lastStep()))) {
+        if (saves.isRetryDue(nowNs)
+                && (!lastStepReports.hasAnyReport()
+                        || (finished && history.lastCheckpointStep() < plan().lastStep()))) {
             changeGeneration(ReasonCode.SAVE_RETRIED.of(), nowNs);
             return;
         }

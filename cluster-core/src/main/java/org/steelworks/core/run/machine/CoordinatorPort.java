@@ -65,7 +65,7 @@ public interface CoordinatorPort {
 
     /**
      * Adds a member's part to the checkpoint being collected. Once all parts have arrived, completes with
-     * {@link CoordinatorMachine#onPublished} or {@link RunSaves#onFailed}.
+     * {@link CoordinatorMachine#onPublished} or {@link CheckpointScheduler#onFailed}.
      *
      * @param timed whether this is a timed checkpoint, which must not evict scheduled ones
      */

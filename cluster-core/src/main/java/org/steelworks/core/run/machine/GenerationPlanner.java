@@ -42,12 +42,12 @@ final class GenerationPlanner {
     private final CoordinatorPort port;
     private final Generations generations;
     private final RunHistory history;
-    private final RunSaves saves;
+    private final CheckpointScheduler saves;
     private final StepRecorder recorder;
     private final Membership workers;
     private final PendingData pendingData;
     private final StopIntent stopIntent;
-    private final NonFiniteTries nonFinite = new NonFiniteTries();
+    private final NonFiniteAttempts nonFinite = new NonFiniteAttempts();
     /**
      * The target placement of buckets. Not journalled, because a restarted coordinator computes its own balanced
      * placement.
@@ -71,7 +71,7 @@ final class GenerationPlanner {
             CoordinatorPort port,
             Generations generations,
             RunHistory history,
-            RunSaves saves,
+            CheckpointScheduler saves,
             StepRecorder recorder,
             Membership workers,
             PendingData pendingData,
@@ -134,12 +134,14 @@ final class GenerationPlanner {
                         .noneMatch(report ->
                                 report.decided() == recovery.step() && report.enteredIn() >= generations.journalled());
         if (recovery.step() < 0 || outdated) {
-            return new FromCheckpoint(outdated ? ReasonCode.STEP_LOST.of(history.lastAcceptedStep()) : recovery.reason());
+            return new FromCheckpoint(
+                    outdated ? ReasonCode.STEP_LOST.of(history.lastAcceptedStep()) : recovery.reason());
         }
         recorder.record(history.accept(reports, recovery.step()));
         boolean decisionUnknown = recovery.decision() == null && !history.contains(recovery.step());
         if (decisionUnknown || history.lastAcceptedStep() < recovery.step() - 1) {
-            return new FromCheckpoint(history.lostRecordsReason(decisionUnknown ? recovery.step() : recovery.step() - 1));
+            return new FromCheckpoint(
+                    history.lostRecordsReason(decisionUnknown ? recovery.step() : recovery.step() - 1));
         }
         return new FromMembers(stopIntent.isEnding() ? restrictToMembersWithState(recovery) : recovery);
     }
@@ -173,7 +175,8 @@ final class GenerationPlanner {
 
     /** Journals a generation that starts from a checkpoint or from the initial weights. */
     void form(Base base, Reason baseReason) {
-        List<BitSet> noHeldBuckets = selectedMembers.stream().map(m -> new BitSet()).toList();
+        List<BitSet> noHeldBuckets =
+                selectedMembers.stream().map(m -> new BitSet()).toList();
         addReasonDetail(baseReason);
         history.resumeFrom(base.step());
         form(base, new RecoveryPlan(base.step(), base.appliedSteps(), null, 0, noHeldBuckets, baseReason), base.step());
@@ -190,13 +193,13 @@ final class GenerationPlanner {
         if (rotation > 0) {
             ranks = ranks.rotated(rotation % selectedMembers.size());
         }
-        Generation generation =
-                new Generation(generations.number(), selectedMembers, ranks.ranges(), holders(base, machines, heldBuckets));
+        Generation generation = new Generation(
+                generations.number(), selectedMembers, ranks.ranges(), holders(base, machines, heldBuckets));
         workers.expectStateTransfers(recovery.membersNeedingCopies(generation));
         BaseValidation validation = baseValidation(base);
         long lastStep =
                 validation == BaseValidation.AS_DUE ? settings.lastStep() : Math.min(base.step(), settings.lastStep());
-        RunSaves.Start savePlan = saves.plan(generation, base, heldBuckets, lastStep);
+        CheckpointScheduler.SavePlan savePlan = saves.plan(generation, base, heldBuckets, lastStep);
         pendingData.feedMoved(false);
         // A restarted coordinator only accepts a data position whose generation directly follows the newest journalled
         // plan.
@@ -255,7 +258,7 @@ final class GenerationPlanner {
 
     // ---- non-finite steps
 
-    NonFiniteTries nonFinite() {
+    NonFiniteAttempts nonFinite() {
         return nonFinite;
     }
 

@@ -47,7 +47,7 @@ final class Liveness {
     private static final long PAUSE_NS_PER_BYTE = 1;
 
     /** A worker that has to be replaced, and the reason. */
-    record Verdict(Member member, long sinceNs, Reason reason) {}
+    record WorkerFailure(Member member, long sinceNs, Reason reason) {}
 
     private static final class Worker {
         private long silentNs;
@@ -96,8 +96,11 @@ final class Liveness {
             return progress;
         }
         Progress previousProgress = worker.lastProgress;
-        long elapsedNs = worker.lastHeartbeatNs < 0 ? 0 : Math.min(RESPONSIVE_WINDOW_NS, nowNs - worker.lastHeartbeatNs);
-        if (progress.activity().onDevice() && previousProgress.activity().onDevice() && progress.done() == previousProgress.done()) {
+        long elapsedNs =
+                worker.lastHeartbeatNs < 0 ? 0 : Math.min(RESPONSIVE_WINDOW_NS, nowNs - worker.lastHeartbeatNs);
+        if (progress.activity().onDevice()
+                && previousProgress.activity().onDevice()
+                && progress.done() == previousProgress.done()) {
             worker.stalledNs += elapsedNs;
             worker.blockedNs = progress.cpuNs() == previousProgress.cpuNs() ? worker.blockedNs + elapsedNs : 0;
         } else {
@@ -141,7 +144,9 @@ final class Liveness {
     }
 
     boolean allResponsive(Collection<Member> members) {
-        return members.stream().map(workers::get).allMatch(worker -> worker != null && worker.silentNs < RESPONSIVE_WINDOW_NS);
+        return members.stream()
+                .map(workers::get)
+                .allMatch(worker -> worker != null && worker.silentNs < RESPONSIVE_WINDOW_NS);
     }
 
     /** Returns the activity in a worker's latest heartbeat. */
@@ -155,20 +160,21 @@ final class Liveness {
      *
      * @param allLocal whether all members run on the coordinator's machine
      */
-    List<Verdict> failedWorkers(List<Member> members, boolean allLocal, long nowNs) {
+    List<WorkerFailure> failedWorkers(List<Member> members, boolean allLocal, long nowNs) {
         long allSilentNs = (allLocal ? ALL_LOCAL_SILENT_TIMEOUT_NS : ALL_SILENT_TIMEOUT_NS) + pauseAllowanceNs;
-        List<Verdict> failedWorkers = new ArrayList<>();
+        List<WorkerFailure> failedWorkers = new ArrayList<>();
         boolean anyHung = false;
         for (Member member : members) {
             Worker worker = workers.get(member);
             if (worker.silentAloneNs >= heartbeatTimeoutNs() || worker.silentNs >= allSilentNs) {
-                failedWorkers.add(new Verdict(
+                failedWorkers.add(new WorkerFailure(
                         member, nowNs - worker.silentNs, ReasonCode.NO_HEARTBEAT.of(seconds(worker.silentNs))));
             } else if (isHung(worker)) {
                 anyHung = true;
                 Reason reason = ReasonCode.NO_PROGRESS.of(
-                        seconds(worker.stalledNs), worker.lastProgress.activity().reason());
-                failedWorkers.add(new Verdict(member, nowNs - worker.stalledNs, reason));
+                        seconds(worker.stalledNs),
+                        worker.lastProgress.activity().reason());
+                failedWorkers.add(new WorkerFailure(member, nowNs - worker.stalledNs, reason));
             }
         }
         if (anyHung) {

@@ -40,7 +40,7 @@ final class Membership {
     /** Whether the registered workers have stopped and lack recorded steps that a missing member may have. */
     private boolean awaitsHolders;
 
-    private Doubt pendingRollback;
+    private PendingRollback pendingRollback;
 
     Membership(
             RunPlanSettings settings,
@@ -272,7 +272,9 @@ final class Membership {
     }
 
     Set<WorkerId> possibleHolders() {
-        if (generations.plan() == null || missing.isEmpty() || history.lastAcceptedStep() <= history.lastCheckpointStep()) {
+        if (generations.plan() == null
+                || missing.isEmpty()
+                || history.lastAcceptedStep() <= history.lastCheckpointStep()) {
             return Set.of();
         }
         Set<WorkerId> holders = new HashSet<>(missing.workers());
@@ -290,7 +292,7 @@ final class Membership {
     // ---- suspect state
 
     /** Returns the pending rollback, or null if no replicas have diverged in this chapter. */
-    Doubt pendingRollback() {
+    PendingRollback pendingRollback() {
         return pendingRollback;
     }
 
@@ -302,7 +304,7 @@ final class Membership {
                 member.worker(), primary.worker(), notice.bucket(), notice.step(), lastMatchingStep);
         notices.emitForMember(Type.DIFFERS, member, reason);
         // The state may have been corrupted between that comparison and the save of the same step.
-        pendingRollback = new Doubt(Math.max(0, lastMatchingStep - 1), reason, List.of(member, primary));
+        pendingRollback = new PendingRollback(Math.max(0, lastMatchingStep - 1), reason, List.of(member, primary));
         return reason;
     }
 

@@ -49,7 +49,9 @@ final class MissingHolders {
                                 member.worker().node().equals(missing.worker().node()))
                 ? reachableNs + ns
                 : reachableNs);
-        waitWhileReachableNs.values().removeIf(reachableNs -> reachableNs >= REACHABLE_NODE_WAIT_NS || waitedNs >= MAX_WAIT_NS);
+        waitWhileReachableNs
+                .values()
+                .removeIf(reachableNs -> reachableNs >= REACHABLE_NODE_WAIT_NS || waitedNs >= MAX_WAIT_NS);
     }
 
     void clear() {

@@ -17,10 +17,12 @@ record Notices(CoordinatorPort port, Generations generations, RunHistory history
     }
 
     void emitForMember(Type type, Member member, long step, Reason reason) {
-        port.publishEvent(RunNotice.of(type, generations.number(), member.worker().toString(), step, reason));
+        port.publishEvent(
+                RunNotice.of(type, generations.number(), member.worker().toString(), step, reason));
     }
 
     void emitRecovered(long step, double seconds) {
-        port.publishEvent(new RunNotice(Type.RECOVERED, generations.number(), "", step, ReasonCode.RECOVERED.of(), seconds));
+        port.publishEvent(
+                new RunNotice(Type.RECOVERED, generations.number(), "", step, ReasonCode.RECOVERED.of(), seconds));
     }
 }

@@ -32,10 +32,10 @@ final class ProgressWatch {
     private final Generations generations;
     private final Membership workers;
     private final Liveness liveness;
-    private final RunSaves saves;
-    private final LastStep lastStepReports;
+    private final CheckpointScheduler saves;
+    private final LastStepReports lastStepReports;
     private final Notices notices;
-    private final Standstill stallDetector = new Standstill();
+    private final StallDetector stallDetector = new StallDetector();
     private final Complaints complaints = new Complaints();
     private final RepeatedGenerations repeats = new RepeatedGenerations();
     /** The newest heartbeat of each member of the newest generation. */
@@ -63,8 +63,8 @@ final class ProgressWatch {
             Generations generations,
             Membership workers,
             Liveness liveness,
-            RunSaves saves,
-            LastStep lastStepReports,
+            CheckpointScheduler saves,
+            LastStepReports lastStepReports,
             Notices notices) {
         this.port = port;
         this.generations = generations;
@@ -161,7 +161,7 @@ final class ProgressWatch {
     }
 
     private void onComputed(Member member, StepNotice.Computed computed) {
-        StragglerRule.Finding finding = stragglers.onReport(member, computed.leavesNs(), generations.size());
+        StragglerRule.StatusChange finding = stragglers.onReport(member, computed.leavesNs(), generations.size());
         if (finding != null) {
             notices.emitForMember(finding.slow() ? Type.SLOW : Type.STEADY, member, computed.step(), finding.reason());
         }
@@ -199,7 +199,7 @@ final class ProgressWatch {
                         .max(Comparator.naturalOrder())
                         .orElseThrow();
         Reason activityReason = busiest == Activity.IDLE ? ReasonCode.ACTIVITY_TRANSFERRING.of() : busiest.reason();
-        if (busiest.isWork() || stallDetector.idleNs() < Standstill.MIN_STEP_TIMEOUT_NS) {
+        if (busiest.isWork() || stallDetector.idleNs() < StallDetector.MIN_STEP_TIMEOUT_NS) {
             Reason reason = ReasonCode.WORKING.of(Liveness.seconds(nowNs - lastDecidedAtNs), activityReason);
             notices.emit(Type.WORKING, lastDecidedStep, reason);
         }
@@ -232,12 +232,12 @@ final class ProgressWatch {
 
     Optional<Reason> expelDeadOrHung(long nowNs) {
         List<Member> members = generations.members();
-        List<Liveness.Verdict> verdicts =
+        List<Liveness.WorkerFailure> verdicts =
                 liveness.failedWorkers(members, members.stream().allMatch(port::isLocal), nowNs);
         if (verdicts.isEmpty()) {
             return Optional.empty();
         }
-        Liveness.Verdict first = verdicts.get(0);
+        Liveness.WorkerFailure first = verdicts.get(0);
         recordFault(first.sinceNs());
         verdicts.forEach(verdict -> workers.expel(verdict.member(), verdict.reason()));
         return Optional.of(ReasonCode.WORKER_LOST.of(first.member().worker(), first.reason()));
@@ -280,7 +280,9 @@ final class ProgressWatch {
             recordComplaint(
                     member,
                     new StepNotice.Overdue(
-                            generations.number(), lastDecidedStep + 1, heartbeat == null ? List.of() : heartbeat.missing()),
+                            generations.number(),
+                            lastDecidedStep + 1,
+                            heartbeat == null ? List.of() : heartbeat.missing()),
                     nowNs);
         }
         return Optional.of(handleStepTimeout());

@@ -10,12 +10,17 @@ final class StepRecorder {
     private final RunPlanSettings settings;
     private final CoordinatorPort port;
     private final RunHistory history;
-    private final RunSaves saves;
-    private final LastStep finalStepReports;
+    private final CheckpointScheduler saves;
+    private final LastStepReports finalStepReports;
     /** The last recorded step if it lacks its validation, otherwise -1. */
     private long unvalidatedStep = -1;
 
-    StepRecorder(RunPlanSettings settings, CoordinatorPort port, RunHistory history, RunSaves saves, LastStep finalStepReports) {
+    StepRecorder(
+            RunPlanSettings settings,
+            CoordinatorPort port,
+            RunHistory history,
+            CheckpointScheduler saves,
+            LastStepReports finalStepReports) {
         this.settings = settings;
         this.port = port;
         this.history = history;
@@ -79,7 +84,9 @@ final class StepRecorder {
     void onRecorded(long step, GenerationPlan plan) {
         history.onRecorded(step);
         if (plan != null) {
-            plan.generation().members().forEach(member -> port.acknowledge(member, Math.min(step, history.lastAcceptedStep())));
+            plan.generation()
+                    .members()
+                    .forEach(member -> port.acknowledge(member, Math.min(step, history.lastAcceptedStep())));
         }
     }
 }

@@ -12,14 +12,14 @@ final class StopIntent {
 
     private static final int MAX_FINAL_SAVE_FAILURES = 3;
 
-    private final RunSaves saves;
+    private final CheckpointScheduler saves;
     private Reason endReason = Reason.NONE;
     private Reason failure = Reason.NONE;
     private long saveDeadlineNs;
     /** The number of saves that had already failed when the end was requested. */
     private int failuresBeforeEnd;
 
-    StopIntent(RunSaves saves) {
+    StopIntent(CheckpointScheduler saves) {
         this.saves = saves;
     }
 

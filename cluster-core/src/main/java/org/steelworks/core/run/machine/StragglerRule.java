@@ -32,7 +32,7 @@ final class StragglerRule {
      * @param slow true if the member became slow, false if it recovered
      * @param reason a description of the change
      */
-    record Finding(boolean slow, Reason reason) {}
+    record StatusChange(boolean slow, Reason reason) {}
 
     /**
      * Records how long a member takes for its leaves of one step. Leaf counts differ by at most one between members.
@@ -40,7 +40,7 @@ final class StragglerRule {
      * @param memberCount the number of members in the generation
      * @return the change in status, or null if there is none
      */
-    Finding onReport(Member member, long computeNs, int memberCount) {
+    StatusChange onReport(Member member, long computeNs, int memberCount) {
         computeNsByMember.put(member, computeNs);
         if (computeNsByMember.size() < memberCount || memberCount < 2) {
             return null;
@@ -60,10 +60,10 @@ final class StragglerRule {
         consecutiveReports.remove(member);
         if (isSlow) {
             slow.remove(member);
-            return new Finding(false, ReasonCode.STEADY.of());
+            return new StatusChange(false, ReasonCode.STEADY.of());
         }
         slow.add(member);
-        return new Finding(
+        return new StatusChange(
                 true,
                 ReasonCode.SLOW.of(
                         String.format(Locale.ROOT, "%.3g", computeNs / 1e9),

@@ -185,7 +185,9 @@ class CoordinatorMachineTest {
                 Progress progress = heartbeats.apply(member);
                 if (progress != null) {
                     machine.onNotice(
-                            member, new StepNotice.Heartbeat(machine.generationNumber(), progress, -1, List.of()), nowNs);
+                            member,
+                            new StepNotice.Heartbeat(machine.generationNumber(), progress, -1, List.of()),
+                            nowNs);
                 }
             }
             machine.onTick(nowNs);
@@ -483,7 +485,8 @@ class CoordinatorMachineTest {
 
     private void stopAt(long step, long enteredIn) {
         assertThat(machine.phase()).isEqualTo(Phase.STOPPING);
-        members.forEach(member -> machine.onStopReport(member, machine.generationNumber(), reportAt(step, enteredIn), nowNs));
+        members.forEach(
+                member -> machine.onStopReport(member, machine.generationNumber(), reportAt(step, enteredIn), nowNs));
     }
 
     @Test

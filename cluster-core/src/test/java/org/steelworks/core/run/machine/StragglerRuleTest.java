@@ -15,7 +15,7 @@ class StragglerRuleTest {
     private final StragglerRule rule = new StragglerRule();
 
     /** Reports the times of all three members and returns the finding for the last one. */
-    private StragglerRule.Finding reportRound(long lastMemberMs) {
+    private StragglerRule.StatusChange reportRound(long lastMemberMs) {
         assertThat(rule.onReport(member(0), 100 * MS, 3)).isNull();
         assertThat(rule.onReport(member(1), 120 * MS, 3)).isNull();
         return rule.onReport(member(2), lastMemberMs * MS, 3);
@@ -29,10 +29,10 @@ class StragglerRuleTest {
     void shouldReportAStragglerAndItsRecoveryAfterTwoReportsEach() {
         assertThat(reportRound(1000)).isNull();
         assertThat(reportRound(1000))
-                .isEqualTo(new StragglerRule.Finding(true, ReasonCode.SLOW.of("1.00", "0.100", 10)));
+                .isEqualTo(new StragglerRule.StatusChange(true, ReasonCode.SLOW.of("1.00", "0.100", 10)));
         assertThat(reportRound(1000)).as("said once").isNull();
         assertThat(reportRound(110)).isNull();
-        assertThat(reportRound(110)).isEqualTo(new StragglerRule.Finding(false, ReasonCode.STEADY.of()));
+        assertThat(reportRound(110)).isEqualTo(new StragglerRule.StatusChange(false, ReasonCode.STEADY.of()));
     }
 
     @Test

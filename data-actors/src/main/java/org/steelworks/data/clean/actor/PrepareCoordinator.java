@@ -72,9 +72,9 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
             permits Reported,
                     ChildStopped,
                     Hosts,
-                    OpenAgain,
+                    RetryHost,
                     Stop,
-                    TryAgain,
+                    RetryUnit,
                     NextStage,
                     Written,
                     Published,
@@ -89,9 +89,9 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
 
     private record Hosts(Set<ActorRef<UnitHost.Command>> reachable) implements Command {}
 
-    private record OpenAgain(String host) implements Command {}
+    private record RetryHost(String host) implements Command {}
 
-    private record TryAgain(int unit) implements Command {}
+    private record RetryUnit(int unit) implements Command {}
 
     /** @param missing the tasks of the next stage that are not done; empty if the search is complete */
     private record NextStage(List<SearchStage> stages, List<SearchTask> missing) implements Command {}
@@ -158,7 +158,8 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
                         .filter(unit -> !completedUnits.containsKey(unit))
                         .toList(),
                 MAX_CONCURRENT_UNITS);
-        completedUnits.forEach((unit, counts) -> progress.recordUnitDone(work.plan().units().get(unit), counts));
+        completedUnits.forEach(
+                (unit, counts) -> progress.recordUnitDone(work.plan().units().get(unit), counts));
         if (work.placement() instanceof UnitPlacement.InProcess local) {
             this.flow = new PrepareFlow(work.plan(), work.folder(), work.store(), local.executor(), local.nanoClock());
             tracker.open(LOCAL_PROCESS);
@@ -181,8 +182,8 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
                 .onMessage(Reported.class, this::onReported)
                 .onMessage(ChildStopped.class, this::onChildStopped)
                 .onMessage(Hosts.class, this::onHosts)
-                .onMessage(OpenAgain.class, this::onRetryHost)
-                .onMessage(TryAgain.class, this::onRetryUnit)
+                .onMessage(RetryHost.class, this::onRetryHost)
+                .onMessage(RetryUnit.class, this::onRetryUnit)
                 .onMessage(NextStage.class, this::onNextStage)
                 .onMessage(Written.class, this::onWritten)
                 .onMessage(Published.class, this::onPublished)
@@ -294,7 +295,8 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
                             + "); free disk space or repair the disk, then start again: finished work is kept",
                     e);
         }
-        progress.recordUnitDone(work.plan().units().get(number), work.ledger().completedUnits().get(number));
+        progress.recordUnitDone(
+                work.plan().units().get(number), work.ledger().completedUnits().get(number));
         return dispatch();
     }
 
@@ -330,7 +332,8 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
     }
 
     private void reportProgress() {
-        Reason blockedReason = tracker.isHeldUp() && tracker.runningAttempts().isEmpty() ? nodes.waitReason() : Reason.NONE;
+        Reason blockedReason =
+                tracker.isHeldUp() && tracker.runningAttempts().isEmpty() ? nodes.waitReason() : Reason.NONE;
         work.listener().progress(progress.snapshot((int) tracker.busyNodes(), blockedReason));
     }
 
@@ -355,7 +358,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
             reportNodeEvent(EventType.FAILED, host, ReasonCode.UNIT_RETRIED.of(number, origin(number), reason));
         }
         getContext()
-                .scheduleOnce(RETRY_AFTER.multipliedBy(failures), getContext().getSelf(), new TryAgain(number));
+                .scheduleOnce(RETRY_AFTER.multipliedBy(failures), getContext().getSelf(), new RetryUnit(number));
         return dispatch();
     }
 
@@ -376,14 +379,14 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
         }
         tracker.close(host);
         switch (returned.why()) {
-            case BUSY -> schedule(BUSY_RETRY_DELAY, new OpenAgain(host));
+            case BUSY -> schedule(BUSY_RETRY_DELAY, new RetryHost(host));
             case UNFIT -> {
                 // The node is retried repeatedly, so report each refusal only once.
                 if (nodes.recordRefusal(host, returned.reason())) {
                     reportNodeEvent(EventType.REFUSED, host, Reason.plain(returned.reason()));
                     reportMoved(number, host, ReasonCode.UNIT_REFUSED.of());
                 }
-                schedule(REFUSAL_RETRY_DELAY, new OpenAgain(host));
+                schedule(REFUSAL_RETRY_DELAY, new RetryHost(host));
             }
             case LOST -> reportMoved(number, host, Reason.plain(returned.reason()));
         }
@@ -443,7 +446,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
         return dispatch();
     }
 
-    private Behavior<Command> onRetryHost(OpenAgain message) {
+    private Behavior<Command> onRetryHost(RetryHost message) {
         nodes.clearRefusal(message.host());
         if (nodes.host(message.host()) != null) {
             tracker.open(message.host());
@@ -451,7 +454,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
         return dispatch();
     }
 
-    private Behavior<Command> onRetryUnit(TryAgain message) {
+    private Behavior<Command> onRetryUnit(RetryUnit message) {
         tracker.retry(message.unit());
         return dispatch();
     }
@@ -459,8 +462,9 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
     private void advance() {
         List<SearchStage> plannedStages = stages;
         step("the duplicate search cannot continue", () -> {
-            List<SearchStage> allStages =
-                    plannedStages == null ? work.steps().planSearch(work.plan(), work.folder(), work.store()) : plannedStages;
+            List<SearchStage> allStages = plannedStages == null
+                    ? work.steps().planSearch(work.plan(), work.folder(), work.store())
+                    : plannedStages;
             return new NextStage(allStages, SearchFolder.of(work.folder()).advance(allStages));
         });
     }
@@ -497,7 +501,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
     }
 
     /** Runs a blocking task on a new thread. The run waits for the task before it ends. */
-    private void step(String failureMessage, Futures.Blocking<Command> step) {
+    private void step(String failureMessage, Futures.IoSupplier<Command> step) {
         backgroundTaskRunning = true;
         getContext().pipeToSelf(Futures.supply(task -> Daemons.start("prepare-step", task), step), (next, failure) -> {
             if (Futures.cause(failure) instanceof IOException e) {

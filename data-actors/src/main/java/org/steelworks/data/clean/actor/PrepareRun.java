@@ -98,7 +98,11 @@ public final class PrepareRun {
     }
 
     private void start(
-            PrepareSpec spec, ActorSystem<?> system, ProgressListener listener, UnitStore store, UnitPlacement placement) {
+            PrepareSpec spec,
+            ActorSystem<?> system,
+            ProgressListener listener,
+            UnitStore store,
+            UnitPlacement placement) {
         // Use a dedicated thread, because planning may block on a child process and must not occupy a dispatcher.
         Daemons.start("prepare-begin", () -> planAndLaunch(spec, system, listener, store, placement));
     }
@@ -121,14 +125,19 @@ public final class PrepareRun {
     }
 
     private void planAndLaunch(
-            PrepareSpec spec, ActorSystem<?> system, ProgressListener listener, UnitStore store, UnitPlacement placement) {
+            PrepareSpec spec,
+            ActorSystem<?> system,
+            ProgressListener listener,
+            UnitStore store,
+            UnitPlacement placement) {
         FileChannel lock = null;
         try {
             PreparePlan plan = steps.plan(spec);
             lock = lock(spec.out());
             UnitFolder folder = UnitFolder.of(spec.out(), plan.digest());
             List<UnitFolder> otherPlanFolders = folder.otherPlanFolders();
-            boolean outputVersionChanged = otherPlanFolders.stream().anyMatch(other -> !other.hasRulesVersion(PreparePlan.OUTPUT_VERSION));
+            boolean outputVersionChanged =
+                    otherPlanFolders.stream().anyMatch(other -> !other.hasRulesVersion(PreparePlan.OUTPUT_VERSION));
             folder.removeOthers();
             Optional<PrepareReport> completedReport = findCompletedReport(plan, listener);
             if (completedReport.isPresent()) {
@@ -137,8 +146,9 @@ public final class PrepareRun {
                 return;
             }
             if (!otherPlanFolders.isEmpty()) {
-                listener.notice((outputVersionChanged ? ReasonCode.PREPARE_RULES_CHANGED : ReasonCode.PREPARE_PLAN_CHANGED)
-                        .of(spec.out()));
+                listener.notice(
+                        (outputVersionChanged ? ReasonCode.PREPARE_RULES_CHANGED : ReasonCode.PREPARE_PLAN_CHANGED)
+                                .of(spec.out()));
             }
             UnitLedger ledger = UnitLedger.open(folder, plan.digest(), store);
             folder.writeRulesVersion(PreparePlan.OUTPUT_VERSION);
@@ -178,7 +188,7 @@ public final class PrepareRun {
     }
 
     /**
-     * Returns the report of an already completed run, if any. Output from an older version of the cleaning rules stays
+     * Returns the report of an already completed run, if any. Output from an older version of the preprocessing rules stays
      * valid, because token shards and training runs may depend on it.
      */
     private Optional<PrepareReport> findCompletedReport(PreparePlan plan, ProgressListener listener)
@@ -221,7 +231,8 @@ public final class PrepareRun {
 
     private static FileChannel lock(Path out) throws IOException {
         Files.createDirectories(out);
-        FileChannel channel = FileChannel.open(out.resolve(LOCK_FILE), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        FileChannel channel =
+                FileChannel.open(out.resolve(LOCK_FILE), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
         try {
             if (channel.tryLock() != null) {
                 return channel;

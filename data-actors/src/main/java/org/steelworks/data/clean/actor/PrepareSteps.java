@@ -9,8 +9,8 @@ import org.steelworks.data.clean.duplicates.SearchStage;
 import org.steelworks.data.clean.flow.PreparePlan;
 import org.steelworks.data.clean.flow.PrepareReport;
 import org.steelworks.data.clean.flow.PrepareSpec;
-import org.steelworks.data.clean.flow.Publication;
 import org.steelworks.data.clean.flow.ReportFile;
+import org.steelworks.data.clean.flow.ResultPublisher;
 import org.steelworks.data.clean.flow.SearchGroup;
 import org.steelworks.data.read.unit.UnitFolder;
 import org.steelworks.data.read.unit.UnitStore;
@@ -37,9 +37,9 @@ public interface PrepareSteps {
         return SearchGroup.plan(plan, folder, store);
     }
 
-    /** See {@link Publication#publish}. */
+    /** See {@link ResultPublisher#publish}. */
     default PrepareReport publish(PreparePlan plan, UnitFolder folder, UnitStore store, IntConsumer progress)
             throws IOException {
-        return new Publication(plan, folder, store).publish(plan.spec().parallelism(), progress);
+        return new ResultPublisher(plan, folder, store).publish(plan.spec().parallelism(), progress);
     }
 }

@@ -20,11 +20,11 @@ final class RemoteUnit extends AbstractBehavior<RemoteUnit.Command> {
     /** Much longer than a round trip, and much shorter than an acceptable wait for a unit. */
     static final Duration RESEND_INTERVAL = Duration.ofSeconds(5);
 
-    sealed interface Command permits Reported, Repeat {}
+    sealed interface Command permits Reported, Resend {}
 
     private record Reported(UnitReport report) implements Command {}
 
-    private record Repeat() implements Command {}
+    private record Resend() implements Command {}
 
     private final ActorRef<UnitHost.Command> host;
     private final UnitHost.Do request;
@@ -47,14 +47,14 @@ final class RemoteUnit extends AbstractBehavior<RemoteUnit.Command> {
         this.reportTo = reportTo;
         context.watch(host);
         host.tell(this.request);
-        timers.startTimerWithFixedDelay(new Repeat(), RESEND_INTERVAL);
+        timers.startTimerWithFixedDelay(new Resend(), RESEND_INTERVAL);
     }
 
     @Override
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
                 .onMessage(Reported.class, this::onReported)
-                .onMessage(Repeat.class, this::onResend)
+                .onMessage(Resend.class, this::onResend)
                 .onSignal(Terminated.class, this::onHostTerminated)
                 .build();
     }
@@ -67,7 +67,7 @@ final class RemoteUnit extends AbstractBehavior<RemoteUnit.Command> {
         return reported.report() instanceof UnitReport.Read ? this : Behaviors.stopped();
     }
 
-    private Behavior<Command> onResend(Repeat resend) {
+    private Behavior<Command> onResend(Resend resend) {
         host.tell(request);
         return this;
     }

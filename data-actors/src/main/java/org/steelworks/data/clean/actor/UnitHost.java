@@ -90,7 +90,7 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
     private final ExecutorService executor;
     private final Executor blockingExecutor;
     private final ActorRef<UnitReport> reports;
-    private final HostRecipes recipes = new HostRecipes(CACHED_RECIPES);
+    private final RecipeCache recipes = new RecipeCache(CACHED_RECIPES);
     private final Map<String, Attempt> attempts = new HashMap<>();
     /** Attempts that use memory and threads, including abandoned ones that have not stopped yet. */
     private final Set<String> running = new HashSet<>();
@@ -173,7 +173,8 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
         }
         if (running.size()
                 >= Math.max(
-                        MIN_CONCURRENT_UNITS, processes == null ? threads : Math.min(threads, processes.parallelism()))) {
+                        MIN_CONCURRENT_UNITS,
+                        processes == null ? threads : Math.min(threads, processes.parallelism()))) {
             request.replyTo()
                     .tell(new UnitReport.Returned(
                             attempt, UnitReport.Why.BUSY, "it has " + running.size() + " units in progress"));

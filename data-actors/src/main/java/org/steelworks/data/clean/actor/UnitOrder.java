@@ -13,7 +13,7 @@ import org.steelworks.data.read.format.RawFormat;
 import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.record.TextField;
 import org.steelworks.data.read.unit.InputFile;
-import org.steelworks.data.read.unit.TextFiles;
+import org.steelworks.data.read.unit.TextFileOptions;
 import org.steelworks.data.read.unit.Unit;
 import org.steelworks.data.read.unit.UnitFolder;
 import org.steelworks.text.encoding.Encoding;
@@ -135,7 +135,7 @@ record UnitOrder(String attempt, String owner, String folder, Rules rules, Piece
                 List.of(Path.of(piece.path())),
                 piece.format(),
                 new TextField(rules.textField()),
-                TextFiles.DEFAULT,
+                TextFileOptions.DEFAULT,
                 operators,
                 rules.recipeDigest());
         Path out = Path.of(folder).toAbsolutePath().getParent();

@@ -12,7 +12,7 @@ import org.steelworks.data.read.unit.UnitTally;
 /** One attempt at a unit or a search task, in a form that can be copied to a child process. */
 public final class UnitWork {
     /** A child keeps one recipe between units, so that the models of other jobs do not count against its memory limit. */
-    private static final HostRecipes RECIPES = new HostRecipes(1);
+    private static final RecipeCache RECIPES = new RecipeCache(1);
 
     private final UnitOrder order;
     private final int threads;
@@ -47,7 +47,7 @@ public final class UnitWork {
      * @param bytesRead receives the cumulative number of bytes read
      */
     public Result run(ActorSystem<?> system, LongConsumer bytesRead) throws IOException {
-        HostRecipes.Check check = RECIPES.check(order);
+        RecipeCache.CheckResult check = RECIPES.check(order);
         if (check.obstacle() != null) {
             return new Result(null, check.obstacle());
         }
@@ -65,7 +65,10 @@ public final class UnitWork {
                     System::nanoTime);
             AtomicLong totalBytesRead = new AtomicLong();
             UnitTally tally = flow.run(
-                            order.unit(), order.attempt(), system, bytes -> bytesRead.accept(totalBytesRead.addAndGet(bytes)))
+                            order.unit(),
+                            order.attempt(),
+                            system,
+                            bytes -> bytesRead.accept(totalBytesRead.addAndGet(bytes)))
                     .toCompletableFuture()
                     .join();
             return new Result(tally, null);

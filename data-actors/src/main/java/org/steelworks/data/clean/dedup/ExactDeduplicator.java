@@ -3,7 +3,7 @@ package org.steelworks.data.clean.dedup;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Pattern;
 import org.steelworks.data.clean.Deduplicator;
-import org.steelworks.data.clean.Likeness;
+import org.steelworks.data.clean.MatchCriterion;
 import org.steelworks.text.PythonText;
 import org.steelworks.text.Unicode13;
 
@@ -39,7 +39,7 @@ public record ExactDeduplicator(boolean lowercase, boolean ignoreNonCharacter) i
     }
 
     @Override
-    public Likeness similarity() {
-        return new Likeness.Equal();
+    public MatchCriterion similarity() {
+        return new MatchCriterion.Equal();
     }
 }

@@ -2,7 +2,7 @@ package org.steelworks.data.clean.dedup;
 
 import java.util.Arrays;
 import org.steelworks.data.clean.Deduplicator;
-import org.steelworks.data.clean.Likeness;
+import org.steelworks.data.clean.MatchCriterion;
 
 /**
  * Drops a document if its set of {@link WordShingles shingles} is similar to that of an earlier kept document. MinHash
@@ -115,8 +115,8 @@ public record JaccardDeduplicator(double threshold) implements Deduplicator {
     }
 
     @Override
-    public Likeness similarity() {
-        return new Likeness.Verified(KEYS, this::isSimilar);
+    public MatchCriterion similarity() {
+        return new MatchCriterion.Verified(KEYS, this::isSimilar);
     }
 
     private boolean isSimilar(long[] a, long[] b) {

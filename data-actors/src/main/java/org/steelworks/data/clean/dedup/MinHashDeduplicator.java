@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.util.Arrays;
 import org.steelworks.data.clean.Deduplicator;
-import org.steelworks.data.clean.Likeness;
+import org.steelworks.data.clean.MatchCriterion;
 import org.steelworks.data.clean.WordSplitter;
 
 /**
@@ -29,7 +29,7 @@ public record MinHashDeduplicator(
                     "tokenization " + SENTENCEPIECE + " and a model belong together; name both or" + " neither");
         }
         if (pieces == null) {
-            Shingles.Tokens.of(tokens);
+            Shingles.Tokenization.of(tokens);
         }
         if (window < 1) {
             throw new IllegalArgumentException(
@@ -55,9 +55,10 @@ public record MinHashDeduplicator(
     @Override
     public long[] signature(String text) {
         String normalized = comparison.normalize(text);
-        Minima accumulator = new Minima(bands);
-        Shingles shingles =
-                pieces == null ? Shingles.of(normalized, Shingles.Tokens.of(tokens)) : Shingles.of(normalized, pieces);
+        MinHashAccumulator accumulator = new MinHashAccumulator(bands);
+        Shingles shingles = pieces == null
+                ? Shingles.of(normalized, Shingles.Tokenization.of(tokens))
+                : Shingles.of(normalized, pieces);
         shingles.forEach(window, accumulator);
         if (accumulator.shingles == 0) {
             shingles.emitWholeText(accumulator);
@@ -66,18 +67,18 @@ public record MinHashDeduplicator(
     }
 
     @Override
-    public Likeness similarity() {
-        return new Likeness.AnyPairEqual();
+    public MatchCriterion similarity() {
+        return new MatchCriterion.AnyPairEqual();
     }
 
     /** Tracks the minimum hash under each permutation. */
-    private static final class Minima implements Shingles.Sink {
+    private static final class MinHashAccumulator implements Shingles.Sink {
         private final MessageDigest sha1 = Digests.sha1();
         private final MinHashBands bands;
         private final long[] minHashes;
         private int shingles;
 
-        Minima(MinHashBands bands) {
+        MinHashAccumulator(MinHashBands bands) {
             this.bands = bands;
             minHashes = new long[bands.permutations()];
             Arrays.fill(minHashes, Long.MAX_VALUE);

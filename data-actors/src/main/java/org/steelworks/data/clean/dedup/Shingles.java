@@ -18,7 +18,7 @@ import org.steelworks.text.PythonCharacters;
  */
 final class Shingles {
     /** The tokenization mode. */
-    enum Tokens {
+    enum Tokenization {
         /** Splits at spaces and drops empty tokens. Line feeds and tabs are not separators. */
         SPACE,
         /** Splits at punctuation (Unicode category P) and keeps empty tokens. */
@@ -26,13 +26,13 @@ final class Shingles {
         /** Each code point is a token. Tokens are joined without a separator. */
         CHARACTER;
 
-        static Tokens of(String name) {
+        static Tokenization of(String name) {
             return Stream.of(values())
                     .filter(t -> t.parameter().equals(name))
                     .findFirst()
                     .orElseThrow(() -> new IllegalArgumentException("tokenization \"" + name
                             + "\" is not available; write "
-                            + Stream.of(values()).map(Tokens::parameter).collect(Collectors.joining(" or "))));
+                            + Stream.of(values()).map(Tokenization::parameter).collect(Collectors.joining(" or "))));
         }
 
         String parameter() {
@@ -54,7 +54,7 @@ final class Shingles {
         this.utf8 = utf8;
     }
 
-    static Shingles of(String text, Tokens kind) {
+    static Shingles of(String text, Tokenization kind) {
         return switch (kind) {
             case SPACE -> splitOnSpaces(text);
             case PUNCTUATION -> splitOnPunctuation(text);

@@ -1,7 +1,7 @@
 package org.steelworks.data.clean.dedup;
 
 import org.steelworks.data.clean.Deduplicator;
-import org.steelworks.data.clean.Likeness;
+import org.steelworks.data.clean.MatchCriterion;
 
 /**
  * Drops documents whose SimHash (Charikar 2002) is near that of an earlier one. Each bit is a majority vote over the
@@ -13,12 +13,16 @@ import org.steelworks.data.clean.Likeness;
  * @param near the Hamming distance criterion
  */
 public record SimHashDeduplicator(
-        String tokens, int window, boolean lastShingle, TextNormalizer comparison, Likeness.Near near)
+        String tokens,
+        int window,
+        boolean lastShingle,
+        TextNormalizer comparison,
+        MatchCriterion.WithinHammingDistance near)
         implements Deduplicator {
     public static final String NAME = "document_simhash_deduplicator";
 
     public SimHashDeduplicator {
-        Shingles.Tokens.of(tokens);
+        Shingles.Tokenization.of(tokens);
         if (window < 1) {
             throw new IllegalArgumentException(
                     "window_size " + window + " is below 1: a shingle has at least one token");
@@ -38,7 +42,7 @@ public record SimHashDeduplicator(
     @Override
     public long[] signature(String text) {
         Counter counter = new Counter();
-        Shingles shingles = Shingles.of(comparison.normalize(text), Shingles.Tokens.of(tokens));
+        Shingles shingles = Shingles.of(comparison.normalize(text), Shingles.Tokenization.of(tokens));
         if (lastShingle) {
             shingles.forEach(window, counter);
         } else {
@@ -48,7 +52,7 @@ public record SimHashDeduplicator(
     }
 
     @Override
-    public Likeness similarity() {
+    public MatchCriterion similarity() {
         return near;
     }
 

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.steelworks.data.clean.Deduplicator;
-import org.steelworks.data.clean.Likeness;
+import org.steelworks.data.clean.MatchCriterion;
 import org.steelworks.data.clean.duplicates.SearchStage.Step;
 
 /**
@@ -47,17 +47,17 @@ public record DuplicateSearch(SignatureSource source, SearchFolder folder, int g
 
     private SearchStage stage(int deduplicator, Step step) {
         Deduplicator operator = source.deduplicators().get(deduplicator);
-        Likeness similarity = operator.similarity();
+        MatchCriterion similarity = operator.similarity();
         int limit =
                 switch (step) {
                     case KEYS -> Math.min(MAX_SLICES, source.fileRanges().size());
                     case SORT -> Math.min(MAX_TASKS, KeyTable.keyCount(operator));
                     case NEAR ->
-                        similarity instanceof Likeness.Near near
+                        similarity instanceof MatchCriterion.WithinHammingDistance near
                                 ? Math.min(MAX_TASKS, HashBlocks.masks(near).size())
                                 : 0;
-                    case PARTITION -> similarity instanceof Likeness.Verified ? 1 : 0;
-                    case VERIFY -> similarity instanceof Likeness.Verified ? MAX_TASKS : 0;
+                    case PARTITION -> similarity instanceof MatchCriterion.Verified ? 1 : 0;
+                    case VERIFY -> similarity instanceof MatchCriterion.Verified ? MAX_TASKS : 0;
                     case MARK -> 1;
                 };
         return new SearchStage(
@@ -82,7 +82,8 @@ public record DuplicateSearch(SignatureSource source, SearchFolder folder, int g
      * @param sortBufferLongs the sort buffer size. Sorting needs a second buffer of this size.
      */
     public void run(SearchTask task, String attempt, int sortBufferLongs) throws IOException {
-        folder.runAttempt(task, attempt, tempFolder -> new SearchAttempt(this, task, tempFolder, sortBufferLongs).run());
+        folder.runAttempt(
+                task, attempt, tempFolder -> new SearchAttempt(this, task, tempFolder, sortBufferLongs).run());
     }
 
     /** Opens the result, once all stages are complete. It does not need the signature files. */

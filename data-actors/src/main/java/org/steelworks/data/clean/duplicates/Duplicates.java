@@ -12,13 +12,13 @@ public final class Duplicates implements Closeable {
     /** The maximum number of example pairs per input part and deduplicator. */
     public static final int MAX_PAIRS = 10;
 
-    private final List<Marks> marks = new ArrayList<>();
+    private final List<DropBitmap> marks = new ArrayList<>();
 
-    /** @param folders one folder of {@link Marks} per deduplicator */
+    /** @param folders one folder of {@link DropBitmap} per deduplicator */
     Duplicates(List<Path> folders, SignatureSource source) throws IOException {
         try {
             for (Path folder : folders) {
-                marks.add(Marks.open(folder, source));
+                marks.add(DropBitmap.open(folder, source));
             }
         } catch (IOException e) {
             close();
@@ -49,6 +49,6 @@ public final class Duplicates implements Closeable {
 
     @Override
     public void close() {
-        marks.forEach(Marks::close);
+        marks.forEach(DropBitmap::close);
     }
 }

@@ -7,14 +7,14 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
 import org.steelworks.data.clean.Deduplicator;
-import org.steelworks.data.clean.Likeness;
+import org.steelworks.data.clean.MatchCriterion;
 
 /**
  * Stores one deduplicator's lookup keys, such as LSH band hashes, by column, so that sorting by one key does not read
  * whole signatures.
  *
  * <p>There is one file per slice (a run of consecutive signature files). It consists of blocks of documents, each in
- * column-major order. {@link Likeness.Verified} adds a column with the position and length of each signature.
+ * column-major order. {@link MatchCriterion.Verified} adds a column with the position and length of each signature.
  */
 final class KeyTable {
     private static final String FILE = "keys";
@@ -50,7 +50,7 @@ final class KeyTable {
                 .mapToLong(slice -> source.fileRanges().start(firstFile(slice)))
                 .toArray());
         Deduplicator operator = source.deduplicators().get(deduplicator);
-        needsVerification = operator.similarity() instanceof Likeness.Verified;
+        needsVerification = operator.similarity() instanceof MatchCriterion.Verified;
         keyCount = keyCount(operator);
         longsPerKey = needsVerification ? 1 : operator.signatureLongs(0) / keyCount;
         columns = needsVerification ? keyCount + 1 : keyCount;
@@ -59,10 +59,12 @@ final class KeyTable {
 
     /** The number of keys of a document. */
     static int keyCount(Deduplicator deduplicator) {
-        if (deduplicator.similarity() instanceof Likeness.Verified similarity) {
+        if (deduplicator.similarity() instanceof MatchCriterion.Verified similarity) {
             return similarity.keys();
         }
-        return deduplicator.similarity() instanceof Likeness.AnyPairEqual ? deduplicator.signatureLongs(0) / 2 : 1;
+        return deduplicator.similarity() instanceof MatchCriterion.AnyPairEqual
+                ? deduplicator.signatureLongs(0) / 2
+                : 1;
     }
 
     /** The number of longs per key. */
@@ -107,7 +109,8 @@ final class KeyTable {
         }
         if (needsVerification) {
             int length = source.deduplicators().get(deduplicator).signatureLongs(signature[0]);
-            block[keyCount][row] = (in.signatureOffset(deduplicator) << LENGTH_BITS) | Objects.checkIndex(length, 1 << LENGTH_BITS);
+            block[keyCount][row] =
+                    (in.signatureOffset(deduplicator) << LENGTH_BITS) | Objects.checkIndex(length, 1 << LENGTH_BITS);
         }
     }
 
@@ -118,10 +121,12 @@ final class KeyTable {
     }
 
     private void checkDocumentCount(int file, long documentsRead) throws EOFException {
-        long expected = source.fileRanges().start(file + 1) - source.fileRanges().start(file);
+        long expected =
+                source.fileRanges().start(file + 1) - source.fileRanges().start(file);
         if (documentsRead != expected) {
             throw new EOFException("the signatures of " + expected + " documents were expected in "
-                    + source.files().apply(file) + ", there are " + documentsRead + "; remove the folder to clean again");
+                    + source.files().apply(file) + ", there are " + documentsRead
+                    + "; remove the folder to clean again");
         }
     }
 
@@ -147,7 +152,7 @@ final class KeyTable {
         }
     }
 
-    /** Reads a full signature from its unit's file. Only for {@link Likeness.Verified}. */
+    /** Reads a full signature from its unit's file. Only for {@link MatchCriterion.Verified}. */
     long[] signature(long document, OpenFiles files) throws IOException {
         int slice = slices.indexOf(document);
         long[] packedLocation = new long[1];

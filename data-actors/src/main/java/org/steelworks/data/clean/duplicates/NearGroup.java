@@ -2,7 +2,7 @@ package org.steelworks.data.clean.duplicates;
 
 import java.io.IOException;
 import java.util.Arrays;
-import org.steelworks.data.clean.Likeness;
+import org.steelworks.data.clean.MatchCriterion;
 
 /**
  * Finds near-duplicate pairs among hashes that are equal under a mask, by comparing each new hash with all earlier
@@ -18,7 +18,7 @@ final class NearGroup {
     private int[] parents = new int[64];
     private int size;
 
-    NearGroup(Likeness.Near near, long mask, LongWriter pairs) {
+    NearGroup(MatchCriterion.WithinHammingDistance near, long mask, LongWriter pairs) {
         this.maxHammingDistance = near.distance();
         this.skippedBlocks = HashBlocks.skippedBlocks(near, mask);
         this.pairs = pairs;

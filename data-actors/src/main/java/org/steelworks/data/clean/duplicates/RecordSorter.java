@@ -55,7 +55,7 @@ final class RecordSorter implements Closeable {
     }
 
     /** Iterates over the sorted records. */
-    interface Sorted {
+    interface SortedCursor {
         /** Copies the next record to {@code destination}. At the end, returns false and leaves the array unchanged. */
         boolean next(long[] destination) throws IOException;
     }
@@ -66,13 +66,14 @@ final class RecordSorter implements Closeable {
         } else if (usedLongs == buffer.length) {
             buffer = Arrays.copyOf(buffer, Math.min(capacity, 2 * usedLongs));
         }
-        lastColumnSorted &= usedLongs == 0 || Long.compareUnsigned(buffer[usedLongs - 1], record[longsPerRecord - 1]) <= 0;
+        lastColumnSorted &=
+                usedLongs == 0 || Long.compareUnsigned(buffer[usedLongs - 1], record[longsPerRecord - 1]) <= 0;
         System.arraycopy(record, 0, buffer, usedLongs, longsPerRecord);
         usedLongs += longsPerRecord;
     }
 
     /** Returns all records in order. No records may be added afterwards. */
-    Sorted sorted() throws IOException {
+    SortedCursor sorted() throws IOException {
         List<Run> openRuns = new ArrayList<>(List.of(new MemoryRun()));
         buffer = null;
         if (spilledRuns > 0) {

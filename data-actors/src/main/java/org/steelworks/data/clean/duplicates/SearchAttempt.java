@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.function.LongUnaryOperator;
 import java.util.stream.IntStream;
 import org.agrona.CloseHelper;
-import org.steelworks.data.clean.Likeness;
+import org.steelworks.data.clean.MatchCriterion;
 import org.steelworks.data.clean.duplicates.SearchStage.Step;
 
 /** Runs one attempt at a task of the duplicate search. {@link SearchStage.Step} describes each kind of task. */
@@ -20,7 +20,7 @@ final class SearchAttempt {
     private final SignatureSource source;
     private final SearchTask task;
     private final int deduplicatorIndex;
-    private final Likeness similarity;
+    private final MatchCriterion similarity;
     private final Path folder;
     private final int memoryLongs;
 
@@ -39,9 +39,9 @@ final class SearchAttempt {
         switch (task.stage().step()) {
             case KEYS -> table().write(task.number(), folder);
             case SORT -> sort();
-            case NEAR -> findNearPairs((Likeness.Near) similarity);
+            case NEAR -> findNearPairs((MatchCriterion.WithinHammingDistance) similarity);
             case PARTITION -> partition();
-            case VERIFY -> verify((Likeness.Verified) similarity);
+            case VERIFY -> verify((MatchCriterion.Verified) similarity);
             case MARK -> markDuplicates();
         }
     }
@@ -66,9 +66,11 @@ final class SearchAttempt {
         int width = table.longsPerKey();
         try (Duplicates earlierDuplicates = search.resultBefore(deduplicatorIndex);
                 LongWriter buckets = new LongWriter(folder.resolve(Buckets.FILE));
-                LongWriter distinct =
-                        similarity instanceof Likeness.Near ? new LongWriter(folder.resolve(DISTINCT_FILE)) : null) {
-            for (int key : assignedIndices(KeyTable.keyCount(source.deduplicators().get(deduplicatorIndex)))) {
+                LongWriter distinct = similarity instanceof MatchCriterion.WithinHammingDistance
+                        ? new LongWriter(folder.resolve(DISTINCT_FILE))
+                        : null) {
+            for (int key :
+                    assignedIndices(KeyTable.keyCount(source.deduplicators().get(deduplicatorIndex)))) {
                 try (RecordSorter sorter = new RecordSorter(folder, width + 1, memoryLongs)) {
                     table.read(key, record -> {
                         if (earlierDuplicates.droppedBy(record[width]) == 0) {
@@ -82,8 +84,8 @@ final class SearchAttempt {
     }
 
     /** @param distinct receives the first record of each key; may be null */
-    private static void writeBuckets(RecordSorter.Sorted sorted, int width, LongWriter buckets, LongWriter distinct)
-            throws IOException {
+    private static void writeBuckets(
+            RecordSorter.SortedCursor sorted, int width, LongWriter buckets, LongWriter distinct) throws IOException {
         long[] record = new long[width + 1];
         long[] first = new long[width + 1];
         for (long size = 0; sorted.next(record); size++) {
@@ -101,7 +103,7 @@ final class SearchAttempt {
         }
     }
 
-    private void findNearPairs(Likeness.Near nearSimilarity) throws IOException {
+    private void findNearPairs(MatchCriterion.WithinHammingDistance nearSimilarity) throws IOException {
         List<Long> masks = HashBlocks.masks(nearSimilarity);
         try (LongFile distinct = new LongFile(results(Step.SORT).get(0).resolve(DISTINCT_FILE));
                 LongWriter pairs = new LongWriter(folder.resolve(Buckets.FILE))) {
@@ -119,7 +121,7 @@ final class SearchAttempt {
                 long hash = distinct.next();
                 sorter.add(hash & mask, hash, distinct.next());
             }
-            RecordSorter.Sorted sorted = sorter.sorted();
+            RecordSorter.SortedCursor sorted = sorter.sorted();
             long[] record = new long[3];
             for (long key = 0; sorted.next(record); key = record[0]) {
                 if (record[0] != key) {
@@ -137,7 +139,7 @@ final class SearchAttempt {
     private void partition() throws IOException {
         int count = results(Step.VERIFY).size();
         List<LongWriter> partitions = new ArrayList<>();
-        try (Clusters clusters = clusters()) {
+        try (DiskUnionFind clusters = clusters()) {
             readBuckets(Step.SORT, clusters::union);
             for (int i = 0; i < count; i++) {
                 partitions.add(new LongWriter(folder.resolve(Buckets.FILE + i)));
@@ -152,7 +154,7 @@ final class SearchAttempt {
         }
     }
 
-    private void verify(Likeness.Verified verified) throws IOException {
+    private void verify(MatchCriterion.Verified verified) throws IOException {
         Path partition = results(Step.PARTITION).get(0).resolve(Buckets.FILE + task.number());
         try (SignatureCache signatures = new SignatureCache(table());
                 LongWriter pairs = new LongWriter(folder.resolve(Buckets.FILE))) {
@@ -167,10 +169,10 @@ final class SearchAttempt {
     }
 
     private void markDuplicates() throws IOException {
-        try (Marks marks = Marks.create(folder, source)) {
-            if (similarity instanceof Likeness.Equal) {
+        try (DropBitmap marks = DropBitmap.create(folder, source)) {
+            if (similarity instanceof MatchCriterion.Equal) {
                 markBuckets(Step.SORT, first -> first, marks);
-            } else if (similarity instanceof Likeness.Verified) {
+            } else if (similarity instanceof MatchCriterion.Verified) {
                 markBuckets(Step.VERIFY, first -> first, marks);
             } else {
                 markClusters(marks);
@@ -180,7 +182,7 @@ final class SearchAttempt {
     }
 
     /** @param kept maps a bucket's first document to the one reported as kept */
-    private void markBuckets(Step step, LongUnaryOperator kept, Marks marks) throws IOException {
+    private void markBuckets(Step step, LongUnaryOperator kept, DropBitmap marks) throws IOException {
         readBuckets(step, (first, document) -> {
             if (mayDrop(document, first)) {
                 marks.drop(document, kept.applyAsLong(first));
@@ -188,9 +190,9 @@ final class SearchAttempt {
         });
     }
 
-    private void markClusters(Marks marks) throws IOException {
-        try (Clusters clusters = clusters()) {
-            if (similarity instanceof Likeness.Near) {
+    private void markClusters(DropBitmap marks) throws IOException {
+        try (DiskUnionFind clusters = clusters()) {
+            if (similarity instanceof MatchCriterion.WithinHammingDistance) {
                 readBuckets(Step.NEAR, clusters::union);
                 // the clusters hold only the first document of each hash
                 markBuckets(Step.SORT, clusters::find, marks);
@@ -210,8 +212,8 @@ final class SearchAttempt {
         return document != kept && !source.related().test(document, kept);
     }
 
-    private Clusters clusters() throws IOException {
-        return new Clusters(folder.resolve("clusters"), source.documentCount());
+    private DiskUnionFind clusters() throws IOException {
+        return new DiskUnionFind(folder.resolve("clusters"), source.documentCount());
     }
 
     private void readBuckets(Step step, Buckets.Sink sink) throws IOException {

@@ -50,7 +50,8 @@ public record SearchFolder(Path root) {
             existingNames = entries.map(entry -> entry.getFileName().toString()).collect(Collectors.toSet());
         }
         int nextStage = stages.size();
-        while (nextStage > 0 && !incompleteTasks(stages.get(nextStage - 1), existingNames).isEmpty()) {
+        while (nextStage > 0
+                && !incompleteTasks(stages.get(nextStage - 1), existingNames).isEmpty()) {
             nextStage--;
         }
         Set<String> obsolete = new HashSet<>(existingNames);

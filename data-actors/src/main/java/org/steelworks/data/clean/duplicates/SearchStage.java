@@ -38,7 +38,9 @@ public record SearchStage(int group, int deduplicator, Step step, int size) {
 
     /** Whether this stage's files are still read after {@code completedStage}, which is this stage or a later one. */
     boolean isNeededAfter(SearchStage completedStage) {
-        boolean marked = completedStage.step == Step.MARK || completedStage.group != group || completedStage.deduplicator != deduplicator;
+        boolean marked = completedStage.step == Step.MARK
+                || completedStage.group != group
+                || completedStage.deduplicator != deduplicator;
         boolean partitioned = completedStage.step == Step.PARTITION || completedStage.step == Step.VERIFY;
         return step == Step.MARK || !(marked || (step == Step.SORT && partitioned));
     }

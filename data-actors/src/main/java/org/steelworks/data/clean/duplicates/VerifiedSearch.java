@@ -3,7 +3,7 @@ package org.steelworks.data.clean.duplicates;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.steelworks.data.clean.Likeness;
+import org.steelworks.data.clean.MatchCriterion;
 
 /**
  * Finds near-duplicates by verifying candidate pairs. Documents with an equal signature key form a bucket of
@@ -21,7 +21,7 @@ final class VerifiedSearch {
      */
     private static final int MAX_COMPARISONS = 48;
 
-    private final Likeness.Verified similarity;
+    private final MatchCriterion.Verified similarity;
     private final SignatureCache signatures;
     private final long[] compared = new long[MAX_COMPARISONS];
 
@@ -39,7 +39,7 @@ final class VerifiedSearch {
         boolean drop(long document, long kept) throws IOException;
     }
 
-    VerifiedSearch(Likeness.Verified similarity, SignatureCache signatures) {
+    VerifiedSearch(MatchCriterion.Verified similarity, SignatureCache signatures) {
         this.similarity = similarity;
         this.signatures = signatures;
     }
@@ -68,7 +68,7 @@ final class VerifiedSearch {
     }
 
     /** @param sorted a record (document, bucket) for each bucket of each document */
-    private void deduplicate(RecordSorter.Sorted sorted, Sink sink) throws IOException {
+    private void deduplicate(RecordSorter.SortedCursor sorted, Sink sink) throws IOException {
         long[] membership = new long[2];
         long[] bucketOffsets = new long[similarity.keys()];
         for (boolean more = sorted.next(membership); more; ) {

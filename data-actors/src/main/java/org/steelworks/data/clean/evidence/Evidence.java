@@ -33,8 +33,9 @@ public record Evidence(List<OperatorEvidence> operators) {
 
     /** Returns a copy with an offset added to every document index. */
     public Evidence withIndexOffset(long offset) {
-        return new Evidence(
-                operators.stream().map(operator -> operator.withIndexOffset(offset)).toList());
+        return new Evidence(operators.stream()
+                .map(operator -> operator.withIndexOffset(offset))
+                .toList());
     }
 
     static StatisticRange range(OperatorRecipe recipe, int operator) {

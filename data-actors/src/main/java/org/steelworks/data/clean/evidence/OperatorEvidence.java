@@ -94,7 +94,9 @@ public record OperatorEvidence(
 
     OperatorEvidence withIndexOffset(long offset) {
         return new OperatorEvidence(
-                examples.stream().map(example -> example.withIndexOffset(offset)).toList(),
+                examples.stream()
+                        .map(example -> example.withIndexOffset(offset))
+                        .toList(),
                 bins,
                 labels,
                 low.stream().map(example -> example.withIndexOffset(offset)).toList(),

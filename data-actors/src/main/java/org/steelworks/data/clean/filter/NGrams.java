@@ -29,7 +29,8 @@ final class NGrams {
             hash = hash * MULTIPLIER + items[start + n - 1] + 1;
             int mixed = (int) (hash ^ hash >>> 32);
             int slot = mixed & mask;
-            while (firstStart[slot] != 0 && (hashes[slot] != mixed || !ngramsEqual(items, n, firstStart[slot] - 1, start))) {
+            while (firstStart[slot] != 0
+                    && (hashes[slot] != mixed || !ngramsEqual(items, n, firstStart[slot] - 1, start))) {
                 slot = slot + 1 & mask;
             }
             if (firstStart[slot] == 0) {

@@ -4,13 +4,13 @@ import java.lang.ref.WeakReference;
 import java.util.BitSet;
 import org.steelworks.data.clean.Filter;
 import org.steelworks.text.CharBuilder;
-import org.steelworks.text.Numbering;
 import org.steelworks.text.PythonCharacters;
-import org.steelworks.text.Verbatim;
+import org.steelworks.text.StringInterner;
+import org.steelworks.text.VerbatimDetector;
 
 /**
  * Wraps a ratio filter so that it measures only the prose in a text. Each span of code, formula or table
- * ({@link Verbatim}) is replaced by one placeholder word. Each number or run of white space is collapsed to one
+ * ({@link VerbatimDetector}) is replaced by one placeholder word. Each number or run of white space is collapsed to one
  * character. If less than half of the text is prose, the ratio is scaled down proportionally, so that a few headings
  * cannot cause a long code listing to be dropped. The ratio is also scaled down for very short texts.
  */
@@ -54,7 +54,7 @@ public final class ProseOnlyFilter extends RangeFilter {
     }
 
     private static Prose prose(String text) {
-        BitSet verbatim = Verbatim.of(text);
+        BitSet verbatim = VerbatimDetector.of(text);
         char[] chars = text.toCharArray();
         if (!verbatim.isEmpty() && (lacksLetters(chars) || repeatsLines(chars))) {
             return new Prose(text, text, 1);
@@ -113,7 +113,7 @@ public final class ProseOnlyFilter extends RangeFilter {
     }
 
     private static boolean repeatsLines(char[] chars) {
-        Numbering lines = new Numbering(chars.length);
+        StringInterner lines = new StringInterner(chars.length);
         long distinctLineChars = 0;
         int start = 0;
         for (int i = 0; i <= chars.length; i++) {

@@ -25,7 +25,7 @@ public final class WordRepetitionFilter extends RangeFilter {
 
     /** Splits words with the given tokenizer. */
     public WordRepetitionFilter(WordSplitter splitter, int repLen, double minRatio, double maxRatio) {
-        this(repLen, minRatio, maxRatio, text -> ModelWords.wordIds(splitter, text));
+        this(repLen, minRatio, maxRatio, text -> TokenizerWords.wordIds(splitter, text));
     }
 
     private WordRepetitionFilter(int repLen, double minRatio, double maxRatio, Function<String, int[]> toWordIds) {

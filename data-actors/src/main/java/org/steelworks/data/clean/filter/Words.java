@@ -1,9 +1,9 @@
 package org.steelworks.data.clean.filter;
 
 import java.util.Arrays;
-import org.steelworks.text.Numbering;
 import org.steelworks.text.PythonText;
 import org.steelworks.text.SpecialCharacters;
+import org.steelworks.text.StringInterner;
 
 /**
  * Splits a text at spaces, line feeds and tabs, and strips special characters from both ends of each word, like
@@ -11,13 +11,13 @@ import org.steelworks.text.SpecialCharacters;
  */
 final class Words {
     private final char[] text;
-    private final Numbering vocabulary;
+    private final StringInterner vocabulary;
     private int[] ids = new int[64];
     private int count;
 
     private Words(char[] text) {
         this.text = text;
-        vocabulary = new Numbering(text.length / 2);
+        vocabulary = new StringInterner(text.length / 2);
     }
 
     /** Counts the words that contain at least one non-special character. */

@@ -17,7 +17,7 @@ public final class WordsNumFilter extends RangeFilter {
 
     /** Splits words with the given tokenizer. Both bounds are inclusive. */
     public WordsNumFilter(WordSplitter splitter, long minNum, long maxNum) {
-        this(minNum, maxNum, text -> ModelWords.count(splitter, text));
+        this(minNum, maxNum, text -> TokenizerWords.count(splitter, text));
     }
 
     private WordsNumFilter(long minNum, long maxNum, ToIntFunction<String> wordCounter) {

@@ -101,7 +101,7 @@ final class BatchCleaner {
 
     /** Accumulates the result of one batch. */
     private final class BatchBuilder {
-        private final MeasuredRecipe measured = new MeasuredRecipe(recipe, nanoClock);
+        private final InstrumentedRecipe measured = new InstrumentedRecipe(recipe, nanoClock);
         private final EvidenceCollector evidence = new EvidenceCollector(recipe);
         private final CharBuilder documents = new CharBuilder(0);
         private final StringBuilder quarantine = new StringBuilder();

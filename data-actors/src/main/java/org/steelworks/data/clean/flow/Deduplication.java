@@ -51,7 +51,7 @@ final class Deduplication implements Closeable {
                 DuplicateSearch search = units.search(folder);
                 Group group = new Group(units, search.source().deduplicators(), search.result());
                 groups.put(group.deduplicators, group);
-                for (SearchGroup.Member member : units.members()) {
+                for (SearchGroup.UnitEntry member : units.members()) {
                     members.put(
                             member.unit(),
                             new GroupMember(

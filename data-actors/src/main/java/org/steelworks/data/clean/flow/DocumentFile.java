@@ -56,7 +56,7 @@ final class DocumentFile {
      * @param onUnitsWritten a progress callback that receives the number of units in each completed part, including parts
      *     written by earlier runs
      */
-    Position write(UnitLines lines, IntConsumer onUnitsWritten) throws IOException {
+    Position write(UnitOutputMerger lines, IntConsumer onUnitsWritten) throws IOException {
         Position position = state.read().orElse(new Position(0, 0, Map.of(), null));
         deleteUnitFiles(0, position.units, onUnitsWritten);
         if (position.output != null) {
@@ -72,7 +72,7 @@ final class DocumentFile {
         }
     }
 
-    private Position append(Position start, FileChannel channel, UnitLines lines, IntConsumer onUnitsWritten)
+    private Position append(Position start, FileChannel channel, UnitOutputMerger lines, IntConsumer onUnitsWritten)
             throws IOException {
         Position recorded = start;
         Map<String, Long> duplicateBytes = new HashMap<>(start.duplicateBytes);

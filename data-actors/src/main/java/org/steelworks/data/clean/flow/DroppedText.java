@@ -12,7 +12,7 @@ import org.steelworks.data.clean.evidence.DropExample;
 import org.steelworks.data.clean.evidence.DuplicatePair;
 import org.steelworks.data.clean.evidence.Evidence;
 import org.steelworks.data.clean.evidence.OperatorEvidence;
-import org.steelworks.data.read.input.ShownName;
+import org.steelworks.data.read.input.DisplayName;
 
 /**
  * How much text the filters and deduplicators dropped, measured in output bytes.
@@ -100,7 +100,7 @@ public record DroppedText(long keptBytes, List<Cause> causes) {
     }
 
     private static String location(String source, long index) {
-        return String.format(Locale.ROOT, "%s, document %,d", ShownName.of(source), index + 1);
+        return String.format(Locale.ROOT, "%s, document %,d", DisplayName.of(source), index + 1);
     }
 
     private static String oneLineExcerpt(String text) {

@@ -63,7 +63,9 @@ final class Histogram {
         if (hasZeroBin) {
             drawLabel(0, 0, page);
         }
-        for (int bin = firstPositiveBin; bin <= firstPositiveBin + barCount - (hasZeroBin ? 1 : 0); bin += LABEL_EVERY) {
+        for (int bin = firstPositiveBin;
+                bin <= firstPositiveBin + barCount - (hasZeroBin ? 1 : 0);
+                bin += LABEL_EVERY) {
             drawLabel(barIndex(bin), Bins.lower(bin), page);
         }
         drawBound(range.min(), page);

@@ -13,7 +13,7 @@ import org.steelworks.data.read.format.RawFormat;
 import org.steelworks.data.read.input.DatasetFolder;
 import org.steelworks.data.read.input.DetectedEncodings;
 import org.steelworks.data.read.input.FolderFiles;
-import org.steelworks.data.read.input.FormatScan;
+import org.steelworks.data.read.input.FormatDetector;
 import org.steelworks.data.read.input.NameRule;
 import org.steelworks.data.read.input.SkippedFiles;
 import org.steelworks.data.read.record.ReadingRules;
@@ -62,7 +62,8 @@ record InputScan(List<InputFile> files, List<String> notes) {
         return new PrepareFailure("input set \"" + set.name() + "\": nothing to read in " + set.paths()
                 + (listedCauses.isEmpty()
                         ? ""
-                        : " (" + String.join("; ", listedCauses) + (omittedCount > 0 ? "; " + omittedCount + " more" : "") + ")")
+                        : " (" + String.join("; ", listedCauses)
+                                + (omittedCount > 0 ? "; " + omittedCount + " more" : "") + ")")
                 + "; give a file of that format, or a folder with files that "
                 + NameRule.of(set.format(), rules).describe());
     }
@@ -83,7 +84,7 @@ record InputScan(List<InputFile> files, List<String> notes) {
                     onOpen.accept(path);
                     try {
                         scanFile(root, path);
-                    } catch (FormatScan.NotRead e) {
+                    } catch (FormatDetector.UnsupportedFile e) {
                         skipped.add(path, e.getMessage());
                     } catch (AccessDeniedException e) {
                         skipped.add(path, "permission to read it is denied; check its permissions");
@@ -108,10 +109,12 @@ record InputScan(List<InputFile> files, List<String> notes) {
             List<Path> all = FolderFiles.of(root, NameRule.of(inputs.format(), rules), skipped);
             boolean isGenericFormat =
                     List.of(RawFormat.AUTO, RawFormat.JSONL, RawFormat.RECORDS).contains(inputs.format());
-            return isGenericFormat && rules == ReadingRules.CORRECTED ? DatasetFolder.withoutHeldOut(root, all, skipped) : all;
+            return isGenericFormat && rules == ReadingRules.CORRECTED
+                    ? DatasetFolder.withoutHeldOut(root, all, skipped)
+                    : all;
         }
 
-        private void scanFile(Path root, Path path) throws IOException, FormatScan.NotRead {
+        private void scanFile(Path root, Path path) throws IOException, FormatDetector.UnsupportedFile {
             String source = (Files.isDirectory(root) ? root.relativize(path) : path.getFileName())
                     .toString()
                     .replace('\\', '/');
@@ -123,8 +126,8 @@ record InputScan(List<InputFile> files, List<String> notes) {
             if (!Files.isReadable(path)) {
                 throw new AccessDeniedException(path.toString());
             }
-            FormatScan scan = new FormatScan(source, path, inputs.textField(), inputs.texts(), maxRecordBytes);
-            FormatScan.Detection detection =
+            FormatDetector scan = new FormatDetector(source, path, inputs.textField(), inputs.texts(), maxRecordBytes);
+            FormatDetector.Detection detection =
                     inputs.format() == RawFormat.AUTO ? scan.detect() : withExplicitFormat(source, path);
             scan.notes(detection).forEach(note -> skipped.addPartialSkip(path, note));
             if (inputs.texts().encoding() == null) {
@@ -132,18 +135,26 @@ record InputScan(List<InputFile> files, List<String> notes) {
             }
             long modifiedMs = Files.getLastModifiedTime(path).toMillis();
             files.add(new InputFile(
-                    set, source, path, bytes, modifiedMs, detection.format(), detection.container(), detection.encoding()));
+                    set,
+                    source,
+                    path,
+                    bytes,
+                    modifiedMs,
+                    detection.format(),
+                    detection.container(),
+                    detection.encoding()));
         }
 
-        private FormatScan.Detection withExplicitFormat(String source, Path path)
-                throws IOException, FormatScan.NotRead {
+        private FormatDetector.Detection withExplicitFormat(String source, Path path)
+                throws IOException, FormatDetector.UnsupportedFile {
             if (inputs.format() == RawFormat.PAGE) {
-                return new FormatScan(source, path, inputs.textField(), inputs.texts(), maxRecordBytes).detectHtml();
+                return new FormatDetector(source, path, inputs.textField(), inputs.texts(), maxRecordBytes)
+                        .detectHtml();
             }
             Encoding encoding = inputs.texts().encoding() == null
                     ? Encoding.UTF_8
                     : inputs.texts().encoding();
-            return new FormatScan.Detection(
+            return new FormatDetector.Detection(
                     inputs.format(), Container.of(source, path, inputs.format(), encoding, rules), encoding);
         }
     }

@@ -7,7 +7,7 @@ import java.util.regex.Pattern;
 import org.steelworks.data.clean.OperatorRecipe;
 import org.steelworks.data.read.format.RawFormat;
 import org.steelworks.data.read.record.TextField;
-import org.steelworks.data.read.unit.TextFiles;
+import org.steelworks.data.read.unit.TextFileOptions;
 
 /**
  * Raw files that become one file of cleaned documents.
@@ -25,7 +25,7 @@ public record InputSet(
         List<Path> paths,
         RawFormat format,
         TextField textField,
-        TextFiles texts,
+        TextFileOptions texts,
         OperatorRecipe recipe,
         String recipeDigest) {
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,99}");
@@ -33,7 +33,7 @@ public record InputSet(
 
     /** Creates a set that reads each record's {@code text} field and uses the default text file settings. */
     public InputSet(String name, List<Path> paths, RawFormat format, OperatorRecipe recipe, String recipeDigest) {
-        this(name, paths, format, TextField.TEXT, TextFiles.DEFAULT, recipe, recipeDigest);
+        this(name, paths, format, TextField.TEXT, TextFileOptions.DEFAULT, recipe, recipeDigest);
     }
 
     /**

@@ -28,7 +28,7 @@ final class ReportPage {
     private final Html page = new Html();
 
     /** One input set. */
-    record Part(PrepareReport.SetReport report, OperatorRecipe recipe, Evidence evidence) {}
+    record SetSection(PrepareReport.SetReport report, OperatorRecipe recipe, Evidence evidence) {}
 
     /**
      * Totals over all input sets.
@@ -39,13 +39,13 @@ final class ReportPage {
 
     private ReportPage() {}
 
-    static String of(List<Part> parts, Totals totals) {
+    static String of(List<SetSection> parts, Totals totals) {
         ReportPage report = new ReportPage();
         report.write(parts, totals);
         return report.page.toString();
     }
 
-    private void write(List<Part> parts, Totals totals) {
+    private void write(List<SetSection> parts, Totals totals) {
         page.add("<!doctype html><html lang=en><meta charset=utf-8>");
         page.add("<meta name=viewport content='width=device-width,initial-scale=1'>");
         page.add("<title>Cleaning report</title><style>");
@@ -76,7 +76,7 @@ final class ReportPage {
     }
 
     /** Writes how many documents were kept and which operators dropped the rest. */
-    private void writeSummary(UnitTally total, List<Part> parts) {
+    private void writeSummary(UnitTally total, List<SetSection> parts) {
         page.add(
                 "<p class=lead><b>%,d of %,d</b> documents were kept%s.",
                 total.kept(),
@@ -138,7 +138,7 @@ final class ReportPage {
         page.add("</table></div>");
     }
 
-    private void part(Part part) {
+    private void part(SetSection part) {
         UnitTally tally = part.report.tally();
         page.add("<h2 id='" + part.report.name() + "'>" + part.report.name() + "</h2>");
         page.add(
@@ -178,8 +178,10 @@ final class ReportPage {
                     + ".</p>");
             Histogram.draw(evidence.bins(), range, page);
             writeLabels(evidence.labels());
-            writeBoundaryExamples("around " + range.minName() + " " + Histogram.formatNumber(range.min()), evidence.low());
-            writeBoundaryExamples("around " + range.maxName() + " " + Histogram.formatNumber(range.max()), evidence.high());
+            writeBoundaryExamples(
+                    "around " + range.minName() + " " + Histogram.formatNumber(range.min()), evidence.low());
+            writeBoundaryExamples(
+                    "around " + range.maxName() + " " + Histogram.formatNumber(range.max()), evidence.high());
         }
         if (!evidence.examples().isEmpty()) {
             int count = evidence.examples().size();
@@ -240,8 +242,8 @@ final class ReportPage {
         if (example.after() == null) {
             page.add("<pre class=gone>" + Html.escaped(example.before()) + "</pre></div>");
         } else {
-            page.add("<pre>" + ChangedText.before(example.before(), example.after()) + "</pre><pre>"
-                    + ChangedText.after(example.before(), example.after()) + "</pre></div>");
+            page.add("<pre>" + HtmlDiff.before(example.before(), example.after()) + "</pre><pre>"
+                    + HtmlDiff.after(example.before(), example.after()) + "</pre></div>");
         }
     }
 

@@ -22,7 +22,7 @@ import org.steelworks.data.read.unit.UnitTally;
 public final class SearchGroup {
     private final int number;
     private final List<Deduplicator> deduplicators;
-    private final List<Member> members;
+    private final List<UnitEntry> members;
     private final Ranges documentRanges;
 
     /**
@@ -31,13 +31,14 @@ public final class SearchGroup {
      * @param end the cumulative document count up to and including this unit
      * @param oneText whether the unit's documents are chunks of a single source text
      */
-    record Member(int unit, int set, long end, boolean oneText) {}
+    record UnitEntry(int unit, int set, long end, boolean oneText) {}
 
-    private SearchGroup(int number, List<Deduplicator> deduplicators, List<Member> members) {
+    private SearchGroup(int number, List<Deduplicator> deduplicators, List<UnitEntry> members) {
         this.number = number;
         this.deduplicators = deduplicators;
         this.members = members;
-        this.documentRanges = new Ranges(members.stream().mapToLong(Member::end).toArray());
+        this.documentRanges =
+                new Ranges(members.stream().mapToLong(UnitEntry::end).toArray());
     }
 
     /** Returns the deduplicators of each group in the plan, indexed by group number. */
@@ -52,12 +53,12 @@ public final class SearchGroup {
     static List<SearchGroup> of(PreparePlan plan, Map<Integer, UnitTally> tallies) {
         List<SearchGroup> groups = new ArrayList<>();
         for (List<Deduplicator> deduplicators : deduplicators(plan)) {
-            List<Member> members = new ArrayList<>();
+            List<UnitEntry> members = new ArrayList<>();
             long documents = 0;
             for (Unit unit : plan.units()) {
                 if (plan.set(unit).recipe().deduplicators().equals(deduplicators)) {
                     documents += tallies.get(unit.number()).kept();
-                    members.add(new Member(
+                    members.add(new UnitEntry(
                             unit.number(),
                             unit.file().set(),
                             documents,
@@ -75,7 +76,7 @@ public final class SearchGroup {
         for (SearchGroup group : of(plan, plan.tallies(folder))) {
             // Remove the scratch files of an unfinished search from an earlier release.
             new UnitFolder(folder.folder().resolve("duplicates-" + group.number)).remove();
-            file(folder, group.number).write(group.members.toArray(Member[]::new), store);
+            file(folder, group.number).write(group.members.toArray(UnitEntry[]::new), store);
             stages.addAll(group.search(folder).stages());
         }
         return stages;
@@ -84,14 +85,14 @@ public final class SearchGroup {
     /** Loads a stored group and returns its duplicate search. */
     public static DuplicateSearch open(UnitFolder folder, int number, List<Deduplicator> deduplicators)
             throws IOException {
-        StateFile<Member[]> file = file(folder, number);
-        Member[] members =
+        StateFile<UnitEntry[]> file = file(folder, number);
+        UnitEntry[] members =
                 file.read().orElseThrow(() -> new IOException(file.name() + " is missing in " + folder.folder()));
         return new SearchGroup(number, deduplicators, List.of(members)).search(folder);
     }
 
-    private static StateFile<Member[]> file(UnitFolder folder, int number) {
-        return new StateFile<>(folder, "group-" + number + ".json", Member[].class);
+    private static StateFile<UnitEntry[]> file(UnitFolder folder, int number) {
+        return new StateFile<>(folder, "group-" + number + ".json", UnitEntry[].class);
     }
 
     /**
@@ -114,15 +115,15 @@ public final class SearchGroup {
     }
 
     private boolean areFromSameText(long document, long other) {
-        Member member = member(document);
+        UnitEntry member = member(document);
         return member.oneText() && member.equals(member(other));
     }
 
-    Member member(long document) {
+    UnitEntry member(long document) {
         return members.get(documentRanges.indexOf(document));
     }
 
-    List<Member> members() {
+    List<UnitEntry> members() {
         return members;
     }
 }

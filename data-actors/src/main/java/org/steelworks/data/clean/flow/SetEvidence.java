@@ -25,20 +25,20 @@ final class SetEvidence {
 
     private final PreparePlan plan;
     private final UnitFolder folder;
-    private final UnitStarts starts;
+    private final UnitOffsets starts;
     private final Deduplication duplicates;
 
     SetEvidence(PreparePlan plan, UnitFolder folder, Map<Integer, UnitTally> tallies, Deduplication duplicates) {
         this.plan = plan;
         this.folder = folder;
-        this.starts = UnitStarts.of(plan, tallies, UnitTally::records);
+        this.starts = UnitOffsets.of(plan, tallies, UnitTally::records);
         this.duplicates = duplicates;
     }
 
     /** Merges the units' evidence for each input set. Does not depend on the duplicate search. */
     static List<Evidence> ofSets(PreparePlan plan, UnitFolder folder, Map<Integer, UnitTally> tallies)
             throws IOException {
-        UnitStarts starts = UnitStarts.of(plan, tallies, UnitTally::records);
+        UnitOffsets starts = UnitOffsets.of(plan, tallies, UnitTally::records);
         List<Evidence> sets = new ArrayList<>();
         for (int set = 0; set < plan.spec().sets().size(); set++) {
             OperatorRecipe recipe = plan.spec().sets().get(set).recipe();
@@ -72,7 +72,8 @@ final class SetEvidence {
         for (List<Deduplication.Pair> group : pairs) {
             for (Deduplication.Pair pair : group) {
                 for (Deduplication.Location location : List.of(pair.dropped(), pair.kept())) {
-                    documentsByUnit.computeIfAbsent(location.unit(), unit -> new TreeSet<>())
+                    documentsByUnit
+                            .computeIfAbsent(location.unit(), unit -> new TreeSet<>())
                             .add(location.document());
                 }
             }

@@ -8,10 +8,10 @@ import java.util.Locale;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.data.clean.Deduplicator;
-import org.steelworks.data.clean.Likeness;
+import org.steelworks.data.clean.MatchCriterion;
 import org.steelworks.data.read.Container;
 import org.steelworks.data.read.RawFile;
-import org.steelworks.data.read.input.ShownName;
+import org.steelworks.data.read.input.DisplayName;
 import org.steelworks.data.read.unit.Unit;
 
 /**
@@ -48,10 +48,12 @@ public final class SizeWarnings {
         for (int set = 0; set < textBytesBySet.length; set++) {
             for (Deduplicator deduplicator : spec.sets().get(set).recipe().deduplicators()) {
                 scratchBytes += textBytesBySet[set]
-                        * (deduplicator.similarity() instanceof Likeness.Verified ? VERIFIED_DEDUP_OVERHEAD : OTHER_DEDUP_OVERHEAD);
+                        * (deduplicator.similarity() instanceof MatchCriterion.Verified
+                                ? VERIFIED_DEDUP_OVERHEAD
+                                : OTHER_DEDUP_OVERHEAD);
             }
         }
-        double inFlightCopyBytes = Math.min(Publication.MAX_WRITERS, textBytesBySet.length)
+        double inFlightCopyBytes = Math.min(ResultPublisher.MAX_WRITERS, textBytesBySet.length)
                 * (maxUnitBytes + (double) spec.unitBytes() * DocumentFile.PART_UNITS);
         return (long) (textBytes + Math.max(scratchBytes, Math.min(textBytes, inFlightCopyBytes)));
     }
@@ -59,10 +61,12 @@ public final class SizeWarnings {
     /** @param remaining the units that are not done yet */
     public static List<Reason> of(PreparePlan plan, List<Unit> remaining, long freeBytes) {
         List<Reason> warnings = new ArrayList<>();
-        double remainingFraction = (double) remaining.stream().mapToLong(Unit::bytes).sum() / plan.bytes();
+        double remainingFraction =
+                (double) remaining.stream().mapToLong(Unit::bytes).sum() / plan.bytes();
         long neededBytes = (long) (remainingFraction * plan.peakBytes());
         if (neededBytes > freeBytes) {
-            warnings.add(ReasonCode.PREPARE_DISK_SMALL.of(plan.spec().out(), gigabytes(neededBytes), gigabytes(freeBytes)));
+            warnings.add(
+                    ReasonCode.PREPARE_DISK_SMALL.of(plan.spec().out(), gigabytes(neededBytes), gigabytes(freeBytes)));
         }
         List<Unit> huge = remaining.stream()
                 .filter(unit -> unit.bytes() > HUGE_UNIT_BYTES)
@@ -70,7 +74,7 @@ public final class SizeWarnings {
         huge.stream()
                 .max(Comparator.comparingLong(Unit::bytes))
                 .ifPresent(unit -> warnings.add(ReasonCode.PREPARE_HUGE_FILE.of(
-                        ShownName.of(unit.file().path().toString()), gigabytes(unit.bytes()), huge.size())));
+                        DisplayName.of(unit.file().path().toString()), gigabytes(unit.bytes()), huge.size())));
         return warnings;
     }
 

@@ -3,11 +3,11 @@ package org.steelworks.data.clean.map;
 import java.util.function.UnaryOperator;
 import org.steelworks.data.clean.Mapper;
 import org.steelworks.text.LinkScanner;
-import org.steelworks.text.WebAddresses;
+import org.steelworks.text.UrlReplacer;
 
 /**
  * Replaces web links. The default pattern is broad: it also matches {@code key:value} in code, and Chinese text that
- * follows a link. Careful mode matches neither ({@link WebAddresses}).
+ * follows a link. Careful mode matches neither ({@link UrlReplacer}).
  */
 public final class CleanLinksMapper implements Mapper {
     public static final String NAME = "clean_links_mapper";
@@ -19,7 +19,7 @@ public final class CleanLinksMapper implements Mapper {
      * @param careful whether to replace only web addresses
      */
     public CleanLinksMapper(String replacement, boolean careful) {
-        links = careful ? new WebAddresses(replacement)::replace : new LinkScanner(replacement)::replace;
+        links = careful ? new UrlReplacer(replacement)::replace : new LinkScanner(replacement)::replace;
     }
 
     @Override

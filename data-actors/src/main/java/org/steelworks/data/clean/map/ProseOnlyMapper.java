@@ -4,10 +4,10 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import org.steelworks.data.clean.Mapper;
-import org.steelworks.text.Verbatim;
+import org.steelworks.text.VerbatimDetector;
 
 /**
- * Applies a mapper to the prose of a text and leaves its code, formulas and tables ({@link Verbatim}) unchanged. Each of
+ * Applies a mapper to the prose of a text and leaves its code, formulas and tables ({@link VerbatimDetector}) unchanged. Each of
  * those parts is replaced by a numbered placeholder while the mapper runs, so that the mapper still sees one document.
  */
 public final class ProseOnlyMapper implements Mapper {
@@ -40,7 +40,9 @@ public final class ProseOnlyMapper implements Mapper {
         if (protectedChars.isEmpty()) {
             return mapped;
         }
-        for (int index = text.indexOf(PLACEHOLDER_MARKER); index >= 0; index = text.indexOf(PLACEHOLDER_MARKER, index + 1)) {
+        for (int index = text.indexOf(PLACEHOLDER_MARKER);
+                index >= 0;
+                index = text.indexOf(PLACEHOLDER_MARKER, index + 1)) {
             protectedChars.set(index);
         }
         List<String> parts = new ArrayList<>();
@@ -53,7 +55,7 @@ public final class ProseOnlyMapper implements Mapper {
      * encoding inside code, so it only has the ampersands of HTML entities masked.
      */
     private BitSet protectedChars(String text) {
-        BitSet verbatim = Verbatim.of(text);
+        BitSet verbatim = VerbatimDetector.of(text);
         if (!(mapper instanceof FixUnicodeMapper)) {
             return verbatim;
         }
@@ -84,7 +86,9 @@ public final class ProseOnlyMapper implements Mapper {
         StringBuilder out = new StringBuilder(text.length());
         int copied = 0;
         int lastRestoredPart = -1;
-        for (int index = text.indexOf(PLACEHOLDER_MARKER); index >= 0 && index + 2 < text.length(); index = text.indexOf(PLACEHOLDER_MARKER, index + 1)) {
+        for (int index = text.indexOf(PLACEHOLDER_MARKER);
+                index >= 0 && index + 2 < text.length();
+                index = text.indexOf(PLACEHOLDER_MARKER, index + 1)) {
             int part = (text.charAt(index + 1) - DIGIT_ZERO) * BASE + text.charAt(index + 2) - DIGIT_ZERO;
             if (index >= copied && part > lastRestoredPart && part < parts.size()) {
                 out.append(text, copied, index).append(parts.get(part));

@@ -59,7 +59,8 @@ public final class PunctuationNormalizationMapper implements Mapper {
     public String map(String text) {
         char[] chars = text.toCharArray();
         int unchangedPrefixLength = 0;
-        while (unchangedPrefixLength < chars.length && CHAR_REPLACEMENTS[chars[unchangedPrefixLength]] == chars[unchangedPrefixLength]) {
+        while (unchangedPrefixLength < chars.length
+                && CHAR_REPLACEMENTS[chars[unchangedPrefixLength]] == chars[unchangedPrefixLength]) {
             unchangedPrefixLength++;
         }
         if (unchangedPrefixLength == chars.length) {

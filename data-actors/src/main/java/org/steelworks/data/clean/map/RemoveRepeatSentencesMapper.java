@@ -1,11 +1,11 @@
 package org.steelworks.data.clean.map;
 
 import org.steelworks.data.clean.Mapper;
-import org.steelworks.text.Numbering;
 import org.steelworks.text.PythonCharacters;
 import org.steelworks.text.PythonText;
 import org.steelworks.text.SentenceEnds;
 import org.steelworks.text.SentenceSplitter;
+import org.steelworks.text.StringInterner;
 
 /**
  * Deletes sentences that occurred earlier in the document, ignoring surrounding white space. With {@code careful:
@@ -34,7 +34,11 @@ public final class RemoveRepeatSentencesMapper implements Mapper {
      * @param completeSentencesOnly whether to always keep text without final punctuation, such as a command or a heading
      */
     public RemoveRepeatSentencesMapper(
-            boolean lowercase, boolean ignoreSpecialCharacters, long minLength, boolean careful, boolean completeSentencesOnly) {
+            boolean lowercase,
+            boolean ignoreSpecialCharacters,
+            long minLength,
+            boolean careful,
+            boolean completeSentencesOnly) {
         this.lowercase = lowercase;
         this.ignoreSpecialCharacters = ignoreSpecialCharacters;
         this.minLength = minLength;
@@ -56,7 +60,7 @@ public final class RemoveRepeatSentencesMapper implements Mapper {
     private final class Pass implements SentenceSplitter.Sink {
         private final char[] text;
         private final char[] out;
-        private final Numbering sentenceIds;
+        private final StringInterner sentenceIds;
         /** The current sentence's comparison key. */
         private char[] key;
 
@@ -66,7 +70,7 @@ public final class RemoveRepeatSentencesMapper implements Mapper {
             this.text = text;
             out = new char[text.length];
             key = new char[text.length];
-            sentenceIds = new Numbering(text.length);
+            sentenceIds = new StringInterner(text.length);
         }
 
         String run(String input) {
@@ -120,7 +124,8 @@ public final class RemoveRepeatSentencesMapper implements Mapper {
                 return true;
             }
             int nextNewId = sentenceIds.size();
-            return (careful ? sentenceIds.intern(sentence, start, end) : sentenceIds.intern(key, 0, count)) == nextNewId;
+            return (careful ? sentenceIds.intern(sentence, start, end) : sentenceIds.intern(key, 0, count))
+                    == nextNewId;
         }
 
         /** Fills the key and returns its length. */

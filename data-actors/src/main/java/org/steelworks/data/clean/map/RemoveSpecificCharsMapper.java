@@ -30,7 +30,8 @@ public final class RemoveSpecificCharsMapper implements Mapper {
                         + String.join(" ", REGEX_METACHARACTERS.split("")) + " and ranges");
             }
         }
-        charsToRemove = CodePointSet.ofCharacters(String.join(characters.size() > 1 && !keepPipe ? "|" : "", characters));
+        charsToRemove =
+                CodePointSet.ofCharacters(String.join(characters.size() > 1 && !keepPipe ? "|" : "", characters));
     }
 
     @Override

@@ -5,7 +5,7 @@ import java.util.List;
 import org.steelworks.core.recipe.NearestName;
 import org.steelworks.data.clean.filter.LanguageIdScoreFilter;
 import org.steelworks.data.clean.filter.LanguageIdScoreFilter.Language;
-import org.steelworks.text.fasttext.LabelModel;
+import org.steelworks.text.fasttext.FastTextClassifier;
 
 /** Creates the language filter, which needs a user-supplied fastText model. */
 final class LanguageIdModels {
@@ -31,7 +31,7 @@ final class LanguageIdModels {
     private static LanguageIdScoreFilter createFilter(Arguments arguments) {
         Path file = arguments.findModelFile(
                 "a fastText language identification model", "fasttext_model", "lid.176.bin", "lid.176.ftz");
-        LabelModel model = ModelFiles.loadFastText(file);
+        FastTextClassifier model = ModelFiles.loadFastText(file);
         List<String> languagesToKeep = arguments.names("lang");
         for (String language : languagesToKeep) {
             checkKnown(language, model.labels(), file);

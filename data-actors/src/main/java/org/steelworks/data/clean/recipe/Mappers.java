@@ -99,7 +99,8 @@ final class Mappers {
                                         "keep_pipe",
                                         false,
                                         "Whether the ASCII pipe stays, which Data-Juicer deletes along with two or more characters.")),
-                        a -> new RemoveSpecificCharsMapper(a.getListOrCharacters("chars_to_remove"), a.getBoolean("keep_pipe"))));
+                        a -> new RemoveSpecificCharsMapper(
+                                a.getListOrCharacters("chars_to_remove"), a.getBoolean("keep_pipe"))));
     }
 
     private static OperatorParameter careful(String description) {

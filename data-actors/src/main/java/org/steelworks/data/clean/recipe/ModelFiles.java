@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
-import org.steelworks.text.fasttext.LabelModel;
+import org.steelworks.text.fasttext.FastTextClassifier;
 import org.steelworks.text.ngram.LanguageModel;
 import org.steelworks.text.piece.InvalidPieceModel;
 import org.steelworks.text.piece.SentencePieces;
@@ -52,9 +52,9 @@ final class ModelFiles {
         }
     }
 
-    static LabelModel loadFastText(Path file) {
+    static FastTextClassifier loadFastText(Path file) {
         try {
-            return LabelModel.open(file, modelMemoryBudget());
+            return FastTextClassifier.open(file, modelMemoryBudget());
         } catch (IOException e) {
             throw unreadable(file, e);
         }

@@ -40,7 +40,8 @@ public final class OperatorEntry {
      */
     OperatorEntry withProseOnly() {
         List<OperatorParameter> extendedParameters = new ArrayList<>(parameters);
-        extendedParameters.add(OperatorParameter.flag(PROSE_ONLY, false, "Whether code, formulas and tables are left out."));
+        extendedParameters.add(
+                OperatorParameter.flag(PROSE_ONLY, false, "Whether code, formulas and tables are left out."));
         return new OperatorEntry(name, extendedParameters, arguments -> {
             Operator operator = factory.apply(arguments);
             if (!arguments.getBoolean(PROSE_ONLY)) {

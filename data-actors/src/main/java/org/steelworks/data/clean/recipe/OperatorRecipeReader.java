@@ -135,7 +135,7 @@ public final class OperatorRecipeReader {
      */
     public RecipeFile read(String file, String yaml) {
         YamlValue root = parse(file, yaml);
-        if (!(root instanceof YamlValue.Fields)) {
+        if (!(root instanceof YamlValue.Mapping)) {
             throw new OperatorRecipeException(
                     file, root.line(), "expected keys such as \"process:\", found " + describe(root));
         }
@@ -169,7 +169,7 @@ public final class OperatorRecipeReader {
      * @throws OperatorRecipeException if the text has no list of operators
      */
     public static List<Path> namedModels(String file, String yaml) {
-        if (!(process(parse(file, yaml)) instanceof YamlValue.Items process)) {
+        if (!(process(parse(file, yaml)) instanceof YamlValue.Sequence process)) {
             throw new OperatorRecipeException(file, 0, "key \"process\" must list the operators in order");
         }
         List<Path> models = new ArrayList<>();
@@ -195,7 +195,7 @@ public final class OperatorRecipeReader {
 
     /** The value of the key {@code process}, or null. */
     private static YamlValue process(YamlValue root) {
-        return root instanceof YamlValue.Fields map && map.fields().containsKey(PROCESS)
+        return root instanceof YamlValue.Mapping map && map.fields().containsKey(PROCESS)
                 ? map.fields().get(PROCESS).value()
                 : null;
     }
@@ -204,7 +204,7 @@ public final class OperatorRecipeReader {
 
     private static List<Entry> entries(YamlValue node) {
         List<Entry> entries = new ArrayList<>();
-        if (node instanceof YamlValue.Fields map) {
+        if (node instanceof YamlValue.Mapping map) {
             map.fields()
                     .forEach((key, field) ->
                             entries.add(new Entry(field.keyPlace().line(), key, field.value())));
@@ -245,14 +245,14 @@ public final class OperatorRecipeReader {
 
     private static boolean isTextKey(YamlValue node) {
         YamlValue first =
-                node instanceof YamlValue.Items sequence && sequence.values().size() == 1
+                node instanceof YamlValue.Sequence sequence && sequence.values().size() == 1
                         ? sequence.values().get(0)
                         : node;
         return first instanceof YamlValue.Scalar scalar && "text".equals(scalar.value());
     }
 
     private List<Operator> operators(String file, YamlValue process, ModelStamps models) {
-        if (!(process instanceof YamlValue.Items list)) {
+        if (!(process instanceof YamlValue.Sequence list)) {
             throw new OperatorRecipeException(
                     file, process.line(), "process must be a list of operators, found " + describe(process));
         }
@@ -267,16 +267,16 @@ public final class OperatorRecipeReader {
     }
 
     private Operator operator(String file, YamlValue item, ModelStamps models) {
-        if (!(item instanceof YamlValue.Fields mapping) || mapping.fields().size() != 1) {
-            String found = item instanceof YamlValue.Fields fields
+        if (!(item instanceof YamlValue.Mapping mapping) || mapping.fields().size() != 1) {
+            String found = item instanceof YamlValue.Mapping fields
                     ? fields.fields().size() + " keys; indent parameters deeper than the operator"
                     : describe(item);
             throw new OperatorRecipeException(
                     file, item.line(), "expected one operator such as \"- clean_email_mapper:\", found " + found);
         }
         Entry yamlEntry = entries(item).get(0);
-        OperatorEntry definition =
-                registry.find(yamlEntry.key()).orElseThrow(() -> unknownNameError(file, yamlEntry, "operator", registry.names()));
+        OperatorEntry definition = registry.find(yamlEntry.key())
+                .orElseThrow(() -> unknownNameError(file, yamlEntry, "operator", registry.names()));
         try {
             return definition.create(arguments(file, definition, yamlEntry.value()), folder(file), models::add);
         } catch (IllegalArgumentException e) {
@@ -294,7 +294,7 @@ public final class OperatorRecipeReader {
         if (node instanceof YamlValue.Scalar scalar && scalar.value() == null) {
             return explicitValues;
         }
-        if (!(node instanceof YamlValue.Fields)) {
+        if (!(node instanceof YamlValue.Mapping)) {
             throw new OperatorRecipeException(
                     file, node.line(), operator.name() + " takes parameters as keys, found " + describe(node));
         }
@@ -310,7 +310,7 @@ public final class OperatorRecipeReader {
     }
 
     private static Object value(YamlValue node) {
-        return node instanceof YamlValue.Items sequence
+        return node instanceof YamlValue.Sequence sequence
                 ? sequence.values().stream()
                         .map(item -> (String) ((YamlValue.Scalar) item).value())
                         .toList()
@@ -342,7 +342,8 @@ public final class OperatorRecipeReader {
         return unknownNameError(file, entry, "parameter of " + operator.name(), names);
     }
 
-    private static OperatorRecipeException unknownNameError(String file, Entry entry, String what, Collection<String> known) {
+    private static OperatorRecipeException unknownNameError(
+            String file, Entry entry, String what, Collection<String> known) {
         return new OperatorRecipeException(
                 file,
                 entry.line(),

@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.steelworks.data.clean.Likeness;
+import org.steelworks.data.clean.MatchCriterion;
 import org.steelworks.data.clean.Operator;
 import org.steelworks.data.clean.WordSplitter;
 import org.steelworks.data.clean.dedup.ExactDeduplicator;
@@ -149,7 +149,8 @@ public final class OperatorRegistry {
                                 a.getInt("window_size"),
                                 a.getBoolean("last_shingle"),
                                 new TextNormalizer(a.getBoolean("lowercase"), a.getStringOrEmpty("ignore_pattern")),
-                                new Likeness.Near(a.getInt("num_blocks"), a.getInt("hamming_distance")))),
+                                new MatchCriterion.WithinHammingDistance(
+                                        a.getInt("num_blocks"), a.getInt("hamming_distance")))),
                 new OperatorEntry(
                         MinHashDeduplicator.NAME,
                         List.of(
@@ -219,7 +220,8 @@ public final class OperatorRegistry {
         }
         return arguments.getStringOrEmpty("tokenizer_model").isEmpty()
                 ? null
-                : ModelFiles.loadSentencePiece(arguments.findModelFile("a SentencePiece model", "tokenizer_model"))::forEachPiece;
+                : ModelFiles.loadSentencePiece(arguments.findModelFile("a SentencePiece model", "tokenizer_model"))
+                        ::forEachPiece;
     }
 
     private static Operator characterRepetition(Arguments arguments) {

@@ -28,8 +28,8 @@ final class PerplexityModels {
     private static PerplexityFilter filter(Arguments arguments) {
         SentencePieces pieces = WordModels.loadSentencePiece(arguments);
         String lang = ModelFiles.language(arguments);
-        Path model =
-                arguments.findModelFile("a KenLM model of language " + lang, "kenlm_model", lang + ".arpa.bin", lang + ".arpa");
+        Path model = arguments.findModelFile(
+                "a KenLM model of language " + lang, "kenlm_model", lang + ".arpa.bin", lang + ".arpa");
         return new PerplexityFilter(
                 new TextPerplexity(pieces, ModelFiles.loadKenLm(model)),
                 arguments.getDouble("min_ppl"),

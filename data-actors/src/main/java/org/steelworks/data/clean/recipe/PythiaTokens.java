@@ -17,7 +17,7 @@ final class PythiaTokens {
 
     /** Counts the tokens without adding special ones. An unpaired surrogate is treated as a question mark. */
     static int count(String text) {
-        return Loaded.TOKENIZER.encode(replaceUnpairedSurrogates(text)).length;
+        return TokenizerHolder.TOKENIZER.encode(replaceUnpairedSurrogates(text)).length;
     }
 
     private static String replaceUnpairedSurrogates(String text) {
@@ -33,7 +33,7 @@ final class PythiaTokens {
     }
 
     /** Lazily loads the tokenizer, once per process. */
-    private static final class Loaded {
+    private static final class TokenizerHolder {
         static final Tokenizer TOKENIZER = load();
 
         private static Tokenizer load() {

@@ -24,7 +24,7 @@ public enum ValueKind {
     }
 
     boolean accepts(YamlValue node) {
-        if (node instanceof YamlValue.Items sequence) {
+        if (node instanceof YamlValue.Sequence sequence) {
             return this == TEXTS && sequence.values().stream().allMatch(TEXT::accepts);
         }
         if (!(node instanceof YamlValue.Scalar scalar)) {

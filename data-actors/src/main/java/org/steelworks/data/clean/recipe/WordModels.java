@@ -63,7 +63,8 @@ final class WordModels {
     }
 
     private static boolean hasModel(Arguments arguments) {
-        if (!arguments.getBoolean("tokenization") && !arguments.getString("sp_model").isEmpty()) {
+        if (!arguments.getBoolean("tokenization")
+                && !arguments.getString("sp_model").isEmpty()) {
             throw new IllegalArgumentException("sp_model \"" + arguments.getString("sp_model")
                     + "\" has no effect on whitespace-separated words; write tokenization: true, or leave it out");
         }

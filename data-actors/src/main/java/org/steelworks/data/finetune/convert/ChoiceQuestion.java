@@ -72,7 +72,11 @@ record ChoiceQuestion(String question, List<String> options, int answer) {
     String formattedOptions() {
         StringBuilder formattedOptions = new StringBuilder();
         for (int i = 0; i < Math.min(OPTION_COUNT, options.size()); i++) {
-            formattedOptions.append(letter(i)).append(". ").append(options.get(i)).append('\n');
+            formattedOptions
+                    .append(letter(i))
+                    .append(". ")
+                    .append(options.get(i))
+                    .append('\n');
         }
         return formattedOptions.toString();
     }

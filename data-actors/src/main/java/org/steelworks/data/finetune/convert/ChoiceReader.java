@@ -11,13 +11,13 @@ import org.steelworks.data.read.record.ReadingRules;
  *
  * @param question parses a record
  */
-record ChoiceReader(Source question, ReadingRules rules) implements RawReader {
+record ChoiceReader(QuestionParser question, ReadingRules rules) implements RawReader {
     private static final String INSTRUCTION =
             "The following is a multiple-choice question. Please choose the most suitable one"
                     + " among A, B, C and D as the answer to this question.\n\n";
 
     /** Parses a question in one dataset's layout. */
-    interface Source {
+    interface QuestionParser {
         ChoiceQuestion parse(JsonNode record) throws MalformedRecord;
     }
 

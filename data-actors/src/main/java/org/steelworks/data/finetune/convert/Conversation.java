@@ -15,7 +15,8 @@ final class Conversation {
      * @param contentKey the key of a turn's content
      * @throws MalformedRecord if the list is empty or a turn lacks either key
      */
-    static JsonNode requiredTurns(JsonNode record, String key, String roleKey, String contentKey) throws MalformedRecord {
+    static JsonNode requiredTurns(JsonNode record, String key, String roleKey, String contentKey)
+            throws MalformedRecord {
         JsonNode turns = Fields.list(record, key);
         if (turns.isEmpty()) {
             throw new MalformedRecord("key \"" + key + "\" is empty, expected turns");

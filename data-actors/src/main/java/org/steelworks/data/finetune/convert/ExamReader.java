@@ -25,8 +25,9 @@ record ExamReader(boolean reasoning) implements RawReader {
         String question = ExamQuestion.of(record).text();
         String answer = Fields.text(record, "std_ans");
         String explanation = Fields.text(record, "answer_detail");
-        boolean includeExplanation =
-                reasoning && !answer.isEmpty() && explanation.codePointCount(0, explanation.length()) >= MIN_EXPLANATION_CHARS;
+        boolean includeExplanation = reasoning
+                && !answer.isEmpty()
+                && explanation.codePointCount(0, explanation.length()) >= MIN_EXPLANATION_CHARS;
         String output = includeExplanation ? stripConclusion(explanation) + "答案为" + answer : answer + "。" + explanation;
         if (output.contains(OMITTED)) {
             return new RawRecord.Skipped("the answer says " + OMITTED + ", omitted");

@@ -25,7 +25,7 @@ final class ExampleLine {
                     .disable(JsonWriteFeature.WRITE_HEX_UPPER_CASE)
                     .build())
             .build()
-            .writer(new Spaced());
+            .writer(new PythonSeparatorPrinter());
 
     private ExampleLine() {}
 
@@ -88,7 +88,7 @@ final class ExampleLine {
     }
 
     /** Writes a space after each comma and colon. */
-    private static final class Spaced extends MinimalPrettyPrinter {
+    private static final class PythonSeparatorPrinter extends MinimalPrettyPrinter {
         private static final long serialVersionUID = 1L;
 
         @Override

@@ -23,7 +23,8 @@ record SourceOrder(List<String> subsets, List<String> splits, String excludedFol
 
     /** Whether a file found in a folder belongs to one of the splits to read. */
     boolean includes(Path file) {
-        return splits.isEmpty() || (!detectedSplit(file).isEmpty() && !folder(file).equalsIgnoreCase(excludedFolder));
+        return splits.isEmpty()
+                || (!detectedSplit(file).isEmpty() && !folder(file).equalsIgnoreCase(excludedFolder));
     }
 
     /** Returns a file's split, which defaults to the first. Empty if the dataset has no splits. */

@@ -26,7 +26,7 @@ record TuningFiles(List<Source> sources, List<String> notes) {
     record Source(Path path, String name, long bytes, String split) {}
 
     /** @throws PrepareFailure if no file is found */
-    static TuningFiles of(TuningSet dataset, List<Path> in) throws IOException {
+    static TuningFiles of(FineTuningDataset dataset, List<Path> in) throws IOException {
         SourceOrder order = dataset.order();
         SkippedFiles skipped = new SkippedFiles();
         List<Source> sources = new ArrayList<>();

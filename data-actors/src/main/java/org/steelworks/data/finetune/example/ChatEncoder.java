@@ -6,7 +6,7 @@ import java.util.function.BiPredicate;
 import org.steelworks.data.finetune.row.ExampleReader;
 import org.steelworks.data.finetune.row.Use;
 import org.steelworks.text.chat.ChatMessage;
-import org.steelworks.text.chat.Talk;
+import org.steelworks.text.chat.ParsedConversation;
 
 /** Encodes conversations as token IDs in a model's chat format. Thread-safe. */
 interface ChatEncoder {
@@ -32,10 +32,10 @@ interface ChatEncoder {
      * @param singleSample whether the result must be one sample, even if the template rewrites earlier turns
      * @param maxTokens a token limit. Once a sample exceeds it, the remaining samples are skipped except the last
      */
-    Encoded encodeConversation(Talk dialog, List<Boolean> lossFlags, boolean singleSample, int maxTokens);
+    Encoded encodeConversation(ParsedConversation dialog, List<Boolean> lossFlags, boolean singleSample, int maxTokens);
 
     /** Encodes a conversation followed by the generation prompt, as one sample without a target. */
-    Encoded encodePrompt(Talk dialog);
+    Encoded encodePrompt(ParsedConversation dialog);
 
     /** Returns the indexes of the assistant messages that come after the first user turn. */
     static List<Integer> answerIndexes(List<ChatMessage> messages) {

@@ -14,7 +14,7 @@ import org.steelworks.text.chat.ChatMlRule;
 import org.steelworks.text.chat.ChatRenderer;
 import org.steelworks.text.chat.ChatTemplate;
 import org.steelworks.text.chat.ModelTemplate;
-import org.steelworks.text.chat.Talk;
+import org.steelworks.text.chat.ParsedConversation;
 import org.steelworks.text.chat.template.value.RefusedConversation;
 import org.steelworks.text.chat.template.value.UnknownConstruct;
 import org.steelworks.text.tokens.ChatTemplateText;
@@ -30,10 +30,13 @@ final class ChatEncoders {
      * Matches the usual special-token syntax. Excludes the role headers of Zephyr and TinyLlama, which look the same
      * but are plain text.
      */
-    private static final Pattern SPECIAL_TOKEN = Pattern.compile("(?!<\\|(?:system|user|assistant)\\|>\n)<\\|[^|<>\\s]+\\|>");
+    private static final Pattern SPECIAL_TOKEN =
+            Pattern.compile("(?!<\\|(?:system|user|assistant)\\|>\n)<\\|[^|<>\\s]+\\|>");
 
-    private static final Talk PROBE_CONVERSATION = new Talk(
-            List.of(new ChatMessage("user", "One?"), new ChatMessage("assistant", "Two.")), null, Talk.Form.ROLES);
+    private static final ParsedConversation PROBE_CONVERSATION = new ParsedConversation(
+            List.of(new ChatMessage("user", "One?"), new ChatMessage("assistant", "Two.")),
+            null,
+            ParsedConversation.Form.ROLES);
 
     private ChatEncoders() {}
 
@@ -53,7 +56,8 @@ final class ChatEncoders {
             // Check that encoding segment by segment matches encoding the full text. SentencePiece prepends a space to
             // each segment.
             int[] fullTextIds = tokenizer.encode(chatMlTemplate.get().render(PROBE_CONVERSATION.messages()));
-            List<EncodedTurn> turns = segmentEncoder.encodeConversation(PROBE_CONVERSATION, List.of(true), false, Integer.MAX_VALUE)
+            List<EncodedTurn> turns = segmentEncoder
+                    .encodeConversation(PROBE_CONVERSATION, List.of(true), false, Integer.MAX_VALUE)
                     .samples()
                     .get(0);
             return name.equals("qwen-2024") || Arrays.equals(EncodedTurn.concatenate(turns), fullTextIds)
@@ -65,8 +69,8 @@ final class ChatEncoders {
         }
     }
 
-    private static ChatEncoder chatMlEncoder(Tokenizer tokenizer, String name, ChatTemplate format, boolean parseSpecialTokens)
-            throws InvalidTokenizer {
+    private static ChatEncoder chatMlEncoder(
+            Tokenizer tokenizer, String name, ChatTemplate format, boolean parseSpecialTokens) throws InvalidTokenizer {
         for (String token : List.of(ChatTemplate.START, ChatTemplate.END)) {
             requireToken(tokenizer, token, "data.template " + name);
         }
@@ -74,7 +78,7 @@ final class ChatEncoders {
         special.addAll(List.of(ChatTemplate.START, ChatTemplate.END));
         return new ChatMlEncoder(
                 tokenizer,
-                new MessageText(tokenizer, special, parseSpecialTokens),
+                new MessageTokenizer(tokenizer, special, parseSpecialTokens),
                 format.system(),
                 !name.equals("qwen-2024"));
     }

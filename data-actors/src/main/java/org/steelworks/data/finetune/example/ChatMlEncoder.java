@@ -7,7 +7,7 @@ import org.steelworks.data.finetune.row.ExampleReader;
 import org.steelworks.data.finetune.row.Use;
 import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.chat.ChatTemplate;
-import org.steelworks.text.chat.Talk;
+import org.steelworks.text.chat.ParsedConversation;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
@@ -16,7 +16,7 @@ import org.steelworks.text.tokens.Tokenizer;
  */
 final class ChatMlEncoder implements ChatEncoder {
 
-    private final MessageText textEncoder;
+    private final MessageTokenizer textEncoder;
     private final String system;
     private final boolean trainOnNewline;
     private final int[] startIds;
@@ -28,7 +28,7 @@ final class ChatMlEncoder implements ChatEncoder {
      * @param system the default system message, or null
      * @param trainOnNewline whether the line feed after an answer's end token is part of the target
      */
-    ChatMlEncoder(Tokenizer tokenizer, MessageText textEncoder, String system, boolean trainOnNewline) {
+    ChatMlEncoder(Tokenizer tokenizer, MessageTokenizer textEncoder, String system, boolean trainOnNewline) {
         this.textEncoder = textEncoder;
         this.system = system;
         this.trainOnNewline = trainOnNewline;
@@ -39,7 +39,8 @@ final class ChatMlEncoder implements ChatEncoder {
     }
 
     @Override
-    public Encoded encodeConversation(Talk dialog, List<Boolean> lossFlags, boolean singleSample, int maxTokens) {
+    public Encoded encodeConversation(
+            ParsedConversation dialog, List<Boolean> lossFlags, boolean singleSample, int maxTokens) {
         List<EncodedTurn> turns = new ArrayList<>();
         TokenList source = new TokenList();
         boolean seenQuestion = false;
@@ -71,10 +72,11 @@ final class ChatMlEncoder implements ChatEncoder {
     }
 
     @Override
-    public Encoded encodePrompt(Talk dialog) {
+    public Encoded encodePrompt(ParsedConversation dialog) {
         TokenList ids = new TokenList();
         withSystem(dialog).forEach(message -> appendMessage(ids, message));
-        return toEncoded(List.of(new EncodedTurn(ids.add(startIds).add(assistantHeader).drain(), new int[0])));
+        return toEncoded(
+                List.of(new EncodedTurn(ids.add(startIds).add(assistantHeader).drain(), new int[0])));
     }
 
     private void appendMessage(TokenList ids, ChatMessage message) {
@@ -82,7 +84,7 @@ final class ChatMlEncoder implements ChatEncoder {
         ids.add(endIds).add(newlineIds);
     }
 
-    private List<ChatMessage> withSystem(Talk dialog) {
+    private List<ChatMessage> withSystem(ParsedConversation dialog) {
         return new ChatTemplate(system).withSystem(dialog.withInlineReasoning().messages(), dialog.tools());
     }
 }

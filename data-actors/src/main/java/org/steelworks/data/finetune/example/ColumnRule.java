@@ -75,8 +75,9 @@ final class ColumnRule {
                     .toList();
             return new Roles(others.isEmpty() ? null : template(others), answer);
         }
-        List<Column> content =
-                columns.stream().filter(column -> !column.nameMatches(DOCUMENT_METADATA)).toList();
+        List<Column> content = columns.stream()
+                .filter(column -> !column.nameMatches(DOCUMENT_METADATA))
+                .toList();
         if (content.size() == 1 && content.get(0).nameMatches(DOCUMENT)) {
             return new Roles(content.get(0).name(), null);
         }
@@ -87,8 +88,9 @@ final class ColumnRule {
                 columns.stream().filter(column -> column.nameMatches(ANSWER)).toList();
         if (!answerColumns.isEmpty() && answerColumns.size() < columns.size()) {
             // Keep all answer-like columns out of the prompt. Otherwise label would leak label_text.
-            List<Column> prompt =
-                    columns.stream().filter(column -> !answerColumns.contains(column)).toList();
+            List<Column> prompt = columns.stream()
+                    .filter(column -> !answerColumns.contains(column))
+                    .toList();
             Column longest = Collections.max(answerColumns, Comparator.comparingDouble(Column::meanLength));
             return new Roles(template(prompt), template(List.of(longest)));
         }

@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
 import org.steelworks.core.example.MarkedToken;
+import org.steelworks.data.shard.ProvenanceFile;
 import org.steelworks.data.shard.RowFolder;
-import org.steelworks.data.shard.SourceFile;
 import org.steelworks.text.tokens.Tokenizer;
 
 /** Writes conversations as training rows, either one per row or packed. */
@@ -25,7 +25,10 @@ final class ConversationSink implements RowSink {
         this.destination = destination;
         this.rowLength = rowLength(maxTokens);
         this.folder = new RowFolder(
-                destination.folder(), destination.tokenizer(), rowLength, MarkedToken.padding(destination.padTokenId()));
+                destination.folder(),
+                destination.tokenizer(),
+                rowLength,
+                MarkedToken.padding(destination.padTokenId()));
         this.packer = packed ? new RowPacker(maxTokens) : null;
     }
 
@@ -35,13 +38,13 @@ final class ConversationSink implements RowSink {
     }
 
     @Override
-    public void add(Outcome.Used example, SourceFile.Source source) throws IOException {
+    public void add(RowOutcome.Used example, ProvenanceFile.Source source) throws IOException {
         for (List<int[]> sample : example.samples()) {
             add(sample.get(0), source);
         }
     }
 
-    private void add(int[] tokens, SourceFile.Source source) throws IOException {
+    private void add(int[] tokens, ProvenanceFile.Source source) throws IOException {
         examples++;
         lossTokens += ExampleEncoder.countLossTokens(tokens);
         if (packer == null) {

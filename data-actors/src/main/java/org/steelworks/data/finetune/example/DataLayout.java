@@ -60,7 +60,8 @@ public record DataLayout(List<Path> paths, Content content, Map<FieldRole, Strin
      * @param userColumns the columns specified by the user
      * @param usesReward whether the rows are prompts for a reward function, which need no answer
      */
-    public static DataLayout of(List<Path> paths, Map<FieldRole, String> userColumns, boolean usesReward) throws IOException {
+    public static DataLayout of(List<Path> paths, Map<FieldRole, String> userColumns, boolean usesReward)
+            throws IOException {
         ExamplesSpec spec = new DataLayout(paths, Content.QUESTIONS, userColumns).spec();
         List<RawLine> lines = sample(spec);
         List<JsonNode> rows = lines.stream()
@@ -68,8 +69,9 @@ public record DataLayout(List<Path> paths, Content content, Map<FieldRole, Strin
                 .filter(Objects::nonNull)
                 .toList();
         Optional<Content> standardContent = standardContent(spec, lines, usesReward ? RunKind.GRPO : RunKind.SFT);
-        boolean omitsContextColumns =
-                userColumns.isEmpty() && standardContent.equals(Optional.of(Content.QUESTIONS)) && ColumnRule.hasContext(rows);
+        boolean omitsContextColumns = userColumns.isEmpty()
+                && standardContent.equals(Optional.of(Content.QUESTIONS))
+                && ColumnRule.hasContext(rows);
         if (standardContent.isPresent() && !omitsContextColumns) {
             return new DataLayout(paths, standardContent.get(), userColumns);
         }
@@ -95,7 +97,8 @@ public record DataLayout(List<Path> paths, Content content, Map<FieldRole, Strin
      * Returns whether the rows are questions without answers or malformed conversations, which must not be treated as
      * documents.
      */
-    private static boolean isMalformedExamples(List<JsonNode> rows, ColumnRule.Roles roles, Map<FieldRole, String> userColumns) {
+    private static boolean isMalformedExamples(
+            List<JsonNode> rows, ColumnRule.Roles roles, Map<FieldRole, String> userColumns) {
         boolean isQuestionColumn = Turns.QUESTION_FIELDS.contains(NormalizedKeys.normalize(roles.prompt()));
         return userColumns.isEmpty()
                 && ((roles.answer() == null && isQuestionColumn)
@@ -106,7 +109,7 @@ public record DataLayout(List<Path> paths, Content content, Map<FieldRole, Strin
     ExamplesSpec spec() {
         return new ExamplesSpec(
                 paths.stream()
-                        .map(path -> new ExamplesSpec.Source(path.toString(), 1, ExamplesSpec.Learn.ANSWERS))
+                        .map(path -> new ExamplesSpec.Source(path.toString(), 1, ExamplesSpec.LossScope.ANSWERS))
                         .toList(),
                 List.of(),
                 0,
@@ -116,7 +119,7 @@ public record DataLayout(List<Path> paths, Content content, Map<FieldRole, Strin
                 null,
                 Thinking.AUTO,
                 "text",
-                ExamplesSpec.TooLong.DROP,
+                ExamplesSpec.OverlengthPolicy.DROP,
                 false,
                 0,
                 0);

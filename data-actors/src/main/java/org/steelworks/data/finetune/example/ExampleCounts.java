@@ -56,8 +56,10 @@ public record ExampleCounts(
     /** The counts as lines of text. */
     public List<String> lines() {
         List<String> lines = new ArrayList<>();
-        formats.forEach((format, count) -> lines.add(InputReport.escapeControlCharacters(format) + ": " + formatCount(count)));
-        lines.add(formatCount(used) + " of " + formatCount(rows) + (rows == 1 ? " row" : " rows") + " used; tokens: median "
+        formats.forEach(
+                (format, count) -> lines.add(InputReport.escapeControlCharacters(format) + ": " + formatCount(count)));
+        lines.add(formatCount(used) + " of " + formatCount(rows) + (rows == 1 ? " row" : " rows")
+                + " used; tokens: median "
                 + formatCount(lengths.median()) + ", 95 % up to " + formatCount(lengths.most()) + ", longest "
                 + formatCount(lengths.longest()));
         notes.forEach((note, count) -> lines.add(formatCount(count) + " used: " + note));

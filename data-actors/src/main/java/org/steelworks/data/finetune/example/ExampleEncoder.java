@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
 import org.steelworks.core.example.MarkedToken;
-import org.steelworks.core.spec.ExamplesSpec.Learn;
-import org.steelworks.core.spec.ExamplesSpec.TooLong;
+import org.steelworks.core.spec.ExamplesSpec.LossScope;
+import org.steelworks.core.spec.ExamplesSpec.OverlengthPolicy;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.data.finetune.example.ChatEncoder.Encoded;
 import org.steelworks.data.finetune.row.Example;
@@ -23,7 +23,7 @@ import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.read.record.RecordParser;
 import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.chat.InvalidConversation;
-import org.steelworks.text.chat.Talk;
+import org.steelworks.text.chat.ParsedConversation;
 import org.steelworks.text.chat.sample.UnlearnableAnswer;
 import org.steelworks.text.chat.template.value.RefusedConversation;
 import org.steelworks.text.chat.template.value.UnknownConstruct;
@@ -42,25 +42,32 @@ final class ExampleEncoder {
     private final Tokenizer tokenizer;
     private final ChatEncoder chatEncoder;
     private final AnswerKeyRule answers;
-    private final Learn lossScope;
+    private final LossScope lossScope;
     private final int maxTokens;
-    private final TooLong overlengthPolicy;
+    private final OverlengthPolicy overlengthPolicy;
     private final boolean needsAnswer;
 
     /** A valid example with its location and field usage, which every outcome includes. */
     private record Row(RawLine line, Example example, List<FieldUse> uses) {
-        Outcome skipped(Outcome.Cause cause, int length) {
-            return new Outcome.Skipped(line.number(), example.format(), cause, length, uses);
+        RowOutcome skipped(RowOutcome.SkipReason cause, int length) {
+            return new RowOutcome.Skipped(line.number(), example.format(), cause, length, uses);
         }
 
-        Outcome used(List<List<int[]>> samples, String fields, int length, List<Outcome.Note> notes) {
-            return new Outcome.Used(
-                    line.number(), example.format(), samples, fields, questionHash(example.conversation()), length, notes, uses);
+        RowOutcome used(List<List<int[]>> samples, String fields, int length, List<RowOutcome.Note> notes) {
+            return new RowOutcome.Used(
+                    line.number(),
+                    example.format(),
+                    samples,
+                    fields,
+                    questionHash(example.conversation()),
+                    length,
+                    notes,
+                    uses);
         }
     }
 
     /** @param lossScope which parts of a conversation contribute to the loss */
-    ExampleEncoder(RowsRequest request, Tokenizer tokenizer, ChatEncoder chatEncoder, Learn lossScope) {
+    ExampleEncoder(RowsRequest request, Tokenizer tokenizer, ChatEncoder chatEncoder, LossScope lossScope) {
         RunKind kind = request.objective().kind();
         this.reader = new RowReader(request.examples(), kind, request.referenceAnswerRule());
         this.tokenizer = tokenizer;
@@ -73,11 +80,11 @@ final class ExampleEncoder {
                 kind == RunKind.GRPO && request.objective().grpo().command().isEmpty();
     }
 
-    Outcome outcome(RawLine line) {
+    RowOutcome outcome(RawLine line) {
         try {
             return reader.read(line, (example, value) -> outcome(line, example, value));
         } catch (UnlearnableAnswer e) {
-            return new Outcome.Invalid(
+            return new RowOutcome.Invalid(
                     line.number(),
                     UNSPLITTABLE_TURN,
                     "",
@@ -86,7 +93,7 @@ final class ExampleEncoder {
                     "",
                     RecordParser.excerpt(line));
         } catch (RefusedConversation | UnknownConstruct e) {
-            return new Outcome.Invalid(
+            return new RowOutcome.Invalid(
                     line.number(),
                     "refused by the chat template",
                     "",
@@ -96,18 +103,18 @@ final class ExampleEncoder {
         }
     }
 
-    private Outcome outcome(RawLine line, Example example, RowValue value) {
+    private RowOutcome outcome(RawLine line, Example example, RowValue value) {
         Function<BiPredicate<Use, String>, Row> row = isRendered -> new Row(
                 line,
                 example,
-                value.uses((use, text) -> use == Use.LOSS ? lossScope != Learn.ALL : isRendered.test(use, text)));
+                value.uses((use, text) -> use == Use.LOSS ? lossScope != LossScope.ALL : isRendered.test(use, text)));
         if (example.undesirable()) {
-            return row.apply((use, text) -> true).skipped(Outcome.Cause.UNDESIRABLE, 0);
+            return row.apply((use, text) -> true).skipped(RowOutcome.SkipReason.UNDESIRABLE, 0);
         }
-        if (example instanceof Example.Answers answered) {
+        if (example instanceof Example.Supervised answered) {
             List<Boolean> lossFlags = answered.lossFlags();
-            if (lossScope == Learn.LAST_ANSWER ? !lossFlags.get(lossFlags.size() - 1) : !lossFlags.contains(true)) {
-                return row.apply((use, text) -> true).skipped(Outcome.Cause.NOT_FLAGGED, 0);
+            if (lossScope == LossScope.LAST_ANSWER ? !lossFlags.get(lossFlags.size() - 1) : !lossFlags.contains(true)) {
+                return row.apply((use, text) -> true).skipped(RowOutcome.SkipReason.NOT_FLAGGED, 0);
             }
             Encoded encoded = encode(answered.conversation(), lossFlags);
             return conversationOutcome(row.apply(encoded.isRendered()), answered, encoded);
@@ -127,13 +134,13 @@ final class ExampleEncoder {
                 EncodedTurn.concatenate(encoded.samples().get(0)));
     }
 
-    private Encoded encode(Talk dialog, List<Boolean> lossFlags) {
-        return lossScope == Learn.LAST_ANSWER
+    private Encoded encode(ParsedConversation dialog, List<Boolean> lossFlags) {
+        return lossScope == LossScope.LAST_ANSWER
                 ? encodeWithLossOnLastAnswer(dialog)
-                : chatEncoder.encodeConversation(dialog, lossFlags, lossScope == Learn.ALL, maxTokens);
+                : chatEncoder.encodeConversation(dialog, lossFlags, lossScope == LossScope.ALL, maxTokens);
     }
 
-    private Encoded encodeWithLossOnLastAnswer(Talk dialog) {
+    private Encoded encodeWithLossOnLastAnswer(ParsedConversation dialog) {
         List<Boolean> lossFlags = new ArrayList<>(
                 Collections.nCopies(ChatEncoder.answerIndexes(dialog.messages()).size(), false));
         if (lossFlags.isEmpty()) {
@@ -143,23 +150,23 @@ final class ExampleEncoder {
         return chatEncoder.encodeConversation(dialog, lossFlags, true, maxTokens);
     }
 
-    private Outcome conversationOutcome(Row row, Example.Answers example, Encoded encoded) {
+    private RowOutcome conversationOutcome(Row row, Example.Supervised example, Encoded encoded) {
         List<List<EncodedTurn>> samples = encoded.samples();
         int length = encoded.length();
-        List<Outcome.Note> notes = notes(example);
+        List<RowOutcome.Note> notes = notes(example);
         if (encoded.omitsText()) {
-            notes.add(Outcome.Note.OMITTED);
+            notes.add(RowOutcome.Note.OMITTED);
         }
         if (length > maxTokens) {
             samples = switch (overlengthPolicy) {
                 case DROP -> List.of();
                 case CUT -> cut(example);
-                case LLAMA_FACTORY -> CutRule.samples(samples, maxTokens, lossScope == Learn.LAST_ANSWER);
+                case LLAMA_FACTORY -> TruncationRule.samples(samples, maxTokens, lossScope == LossScope.LAST_ANSWER);
             };
-            notes.add(Outcome.Note.CUT);
+            notes.add(RowOutcome.Note.CUT);
         }
         if (samples.isEmpty()) {
-            return row.skipped(Outcome.Cause.TOO_LONG, length);
+            return row.skipped(RowOutcome.SkipReason.TOO_LONG, length);
         }
         List<List<int[]>> rows = samples.stream()
                 .map(this::turnsWithLossMask)
@@ -167,32 +174,37 @@ final class ExampleEncoder {
                 .map(tokens -> List.of(tokens))
                 .toList();
         if (rows.size() > 1) {
-            notes.add(Outcome.Note.SPLIT);
+            notes.add(RowOutcome.Note.SPLIT);
         }
-        return rows.isEmpty() ? row.skipped(Outcome.Cause.NOTHING_LEARNT, length) : row.used(rows, null, length, notes);
+        return rows.isEmpty()
+                ? row.skipped(RowOutcome.SkipReason.NOTHING_LEARNT, length)
+                : row.used(rows, null, length, notes);
     }
 
-    private static List<Outcome.Note> notes(Example.Answers example) {
-        List<Outcome.Note> notes = new ArrayList<>();
+    private static List<RowOutcome.Note> notes(Example.Supervised example) {
+        List<RowOutcome.Note> notes = new ArrayList<>();
         if (example.leadingAnswers() > 0) {
-            notes.add(Outcome.Note.UNASKED);
+            notes.add(RowOutcome.Note.UNASKED);
         }
         if (example.droppedTrailingMessages() > 0) {
-            notes.add(Outcome.Note.UNANSWERED);
+            notes.add(RowOutcome.Note.UNANSWERED);
         }
         if (example.lossFlags().contains(false)) {
-            notes.add(Outcome.Note.UNFLAGGED);
+            notes.add(RowOutcome.Note.UNFLAGGED);
         }
         return notes;
     }
 
     /** Truncates the example. Returns no samples if it cannot be made to fit. */
-    private List<List<EncodedTurn>> cut(Example.Answers example) {
-        Talk dialog = example.conversation();
-        Function<List<ChatMessage>, Encoded> encoder = messages -> encode(dialog.withMessages(messages), example.lossFlags());
-        TextCut cut = new TextCut(
+    private List<List<EncodedTurn>> cut(Example.Supervised example) {
+        ParsedConversation dialog = example.conversation();
+        Function<List<ChatMessage>, Encoded> encoder =
+                messages -> encode(dialog.withMessages(messages), example.lossFlags());
+        ConversationTruncator cut = new ConversationTruncator(
                 tokenizer, maxTokens, messages -> encoder.apply(messages).length());
-        return (lossScope == Learn.LAST_ANSWER ? cut.truncateLeft(dialog.messages()) : cut.truncateRight(dialog.messages()))
+        return (lossScope == LossScope.LAST_ANSWER
+                        ? cut.truncateLeft(dialog.messages())
+                        : cut.truncateRight(dialog.messages()))
                 .map(encoder)
                 .map(Encoded::samples)
                 .orElse(List.of());
@@ -202,7 +214,7 @@ final class ExampleEncoder {
         int[] tokens = new int[EncodedTurn.length(turns)];
         int position = 0;
         for (EncodedTurn turn : turns) {
-            position = appendWithLossMask(tokens, position, turn.promptIds(), lossScope == Learn.ALL);
+            position = appendWithLossMask(tokens, position, turn.promptIds(), lossScope == LossScope.ALL);
             position = appendWithLossMask(tokens, position, turn.targetIds(), turn.includedInLoss());
         }
         return tokens;
@@ -225,41 +237,45 @@ final class ExampleEncoder {
         return count;
     }
 
-    private Outcome pair(Row row, Example.Pair pair, List<EncodedTurn> untruncated) {
+    private RowOutcome pair(Row row, Example.Pair pair, List<EncodedTurn> untruncated) {
         if (pair.chosen()
                 .withInlineReasoning()
                 .text()
                 .equals(pair.rejected().withInlineReasoning().text())) {
-            return row.skipped(Outcome.Cause.EQUAL_ANSWERS, 0);
+            return row.skipped(RowOutcome.SkipReason.EQUAL_ANSWERS, 0);
         }
-        List<ChatMessage> all =
-                withAnswer(withAnswer(pair.conversation(), pair.chosen()), pair.rejected()).messages();
+        List<ChatMessage> all = withAnswer(withAnswer(pair.conversation(), pair.chosen()), pair.rejected())
+                .messages();
         List<EncodedTurn> sides = untruncated;
         int length = maxLength(sides);
         if (length > maxTokens) {
-            TextCut truncator = new TextCut(tokenizer, maxTokens, messages -> maxLength(sides(pair.conversation(), messages)));
+            ConversationTruncator truncator = new ConversationTruncator(
+                    tokenizer, maxTokens, messages -> maxLength(sides(pair.conversation(), messages)));
             sides = switch (overlengthPolicy) {
                 case DROP -> List.of();
                 case CUT ->
-                    truncator.truncateLeft(all).map(kept -> sides(pair.conversation(), kept)).orElse(List.of());
-                case LLAMA_FACTORY -> CutRule.truncatePair(sides.get(0), sides.get(1), maxTokens);
+                    truncator
+                            .truncateLeft(all)
+                            .map(kept -> sides(pair.conversation(), kept))
+                            .orElse(List.of());
+                case LLAMA_FACTORY -> TruncationRule.truncatePair(sides.get(0), sides.get(1), maxTokens);
             };
         }
         if (sides.isEmpty()) {
-            return row.skipped(Outcome.Cause.TOO_LONG, length);
+            return row.skipped(RowOutcome.SkipReason.TOO_LONG, length);
         }
         int[] chosenTokens = withLossMask(sides.get(0));
         int[] rejectedTokens = withLossMask(sides.get(1));
         if (countLossTokens(chosenTokens) == 0 || countLossTokens(rejectedTokens) == 0) {
-            return row.skipped(Outcome.Cause.NOTHING_LEARNT, length);
+            return row.skipped(RowOutcome.SkipReason.NOTHING_LEARNT, length);
         }
         return Arrays.equals(chosenTokens, rejectedTokens)
-                ? row.skipped(Outcome.Cause.EQUAL_ANSWERS, length)
+                ? row.skipped(RowOutcome.SkipReason.EQUAL_ANSWERS, length)
                 : row.used(
                         List.of(List.of(chosenTokens, rejectedTokens)),
                         null,
                         length,
-                        length > maxTokens ? List.of(Outcome.Note.CUT) : List.of());
+                        length > maxTokens ? List.of(RowOutcome.Note.CUT) : List.of());
     }
 
     /**
@@ -267,9 +283,9 @@ final class ExampleEncoder {
      *
      * @param messages the prompt messages, followed by the chosen answer and the rejected answer
      */
-    private List<EncodedTurn> sides(Talk dialog, List<ChatMessage> messages) {
+    private List<EncodedTurn> sides(ParsedConversation dialog, List<ChatMessage> messages) {
         int chosenIndex = messages.size() - 2;
-        Talk prompt = dialog.withMessages(messages.subList(0, chosenIndex));
+        ParsedConversation prompt = dialog.withMessages(messages.subList(0, chosenIndex));
         return messages.subList(chosenIndex, chosenIndex + 2).stream()
                 .map(answer -> toSingleTurn(encodeWithLossOnLastAnswer(withAnswer(prompt, answer))))
                 .toList();
@@ -279,7 +295,7 @@ final class ExampleEncoder {
         return Math.max(sides.get(0).length(), sides.get(1).length());
     }
 
-    private static Talk withAnswer(Talk dialog, ChatMessage answer) {
+    private static ParsedConversation withAnswer(ParsedConversation dialog, ChatMessage answer) {
         List<ChatMessage> messages = new ArrayList<>(dialog.messages());
         messages.add(answer);
         return dialog.withMessages(messages);
@@ -309,7 +325,7 @@ final class ExampleEncoder {
         return tokens;
     }
 
-    private Outcome prompt(Row row, Example.Prompt prompt, int[] tokens) {
+    private RowOutcome prompt(Row row, Example.Prompt prompt, int[] tokens) {
         ObjectNode fields = prompt.fields();
         JsonNode referenceAnswer = fields.path("answer");
         if (needsAnswer
@@ -323,21 +339,26 @@ final class ExampleEncoder {
         }
         String problem = answers.validationError(fields);
         if (!problem.isEmpty()) {
-            return new Outcome.Invalid(
-                    row.line().number(), INVALID_REFERENCE_ANSWER, "answer", problem, "", RecordParser.excerpt(row.line()));
+            return new RowOutcome.Invalid(
+                    row.line().number(),
+                    INVALID_REFERENCE_ANSWER,
+                    "answer",
+                    problem,
+                    "",
+                    RecordParser.excerpt(row.line()));
         }
 
         String json = answers.toStoredForm(fields).toString();
         if (tokens.length > maxTokens) {
-            return row.skipped(Outcome.Cause.LONG_PROMPT, tokens.length);
+            return row.skipped(RowOutcome.SkipReason.LONG_PROMPT, tokens.length);
         }
         return json.getBytes(StandardCharsets.UTF_8).length > MAX_ROW_BYTES
-                ? row.skipped(Outcome.Cause.LONG_ROW, tokens.length)
+                ? row.skipped(RowOutcome.SkipReason.LONG_ROW, tokens.length)
                 : row.used(List.of(List.of(tokens)), json, tokens.length, List.of());
     }
 
     /** Hashes the first user turn, so that conversations with the same first turn fall in the same split. */
-    static long questionHash(Talk dialog) {
+    static long questionHash(ParsedConversation dialog) {
         return dialog.messages().stream()
                 .filter(ExampleReader::isQuestion)
                 .findFirst()

@@ -10,7 +10,7 @@ import org.steelworks.core.spec.DataSpec;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.data.read.input.RowFile;
-import org.steelworks.data.shard.SourceFile;
+import org.steelworks.data.shard.ProvenanceFile;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
@@ -67,7 +67,12 @@ public final class ExampleRows {
             RowsRequest request, DataSpec.Order order, Path out, RowScorer referenceScorer, RowsProgress progress)
             throws IOException {
         return write(
-                request, order, out, referenceScorer, progress, Runtime.getRuntime().availableProcessors());
+                request,
+                order,
+                out,
+                referenceScorer,
+                progress,
+                Runtime.getRuntime().availableProcessors());
     }
 
     /** Counts the training rows, valid or not, up to a limit. */
@@ -136,11 +141,11 @@ public final class ExampleRows {
                 read(stream, validationFiles.get(i), rejects, sink, sink);
             }
             ExampleCounts counts = tally.counts();
-            String unknownColumnError = RefusalRule.unknownColumnError(spec.fields(), counts.input());
+            String unknownColumnError = DatasetRejectionRule.unknownColumnError(spec.fields(), counts.input());
             if (!unknownColumnError.isEmpty()) {
                 throw new IOException(unknownColumnError);
             }
-            String problem = new RefusalRule(spec.maxBad(), counts, rejects.firstError()).rejectionReason();
+            String problem = new DatasetRejectionRule(spec.maxBad(), counts, rejects.firstError()).rejectionReason();
             if (!problem.isEmpty()) {
                 throw new IOException(problem + ". All are in " + rejects.file() + "; repair them"
                         + (counts.used() == 0 ? "" : ", or raise data.max_bad"));
@@ -172,10 +177,10 @@ public final class ExampleRows {
         double validationFraction = request.examples().validationShare();
         long examplesBefore = train.examples();
         stream.forEach(files, tally, progress, (file, outcome) -> {
-            if (outcome instanceof Outcome.Used example) {
+            if (outcome instanceof RowOutcome.Used example) {
                 (QuestionHash.isHeldOut(example.question(), validationFraction) ? heldOut : train)
-                        .add(example, new SourceFile.Source(name(files, file), example.line()));
-            } else if (outcome instanceof Outcome.Invalid row) {
+                        .add(example, new ProvenanceFile.Source(name(files, file), example.line()));
+            } else if (outcome instanceof RowOutcome.Invalid row) {
                 if (row.isFatal()) {
                     throw new IOException(InvalidRowsFile.describe(file, row));
                 }
@@ -200,8 +205,9 @@ public final class ExampleRows {
     /** Checks that every source yielded examples, and that a requested validation split is not empty. */
     private void checkSplitsNotEmpty(ExampleCounts counts, String firstInvalidRow) throws IOException {
         if (!emptySources.isEmpty()) {
-            throw new IOException(emptySources.get(0).path() + ": no example is left of it. "
-                    + String.join("; ", counts.lines()) + (firstInvalidRow.isEmpty() ? "" : ". The first bad row: " + firstInvalidRow));
+            throw new IOException(
+                    emptySources.get(0).path() + ": no example is left of it. " + String.join("; ", counts.lines())
+                            + (firstInvalidRow.isEmpty() ? "" : ". The first bad row: " + firstInvalidRow));
         }
         boolean isAnyHeldOut =
                 parts.stream().anyMatch(part -> !part.isTrain() && part.sink().examples() > 0);
@@ -216,7 +222,8 @@ public final class ExampleRows {
         return request.objective().kind() == RunKind.DPO
                 ? PairSample.length(rowLength)
                 : parts.stream()
-                        .mapToInt(part -> part.sink() instanceof PromptSink prompts ? prompts.maxSampleLength() : rowLength)
+                        .mapToInt(part ->
+                                part.sink() instanceof PromptSink prompts ? prompts.maxSampleLength() : rowLength)
                         .max()
                         .orElse(rowLength);
     }

@@ -82,7 +82,7 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
                 StandardOpenOption.READ,
                 StandardOpenOption.WRITE,
                 StandardOpenOption.DELETE_ON_CLOSE)) {
-            Collected collector = new Collected(layout.spec(), kind, file);
+            RowCollector collector = new RowCollector(layout.spec(), kind, file);
             collector.read();
             HoldOutRule.Splits splits = HoldOutRule.split(collector.rows.values());
             collector.check(splits);
@@ -127,7 +127,7 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
     }
 
     /** Collects the valid, deduplicated rows of all files in a temporary file. */
-    private static final class Collected {
+    private static final class RowCollector {
         private final ExamplesSpec spec;
         private final RunKind kind;
         private final RowReader reader;
@@ -141,7 +141,7 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
         private long duplicates;
         private String firstInvalid = "";
 
-        Collected(ExamplesSpec spec, RunKind kind, FileChannel spool) {
+        RowCollector(ExamplesSpec spec, RunKind kind, FileChannel spool) {
             this.spec = spec;
             this.kind = kind;
             this.reader = new RowReader(spec, kind, AnswerKeyRule.NONE);
@@ -161,16 +161,17 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
 
         private void read(RowFile file, RawLine line) throws IOException {
             List<Example> usable = new ArrayList<>();
-            Outcome outcome = reader.read(line, (example, row) -> {
+            RowOutcome outcome = reader.read(line, (example, row) -> {
                 List<FieldUse> uses = row.uses((use, text) -> true);
                 if (example.undesirable()) {
-                    return new Outcome.Skipped(line.number(), example.format(), Outcome.Cause.UNDESIRABLE, 0, uses);
+                    return new RowOutcome.Skipped(
+                            line.number(), example.format(), RowOutcome.SkipReason.UNDESIRABLE, 0, uses);
                 }
                 usable.add(example);
-                return new Outcome.Used(line.number(), example.format(), List.of(), null, 0, 0, List.of(), uses);
+                return new RowOutcome.Used(line.number(), example.format(), List.of(), null, 0, 0, List.of(), uses);
             });
             tally.add(file.path().getFileName().toString(), file.path(), outcome);
-            if (outcome instanceof Outcome.Invalid row && firstInvalid.isEmpty()) {
+            if (outcome instanceof RowOutcome.Invalid row && firstInvalid.isEmpty()) {
                 firstInvalid = InputReport.escapeControlCharacters(InvalidRowsFile.describe(file, row));
             }
             for (Example example : usable) {
@@ -231,11 +232,12 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
                         + " rows are not valid examples: fix them, or name the columns with --prompt and --answer."
                         + " The first: " + firstInvalid);
             }
-            String unknownColumnError = RefusalRule.unknownColumnError(spec.fields(), counts.input());
+            String unknownColumnError = DatasetRejectionRule.unknownColumnError(spec.fields(), counts.input());
             if (!unknownColumnError.isEmpty()) {
                 throw new IllegalArgumentException(unknownColumnError.replace(FieldRole.SECTION, "--"));
             }
-            if (splits.distinctPrompts() < HoldOutRule.MIN_EXAMPLES || splits.heldOut().isEmpty()) {
+            if (splits.distinctPrompts() < HoldOutRule.MIN_EXAMPLES
+                    || splits.heldOut().isEmpty()) {
                 throw new IllegalArgumentException("the data has " + splits.distinctPrompts()
                         + (splits.distinctPrompts() == 1 ? " example" : " examples")
                         + " with different prompts, which is too few"
@@ -245,7 +247,8 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
             if (answers.size() == 1 && kind != RunKind.GRPO) {
                 String answer = answers.iterator().next();
                 throw new IllegalArgumentException("every example has the answer \""
-                        + InputReport.escapeControlCharacters(answer.length() > 60 ? answer.substring(0, 60) + "…" : answer)
+                        + InputReport.escapeControlCharacters(
+                                answer.length() > 60 ? answer.substring(0, 60) + "…" : answer)
                         + "\", so the model would learn to say only that: add examples with other answers, or name the"
                         + " right column with --answer");
             }
@@ -262,7 +265,8 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
             }
             counts.leftOut().forEach((cause, count) -> lines.add(count + " left out: " + cause));
             if (counts.invalidCount() > 0) {
-                lines.add("warning: " + counts.invalidCount() + " left out: not a valid example. The first: " + firstInvalid);
+                lines.add("warning: " + counts.invalidCount() + " left out: not a valid example. The first: "
+                        + firstInvalid);
             }
             return lines;
         }

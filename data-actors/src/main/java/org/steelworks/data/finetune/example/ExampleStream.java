@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.steelworks.core.spec.ExamplesSpec;
-import org.steelworks.core.spec.ExamplesSpec.Learn;
+import org.steelworks.core.spec.ExamplesSpec.LossScope;
 import org.steelworks.data.pack.OrderedTasks;
 import org.steelworks.data.read.input.RowFile;
 import org.steelworks.data.read.record.RawLine;
@@ -20,16 +20,16 @@ final class ExampleStream {
     private static final int BATCH_BYTES = 1 << 19;
 
     private final ExamplesSpec spec;
-    private final Function<Learn, Function<RawLine, Outcome>> encoderFactory;
+    private final Function<LossScope, Function<RawLine, RowOutcome>> encoderFactory;
     private final int threads;
 
     /** Receives each row's outcome on the calling thread. */
-    interface Rows {
-        void accept(RowFile file, Outcome outcome) throws IOException;
+    interface OutcomeConsumer {
+        void accept(RowFile file, RowOutcome outcome) throws IOException;
     }
 
     /** @param encoderFactory creates the thread-safe function that maps a row to its outcome */
-    ExampleStream(ExamplesSpec spec, Function<Learn, Function<RawLine, Outcome>> encoderFactory, int threads) {
+    ExampleStream(ExamplesSpec spec, Function<LossScope, Function<RawLine, RowOutcome>> encoderFactory, int threads) {
         this.spec = spec;
         this.encoderFactory = encoderFactory;
         this.threads = threads;
@@ -43,19 +43,21 @@ final class ExampleStream {
     }
 
     /** @param tally counts each row before {@code consumer} receives it, and gets the notes about what is skipped */
-    void forEach(ExampleFiles files, ExampleTally tally, Rows consumer) throws IOException {
+    void forEach(ExampleFiles files, ExampleTally tally, OutcomeConsumer consumer) throws IOException {
         forEach(files, tally, RowsProgress.NONE, consumer);
     }
 
-    void forEach(ExampleFiles files, ExampleTally tally, RowsProgress progress, Rows consumer) throws IOException {
-        Function<RawLine, Outcome> encoder = encoderFactory.apply(files.source().learn());
+    void forEach(ExampleFiles files, ExampleTally tally, RowsProgress progress, OutcomeConsumer consumer)
+            throws IOException {
+        Function<RawLine, RowOutcome> encoder =
+                encoderFactory.apply(files.source().learn());
         String name = Path.of(files.source().path()).getFileName().toString();
         files.notes().forEach(tally::note);
-        try (OrderedTasks<List<Outcome>> tasks = new OrderedTasks<>("examples", threads)) {
+        try (OrderedTasks<List<RowOutcome>> tasks = new OrderedTasks<>("examples", threads)) {
             for (Path path : files.paths()) {
                 progress.onFileStart(path);
                 RowFile file = ExampleFiles.open(spec, path);
-                Batches batcher = new Batches(
+                Batcher batcher = new Batcher(
                         encoder,
                         tasks,
                         outcomes -> outcomes.forEach(outcome -> {
@@ -79,14 +81,17 @@ final class ExampleStream {
     }
 
     /** Groups rows into batches that are large enough to hand to another thread. */
-    private static final class Batches {
-        private final Function<RawLine, Outcome> encoder;
-        private final OrderedTasks<List<Outcome>> tasks;
-        private final Consumer<List<Outcome>> onBatchDone;
+    private static final class Batcher {
+        private final Function<RawLine, RowOutcome> encoder;
+        private final OrderedTasks<List<RowOutcome>> tasks;
+        private final Consumer<List<RowOutcome>> onBatchDone;
         private List<RawLine> batch = new ArrayList<>();
         private long bytes;
 
-        Batches(Function<RawLine, Outcome> encoder, OrderedTasks<List<Outcome>> tasks, Consumer<List<Outcome>> onBatchDone) {
+        Batcher(
+                Function<RawLine, RowOutcome> encoder,
+                OrderedTasks<List<RowOutcome>> tasks,
+                Consumer<List<RowOutcome>> onBatchDone) {
             this.encoder = encoder;
             this.tasks = tasks;
             this.onBatchDone = onBatchDone;

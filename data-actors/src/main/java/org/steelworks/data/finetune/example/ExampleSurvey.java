@@ -25,7 +25,7 @@ public record ExampleSurvey(InputReport input, long rows, boolean complete, long
     private static final int MIN_ROWS = 256;
 
     /** Thrown to stop reading a source when its time budget expires. */
-    private static final class TimeUp extends IOException {
+    private static final class DeadlineExceeded extends IOException {
         private static final long serialVersionUID = 1;
     }
 
@@ -70,24 +70,24 @@ public record ExampleSurvey(InputReport input, long rows, boolean complete, long
             for (Path path : files.paths()) {
                 onOpen.accept(path);
                 stream.forEach(new ExampleFiles(files.source(), List.of(path), List.of()), tally, (file, outcome) -> {
-                    if (outcome instanceof Outcome.Invalid row && problem.isEmpty()) {
+                    if (outcome instanceof RowOutcome.Invalid row && problem.isEmpty()) {
                         problem.append(InvalidRowsFile.describe(file, row));
                     }
                     if (rows.incrementAndGet() >= MIN_ROWS && System.nanoTime() - deadlineNs > 0) {
-                        throw new TimeUp();
+                        throw new DeadlineExceeded();
                     }
                 });
             }
             return true;
-        } catch (TimeUp e) {
+        } catch (DeadlineExceeded e) {
             return false;
         }
     }
 
-    private static Outcome outcome(RowReader reader, RawLine line) {
+    private static RowOutcome outcome(RowReader reader, RawLine line) {
         return reader.read(
                 line,
-                (example, row) -> new Outcome.Used(
+                (example, row) -> new RowOutcome.Used(
                         line.number(),
                         example.format(),
                         List.of(),

@@ -12,27 +12,27 @@ final class ExampleTally {
     private final Map<String, Long> skipped = new TreeMap<>();
     private final Map<String, Long> invalid = new TreeMap<>();
     private final Map<String, Long> notes = new TreeMap<>();
-    private final LengthCounts lengths = new LengthCounts();
+    private final LengthHistogram lengths = new LengthHistogram();
     private final InputTally input = new InputTally();
     private long rows;
     private long used;
 
     /** @param sourceName the name of the data source in the recipe, which may be a folder */
-    void add(String sourceName, Path path, Outcome outcome) {
+    void add(String sourceName, Path path, RowOutcome outcome) {
         rows++;
         input.countRow(sourceName, path, outcome.uses());
-        if (outcome instanceof Outcome.Used row) {
+        if (outcome instanceof RowOutcome.Used row) {
             used++;
             format(sourceName, row.format());
             lengths.add(row.length());
             row.notes().forEach(note -> notes.merge(note.description(), 1L, Long::sum));
-        } else if (outcome instanceof Outcome.Skipped row) {
+        } else if (outcome instanceof RowOutcome.Skipped row) {
             format(sourceName, row.format());
             skipped.merge(row.cause().description(), 1L, Long::sum);
             if (row.length() > 0) {
                 lengths.add(row.length());
             }
-        } else if (outcome instanceof Outcome.Invalid row) {
+        } else if (outcome instanceof RowOutcome.Invalid row) {
             invalid.merge(row.cause(), 1L, Long::sum);
         }
     }

@@ -40,7 +40,8 @@ final class HoldOutRule {
             // Too few distinct first questions: group by the full prompt, including the system prompt and later turns.
             groups = grouped(rows, Row::promptHash);
         }
-        long targetGroups = Math.max(MIN_HELD_OUT, Math.min(MAX_HELD_OUT, Math.round(HELD_OUT_FRACTION * groups.size())));
+        long targetGroups =
+                Math.max(MIN_HELD_OUT, Math.min(MAX_HELD_OUT, Math.round(HELD_OUT_FRACTION * groups.size())));
         List<Row> train = new ArrayList<>();
         List<Row> heldOut = new ArrayList<>();
         int heldOutGroups = 0;

@@ -27,7 +27,7 @@ final class InvalidRowsFile implements AutoCloseable {
         this.file = folder.resolve(NAME);
     }
 
-    void add(RowFile source, Outcome.Invalid row) {
+    void add(RowFile source, RowOutcome.Invalid row) {
         if (firstError.isEmpty()) {
             firstError = describe(source, row);
         }
@@ -45,7 +45,7 @@ final class InvalidRowsFile implements AutoCloseable {
     }
 
     /** Formats a row's location and problem. */
-    static String describe(RowFile source, Outcome.Invalid row) {
+    static String describe(RowFile source, RowOutcome.Invalid row) {
         return InputReport.escapeControlCharacters(source.location(row.line()) + ": " + row.problem());
     }
 

@@ -6,8 +6,8 @@ import java.util.List;
 import org.steelworks.core.example.MarkedToken;
 import org.steelworks.core.example.PairSample;
 import org.steelworks.core.example.RowScorer;
+import org.steelworks.data.shard.ProvenanceFile;
 import org.steelworks.data.shard.RowFolder;
-import org.steelworks.data.shard.SourceFile;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
@@ -33,7 +33,7 @@ final class PairSink implements RowSink {
     }
 
     @Override
-    public void add(Outcome.Used example, SourceFile.Source source) throws IOException {
+    public void add(RowOutcome.Used example, ProvenanceFile.Source source) throws IOException {
         spool.add(example, source);
         example.samples().get(0).forEach(tokens -> lossTokens += ExampleEncoder.countLossTokens(tokens));
     }
@@ -46,9 +46,12 @@ final class PairSink implements RowSink {
     @Override
     public RowsReport.RowSet publish(Tokenizer tokenizer, int sampleLength) throws IOException {
         try (RowFolder folder = new RowFolder(
-                destination.folder(), destination.tokenizer(), sampleLength, MarkedToken.padding(destination.padTokenId()))) {
+                destination.folder(),
+                destination.tokenizer(),
+                sampleLength,
+                MarkedToken.padding(destination.padTokenId()))) {
             List<int[]> batch = new ArrayList<>();
-            List<SourceFile.Source> sources = new ArrayList<>();
+            List<ProvenanceFile.Source> sources = new ArrayList<>();
             spool.forEach((rows, fields, source) -> {
                 sources.add(source);
                 batch.add(PairSample.of(
@@ -65,7 +68,8 @@ final class PairSink implements RowSink {
         }
     }
 
-    private void scoreAndWrite(List<int[]> batch, List<SourceFile.Source> sources, RowFolder folder) throws IOException {
+    private void scoreAndWrite(List<int[]> batch, List<ProvenanceFile.Source> sources, RowFolder folder)
+            throws IOException {
         if (batch.isEmpty()) {
             return;
         }
@@ -75,7 +79,8 @@ final class PairSink implements RowSink {
         }
         double[] referenceLogProbs = referenceModel.score(rows, 2 * batch.size());
         for (int i = 0; i < batch.size(); i++) {
-            PairSample.setReferenceLogprobs(batch.get(i), (float) referenceLogProbs[2 * i], (float) referenceLogProbs[2 * i + 1]);
+            PairSample.setReferenceLogprobs(
+                    batch.get(i), (float) referenceLogProbs[2 * i], (float) referenceLogProbs[2 * i + 1]);
             folder.add(batch.get(i), List.of(sources.get(i)));
         }
         sources.clear();

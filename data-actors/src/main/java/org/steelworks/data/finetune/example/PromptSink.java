@@ -5,8 +5,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.steelworks.core.example.MarkedToken;
 import org.steelworks.core.example.PromptSample;
+import org.steelworks.data.shard.ProvenanceFile;
 import org.steelworks.data.shard.RowFolder;
-import org.steelworks.data.shard.SourceFile;
 import org.steelworks.text.tokens.Tokenizer;
 
 /** Writes reinforcement learning prompts together with their reward inputs. */
@@ -21,7 +21,7 @@ final class PromptSink implements RowSink {
     }
 
     @Override
-    public void add(Outcome.Used example, SourceFile.Source source) throws IOException {
+    public void add(RowOutcome.Used example, ProvenanceFile.Source source) throws IOException {
         spool.add(example, source);
         int bytes = example.fields().getBytes(StandardCharsets.UTF_8).length;
         maxSampleLength = Math.max(
@@ -41,7 +41,10 @@ final class PromptSink implements RowSink {
     @Override
     public RowsReport.RowSet publish(Tokenizer tokenizer, int sampleLength) throws IOException {
         try (RowFolder folder = new RowFolder(
-                destination.folder(), destination.tokenizer(), sampleLength, MarkedToken.padding(destination.padTokenId()))) {
+                destination.folder(),
+                destination.tokenizer(),
+                sampleLength,
+                MarkedToken.padding(destination.padTokenId()))) {
             spool.forEach((rows, fields, source) ->
                     folder.add(PromptSample.of(rows[0], fields, sampleLength), List.of(source)));
             folder.publish(tokenizer);

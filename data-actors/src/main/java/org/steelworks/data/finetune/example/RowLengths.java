@@ -36,7 +36,7 @@ public final class RowLengths {
     public record Splits(RowLengths train, RowLengths validation) {}
 
     /** Thrown to stop reading a source once enough examples have been sampled. */
-    private static final class SampleFull extends IOException {
+    private static final class SampleLimitReached extends IOException {
         private static final long serialVersionUID = 1;
     }
 
@@ -79,9 +79,9 @@ public final class RowLengths {
         double scale = 1;
         try {
             stream.forEach(files, tally, (file, outcome) -> {
-                if (outcome instanceof Outcome.Used example) {
+                if (outcome instanceof RowOutcome.Used example) {
                     if (train.size() + heldOut.size() >= maxExamples) {
-                        throw new SampleFull();
+                        throw new SampleLimitReached();
                     }
                     boolean isValidation = QuestionHash.isHeldOut(example.question(), validationFraction);
                     for (List<int[]> rows : example.samples()) {
@@ -96,7 +96,7 @@ public final class RowLengths {
                     }
                 }
             });
-        } catch (SampleFull full) {
+        } catch (SampleLimitReached full) {
             // Subtract the row that triggered the limit, which was counted but not sampled.
             scale = (double) files.rows(request.examples(), Long.MAX_VALUE)
                     / (tally.counts().rows() - 1);
@@ -172,8 +172,9 @@ public final class RowLengths {
 
     /** Returns the expected maximum length of {@code draws} random rows, or 0 if there are no rows. */
     public double expectedMaxLength(double draws) {
-        double total =
-                weightByLength.values().stream().mapToDouble(Double::doubleValue).sum();
+        double total = weightByLength.values().stream()
+                .mapToDouble(Double::doubleValue)
+                .sum();
         double cumulative = 0;
         double previousCdf = 0;
         double expected = 0;

@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.steelworks.core.example.MarkedToken;
-import org.steelworks.data.shard.SourceFile;
+import org.steelworks.data.shard.ProvenanceFile;
 
 /**
  * Packs examples into rows by first fit. When too many rows are open, the oldest is emitted. Deterministic for a given
@@ -15,19 +15,19 @@ final class RowPacker {
 
     /** A packed row without padding, and the source location of each of its examples. */
     @SuppressWarnings("ArrayRecordComponent")
-    record Row(int[] tokens, List<SourceFile.Source> sources) {}
+    record Row(int[] tokens, List<ProvenanceFile.Source> sources) {}
 
     /** A partly filled row. */
     private static final class OpenRow {
         private final int[] tokens;
-        private final List<SourceFile.Source> sources = new ArrayList<>();
+        private final List<ProvenanceFile.Source> sources = new ArrayList<>();
         private int usedTokens;
 
         OpenRow(int length) {
             this.tokens = new int[length];
         }
 
-        void add(int[] example, SourceFile.Source source) {
+        void add(int[] example, ProvenanceFile.Source source) {
             sources.add(source);
             System.arraycopy(example, 0, tokens, usedTokens, example.length);
             // The first token has no loss, because the tokens before it belong to another example.
@@ -49,7 +49,7 @@ final class RowPacker {
     }
 
     /** Adds an example. Returns a finished row, or null. */
-    Row add(int[] example, SourceFile.Source source) {
+    Row add(int[] example, ProvenanceFile.Source source) {
         for (OpenRow row : openRows) {
             if (length - row.usedTokens >= example.length) {
                 row.add(example, source);

@@ -17,14 +17,16 @@ import org.steelworks.text.chat.InvalidConversation;
 /** Parses a row's bytes into an example. This part of encoding needs no tokenizer. Thread-safe. */
 record RowReader(ExampleReader reader, AnswerKeyRule referenceAnswerRule) {
     RowReader(ExamplesSpec spec, RunKind kind, AnswerKeyRule referenceAnswerRule) {
-        this(new ExampleReader(kind, ExampleFormat.form(spec.format()), new FieldMap(spec.fields())), referenceAnswerRule);
+        this(
+                new ExampleReader(kind, ExampleFormat.form(spec.format()), new FieldMap(spec.fields())),
+                referenceAnswerRule);
     }
 
     /** @param onExample computes the outcome for a valid example and its row */
-    Outcome read(RawLine line, BiFunction<Example, RowValue, Outcome> onExample) {
+    RowOutcome read(RawLine line, BiFunction<Example, RowValue, RowOutcome> onExample) {
         JsonRow json = JsonRow.of(line, ReadingRules.CORRECTED, ExampleReader::isBareList);
         if (json.object() == null) {
-            return new Outcome.Invalid(
+            return new RowOutcome.Invalid(
                     line.number(),
                     line.problem().isEmpty() ? "no JSON object" : "unreadable row",
                     "",
@@ -40,7 +42,7 @@ record RowReader(ExampleReader reader, AnswerKeyRule referenceAnswerRule) {
             }
             return onExample.apply(example, row);
         } catch (InvalidConversation e) {
-            return new Outcome.Invalid(line.number(), e, RecordParser.excerpt(line));
+            return new RowOutcome.Invalid(line.number(), e, RecordParser.excerpt(line));
         }
     }
 }

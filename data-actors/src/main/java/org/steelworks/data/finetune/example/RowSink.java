@@ -1,12 +1,12 @@
 package org.steelworks.data.finetune.example;
 
 import java.io.IOException;
-import org.steelworks.data.shard.SourceFile;
+import org.steelworks.data.shard.ProvenanceFile;
 import org.steelworks.text.tokens.Tokenizer;
 
 /** Collects the examples of one set and writes them as training rows. Not thread-safe. */
 interface RowSink extends AutoCloseable {
-    void add(Outcome.Used example, SourceFile.Source source) throws IOException;
+    void add(RowOutcome.Used example, ProvenanceFile.Source source) throws IOException;
 
     /** Returns the number of examples added so far. */
     long examples();

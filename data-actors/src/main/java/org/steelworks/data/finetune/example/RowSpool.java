@@ -9,13 +9,13 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import org.steelworks.data.shard.SourceFile;
+import org.steelworks.data.shard.ProvenanceFile;
 
 /** Buffers encoded examples in a temporary file until all input has been validated. Not thread-safe. */
 final class RowSpool implements AutoCloseable {
     /** Receives the buffered examples in order. */
     interface Visitor {
-        void example(int[][] rows, String fields, SourceFile.Source source) throws IOException;
+        void example(int[][] rows, String fields, ProvenanceFile.Source source) throws IOException;
     }
 
     private final Path file;
@@ -27,7 +27,7 @@ final class RowSpool implements AutoCloseable {
         this.out = new DataOutputStream(new BufferedOutputStream(Files.newOutputStream(file), 1 << 16));
     }
 
-    void add(Outcome.Used example, SourceFile.Source source) throws IOException {
+    void add(RowOutcome.Used example, ProvenanceFile.Source source) throws IOException {
         List<int[]> rows = example.samples().get(0);
         out.writeInt(rows.size());
         for (int[] row : rows) {
@@ -64,7 +64,7 @@ final class RowSpool implements AutoCloseable {
                 visitor.example(
                         rows,
                         new String(fields, StandardCharsets.UTF_8),
-                        new SourceFile.Source(in.readUTF(), in.readLong()));
+                        new ProvenanceFile.Source(in.readUTF(), in.readLong()));
             }
         }
     }

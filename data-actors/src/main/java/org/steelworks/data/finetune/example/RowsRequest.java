@@ -28,7 +28,11 @@ public record RowsRequest(
         AnswerKeyRule referenceAnswerRule) {
     /** Uses the chat template in the tokenizer's folder. */
     public RowsRequest(
-            ExamplesSpec examples, ObjectiveSpec objective, int sequenceLength, Path tokenizer, AnswerKeyRule referenceAnswerRule) {
+            ExamplesSpec examples,
+            ObjectiveSpec objective,
+            int sequenceLength,
+            Path tokenizer,
+            AnswerKeyRule referenceAnswerRule) {
         this(examples, objective, sequenceLength, tokenizer, null, referenceAnswerRule);
     }
 
@@ -39,7 +43,8 @@ public record RowsRequest(
      *     the template lacks
      */
     public ChatTemplateText template() throws IOException {
-        Optional<ChatTemplateText> selectedTemplate = TemplateRule.forTraining(examples.template(), examples.system(), baseTemplate());
+        Optional<ChatTemplateText> selectedTemplate =
+                TemplateRule.forTraining(examples.template(), examples.system(), baseTemplate());
         if (selectedTemplate.isEmpty()) {
             throw new InvalidTokenizer("tokenizer " + tokenizer + " has no chat template; set data.template to "
                     + TemplateRule.defaultName(Optional.empty(), tokenizer)

@@ -11,7 +11,7 @@ import org.steelworks.data.finetune.row.Use;
 import org.steelworks.text.chat.ChatRenderer;
 import org.steelworks.text.chat.ChatRequest;
 import org.steelworks.text.chat.MessagePart;
-import org.steelworks.text.chat.Talk;
+import org.steelworks.text.chat.ParsedConversation;
 import org.steelworks.text.chat.sample.PieceEncoder;
 import org.steelworks.text.chat.sample.PieceEncoder.Piece;
 import org.steelworks.text.chat.sample.SampleRule;
@@ -51,7 +51,8 @@ final class TemplateEncoder implements ChatEncoder {
     }
 
     @Override
-    public Encoded encodeConversation(Talk conversation, List<Boolean> lossFlags, boolean singleSample, int maxTokens) {
+    public Encoded encodeConversation(
+            ParsedConversation conversation, List<Boolean> lossFlags, boolean singleSample, int maxTokens) {
         ChatRequest request = request(conversation);
         List<Integer> answerIndices = ChatEncoder.answerIndexes(request.messages());
         int lastAnswerIndex = answerIndices.get(answerIndices.size() - 1);
@@ -71,7 +72,9 @@ final class TemplateEncoder implements ChatEncoder {
                 coverage.add(sample.text());
             }
             remainingAnswers = remainingAnswers.subList(
-                    EncodedTurn.length(turns) > maxTokens ? Math.max(encodedTargets, remainingAnswers.size() - 1) : encodedTargets,
+                    EncodedTurn.length(turns) > maxTokens
+                            ? Math.max(encodedTargets, remainingAnswers.size() - 1)
+                            : encodedTargets,
                     remainingAnswers.size());
         }
         return toEncoded(samples, coverage);
@@ -81,7 +84,8 @@ final class TemplateEncoder implements ChatEncoder {
      * Tokenizes a sample into {@code turns}, and returns the number of targets encoded. Stops early if a later prompt
      * would tokenize the preceding text differently.
      */
-    private int encode(TextSample sample, Map<Integer, Boolean> hasLossByMessage, boolean singleSample, List<EncodedTurn> turns) {
+    private int encode(
+            TextSample sample, Map<Integer, Boolean> hasLossByMessage, boolean singleSample, List<EncodedTurn> turns) {
         MarkedText text = sample.text();
         int charOffset = 0;
         int encodedTargets = 0;
@@ -91,9 +95,11 @@ final class TemplateEncoder implements ChatEncoder {
                 return encodedTargets;
             }
             int tokenOffset = 0;
-            for (Span contextAnswer : rule.maskedAnswerSpans(text, charOffset, span.start(), hasLossByMessage::containsKey)) {
+            for (Span contextAnswer :
+                    rule.maskedAnswerSpans(text, charOffset, span.start(), hasLossByMessage::containsKey)) {
                 int start = tokenOffsetAt(promptPiece.ids(), tokenOffset, text, charOffset, contextAnswer.start());
-                int end = Math.max(start, tokenOffsetAt(promptPiece.ids(), tokenOffset, text, charOffset, end(contextAnswer)));
+                int end = Math.max(
+                        start, tokenOffsetAt(promptPiece.ids(), tokenOffset, text, charOffset, end(contextAnswer)));
                 turns.add(new EncodedTurn(
                         Arrays.copyOfRange(promptPiece.ids(), tokenOffset, start),
                         Arrays.copyOfRange(promptPiece.ids(), start, end),
@@ -113,7 +119,8 @@ final class TemplateEncoder implements ChatEncoder {
             }
         }
         if (charOffset < text.length()) {
-            turns.add(new EncodedTurn(encoder.encode(text, charOffset, text.length()).ids(), NO_TOKENS));
+            turns.add(new EncodedTurn(
+                    encoder.encode(text, charOffset, text.length()).ids(), NO_TOKENS));
         }
         return encodedTargets;
     }
@@ -134,7 +141,7 @@ final class TemplateEncoder implements ChatEncoder {
     }
 
     @Override
-    public Encoded encodePrompt(Talk conversation) {
+    public Encoded encodePrompt(ParsedConversation conversation) {
         ChatRequest request = request(conversation);
         MarkedText text = renderer.renderForTraining(request, true);
         TextCoverage coverage = new TextCoverage(request);
@@ -145,9 +152,11 @@ final class TemplateEncoder implements ChatEncoder {
                 coverage);
     }
 
-    private ChatRequest request(Talk conversation) {
-        ChatRequest request = renderer.adapt(
-                new ChatRequest((isQwen ? conversation.withInlineReasoning() : conversation).messages(), conversation.tools(), Map.of()));
+    private ChatRequest request(ParsedConversation conversation) {
+        ChatRequest request = renderer.adapt(new ChatRequest(
+                (isQwen ? conversation.withInlineReasoning() : conversation).messages(),
+                conversation.tools(),
+                Map.of()));
         if (request.messages().size() >= MessagePart.MAX_MESSAGES) {
             throw new RefusedConversation("it has " + request.messages().size() + " messages, and must have fewer than "
                     + MessagePart.MAX_MESSAGES);
@@ -160,7 +169,8 @@ final class TemplateEncoder implements ChatEncoder {
         return new Encoded(samples, isRenderedPredicate(coverage, omitted), !omitted.isEmpty());
     }
 
-    private static BiPredicate<Use, String> isRenderedPredicate(TextCoverage coverage, List<TextCoverage.Omitted> omitted) {
+    private static BiPredicate<Use, String> isRenderedPredicate(
+            TextCoverage coverage, List<TextCoverage.Omitted> omitted) {
         return (use, text) -> switch (use) {
             case TOOLS ->
                 !coverage.omitsTools()

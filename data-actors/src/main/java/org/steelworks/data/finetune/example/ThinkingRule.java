@@ -19,7 +19,8 @@ public final class ThinkingRule {
     /** The equivalent of {@code enable_thinking} in the templates of DeepSeek-V3.1 and Granite. */
     private static final String ALTERNATE_THINKING_VARIABLE = "thinking";
 
-    private static final String SET_DEFAULT_FORMAT = "{%%- if %1$s is not defined %%}{%%- set %1$s = %2$s %%}{%%- endif %%}\n";
+    private static final String SET_DEFAULT_FORMAT =
+            "{%%- if %1$s is not defined %%}{%%- set %1$s = %2$s %%}{%%- endif %%}\n";
 
     /**
      * A wrapper that closes the {@code <think>} block if thinking is off. It inspects the rendered output, because a

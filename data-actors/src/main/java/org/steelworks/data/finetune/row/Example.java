@@ -3,7 +3,7 @@ package org.steelworks.data.finetune.row;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
 import org.steelworks.text.chat.ChatMessage;
-import org.steelworks.text.chat.Talk;
+import org.steelworks.text.chat.ParsedConversation;
 
 /** The parsed content of a row, before tokenization. */
 public sealed interface Example {
@@ -12,7 +12,7 @@ public sealed interface Example {
      * Returns the conversation up to and including its last answer for SFT, or the prompt for DPO and reinforcement
      * learning.
      */
-    Talk conversation();
+    ParsedConversation conversation();
 
     ExampleFormat format();
 
@@ -28,12 +28,18 @@ public sealed interface Example {
      * @param leadingAnswers the number of assistant turns before the first question, which are excluded from the loss
      * @param droppedTrailingMessages the number of messages dropped after the last assistant turn
      */
-    record Answers(
-            Talk conversation, ExampleFormat format, List<Boolean> lossFlags, int leadingAnswers, int droppedTrailingMessages, boolean undesirable)
+    record Supervised(
+            ParsedConversation conversation,
+            ExampleFormat format,
+            List<Boolean> lossFlags,
+            int leadingAnswers,
+            int droppedTrailingMessages,
+            boolean undesirable)
             implements Example {}
 
     /** A preference pair: a prompt with a chosen and a rejected answer. */
-    record Pair(Talk conversation, ExampleFormat format, ChatMessage chosen, ChatMessage rejected) implements Example {}
+    record Pair(ParsedConversation conversation, ExampleFormat format, ChatMessage chosen, ChatMessage rejected)
+            implements Example {}
 
     /**
      * A prompt for reinforcement learning.
@@ -41,5 +47,6 @@ public sealed interface Example {
      * @param fields all fields of the row, with the prompt's text in {@code prompt} and the reference answer in
      *     {@code answer}
      */
-    record Prompt(Talk conversation, ExampleFormat format, ObjectNode fields, boolean undesirable) implements Example {}
+    record Prompt(ParsedConversation conversation, ExampleFormat format, ObjectNode fields, boolean undesirable)
+            implements Example {}
 }

@@ -1,6 +1,6 @@
 package org.steelworks.data.finetune.row;
 
-import org.steelworks.text.chat.Talk;
+import org.steelworks.text.chat.ParsedConversation;
 
 /** The layout of an example row. */
 public enum ExampleFormat {
@@ -26,7 +26,7 @@ public enum ExampleFormat {
         return key;
     }
 
-    public static ExampleFormat of(Talk.Form form) {
+    public static ExampleFormat of(ParsedConversation.Form form) {
         return switch (form) {
             case FIELDS -> ALPACA;
             case SPEAKERS -> SHAREGPT;
@@ -35,11 +35,11 @@ public enum ExampleFormat {
     }
 
     /** Returns the form that a recipe's format name selects, or null for automatic detection. */
-    public static Talk.Form form(String format) {
+    public static ParsedConversation.Form form(String format) {
         return switch (format) {
-            case "alpaca" -> Talk.Form.FIELDS;
-            case "sharegpt" -> Talk.Form.SPEAKERS;
-            case "messages" -> Talk.Form.ROLES;
+            case "alpaca" -> ParsedConversation.Form.FIELDS;
+            case "sharegpt" -> ParsedConversation.Form.SPEAKERS;
+            case "messages" -> ParsedConversation.Form.ROLES;
             default -> null;
         };
     }

@@ -12,7 +12,7 @@ import org.steelworks.core.spec.FieldRole;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.chat.InvalidConversation;
-import org.steelworks.text.chat.Talk;
+import org.steelworks.text.chat.ParsedConversation;
 import org.steelworks.text.chat.Turns;
 
 /**
@@ -21,7 +21,7 @@ import org.steelworks.text.chat.Turns;
  * @param kind the kind of run, which determines whether conversations, pairs or prompts are needed
  * @param form the conversation form to use if a row has several, or null to detect it
  */
-public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
+public record ExampleReader(RunKind kind, ParsedConversation.Form form, FieldMap fields) {
     private static final List<String> CHOSEN_FIELDS = List.of(
             "chosen", "chosen_response", "chosen_messages", "chosen_answer", "response_chosen", "preferred_output");
     private static final List<String> REJECTED_FIELDS = List.of(
@@ -33,7 +33,8 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
             "non_preferred_output");
     private static final List<String> LABEL_FIELDS = List.of("kto_tag", "label");
     private static final String ANSWER = "answer";
-    private static final List<String> REFERENCE_ANSWER_FIELDS = List.of("ground_truth", "final_answer", "expected_answer");
+    private static final List<String> REFERENCE_ANSWER_FIELDS =
+            List.of("ground_truth", "final_answer", "expected_answer");
 
     /** Whether a row is a list of messages without an object around it. */
     public static boolean isBareList(JsonNode row) {
@@ -61,8 +62,8 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
         RowFields row = new RowFields(value, fields.values(value));
         boolean readsReasoning =
                 !row.isMapped(FieldRole.REASONING) || row.mapped().get(FieldRole.REASONING) != null;
-        Dialogue dialogue =
-                new Dialogue(new MessageReader(readsReasoning, kind != RunKind.DPO && kind != RunKind.GRPO));
+        ConversationBuilder dialogue =
+                new ConversationBuilder(new MessageReader(readsReasoning, kind != RunKind.DPO && kind != RunKind.GRPO));
         boolean hasQuestion = dialogue.read(row, form);
         RowValue chosen = row.get(FieldRole.CHOSEN, CHOSEN_FIELDS);
         RowValue rejected = row.get(FieldRole.REJECTED, REJECTED_FIELDS);
@@ -74,7 +75,7 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
             return sftExample(
                     dialogue, appendAnswer(dialogue, dialogue.turns(), chosen, true), ExampleFormat.PREFERENCE, false);
         }
-        if (!hasQuestion && kind != RunKind.GRPO && (form == null || form == Talk.Form.FIELDS)) {
+        if (!hasQuestion && kind != RunKind.GRPO && (form == null || form == ParsedConversation.Form.FIELDS)) {
             throw missingColumn(row);
         }
         if (!hasQuestion) {
@@ -114,7 +115,7 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
      * Returns the row's turns with its answer field appended. If a message list already ends with an answer, that field
      * is ignored unless {@code data.fields} maps it.
      */
-    private static List<Turn> turnsWithAnswer(RowFields row, Dialogue dialogue) {
+    private static List<Turn> turnsWithAnswer(RowFields row, ConversationBuilder dialogue) {
         List<Turn> turns = dialogue.turns();
         RowValue answer = row.get(FieldRole.ANSWER, Turns.ANSWER_FIELDS);
         boolean hasAnswer = answer != null && !answer.isEmpty();
@@ -131,8 +132,8 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
         }
         if (endsWithAnswer(turns)) {
             last(turns)
-                    .addReasoning(
-                            row.get(FieldRole.REASONING, dialogue.isMessageList() ? List.of() : MessageReader.REASONING));
+                    .addReasoning(row.get(
+                            FieldRole.REASONING, dialogue.isMessageList() ? List.of() : MessageReader.REASONING));
         }
         return turns;
     }
@@ -141,7 +142,7 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
      * Whether the row's KTO label marks it as undesirable. Outside KTO layouts, labels of 0 and 1 are ignored, because
      * they are probably class indices.
      */
-    private static boolean isUndesirable(RowFields row, Dialogue dialogue) {
+    private static boolean isUndesirable(RowFields row, ConversationBuilder dialogue) {
         RowValue label = row.get(FieldRole.LABEL, LABEL_FIELDS);
         if (label == null || label.isEmpty()) {
             return false;
@@ -165,7 +166,8 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
      * Builds an SFT example. Only answers that follow a question are trained on, and messages after the last answer are
      * dropped.
      */
-    private static Example sftExample(Dialogue dialogue, List<Turn> turns, ExampleFormat format, boolean undesirable) {
+    private static Example sftExample(
+            ConversationBuilder dialogue, List<Turn> turns, ExampleFormat format, boolean undesirable) {
         int end = turns.size();
         while (end > 0 && !turns.get(end - 1).hasRole(Turn.ASSISTANT)) {
             end--;
@@ -195,24 +197,26 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
                     "has no question in front of an answer",
                     "a message of the user before one of the assistant");
         }
-        Talk conversation = toConversation(dialogue, turns.subList(0, end), Use.ANSWER);
-        return new Example.Answers(conversation, format, lossFlags, leadingAnswers, turns.size() - end, undesirable);
+        ParsedConversation conversation = toConversation(dialogue, turns.subList(0, end), Use.ANSWER);
+        return new Example.Supervised(conversation, format, lossFlags, leadingAnswers, turns.size() - end, undesirable);
     }
 
     /**
      * Builds a preference pair. If there is no chosen field, the row's regular answer is used as the chosen one, as in
      * ms-swift.
      */
-    private static Example preferencePair(RowFields row, Dialogue dialogue, RowValue chosen, RowValue rejected) {
-        if (rejected == null || (chosen == null && !Dialogue.hasUserTurn(dialogue.turns()))) {
+    private static Example preferencePair(
+            RowFields row, ConversationBuilder dialogue, RowValue chosen, RowValue rejected) {
+        if (rejected == null || (chosen == null && !ConversationBuilder.hasUserTurn(dialogue.turns()))) {
             throw new InvalidConversation(
                     InvalidConversation.Cause.NO_ANSWER,
                     chosen == null && rejected != null ? "chosen" : "rejected",
                     "is not among the fields" + RowFields.formatKeys(row.row()),
                     "a pair of answers; data.fields.chosen and data.fields.rejected map other names");
         }
-        List<Turn> chosenTurns =
-                chosen == null ? turnsWithAnswer(row, dialogue) : appendAnswer(dialogue, dialogue.turns(), chosen, true);
+        List<Turn> chosenTurns = chosen == null
+                ? turnsWithAnswer(row, dialogue)
+                : appendAnswer(dialogue, dialogue.turns(), chosen, true);
         if (!endsWithAnswer(chosenTurns)) {
             throw new InvalidConversation(
                     InvalidConversation.Cause.NO_ANSWER,
@@ -233,14 +237,16 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
         ChatMessage chosenMessage = toMessage(last(chosenTurns), Use.CHOSEN);
         ChatMessage rejectedMessage = toMessage(last(rejectedTurns), Use.REJECTED);
         withoutLast(rejectedTurns).forEach(turn -> turn.buildAndMarkUsed(Use.PROMPT));
-        return new Example.Pair(toConversation(dialogue, prompt, Use.PROMPT), ExampleFormat.PREFERENCE, chosenMessage, rejectedMessage);
+        return new Example.Pair(
+                toConversation(dialogue, prompt, Use.PROMPT), ExampleFormat.PREFERENCE, chosenMessage, rejectedMessage);
     }
 
     /**
      * Returns the prompt followed by the answer in {@code field}. If the field holds the whole conversation, it
      * replaces the prompt.
      */
-    private static List<Turn> appendAnswer(Dialogue dialogue, List<Turn> prompt, RowValue field, boolean isPair) {
+    private static List<Turn> appendAnswer(
+            ConversationBuilder dialogue, List<Turn> prompt, RowValue field, boolean isPair) {
         List<Turn> answerTurns = dialogue.answer(field, isPair);
         if (!endsWithAnswer(answerTurns)) {
             throw new InvalidConversation(
@@ -250,10 +256,13 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
                     "a last message of the assistant");
         }
         List<Turn> all = new ArrayList<>(prompt);
-        if (Dialogue.hasUserTurn(answerTurns) && (isPair || repeatsPrompt(answerTurns, prompt))) {
+        if (ConversationBuilder.hasUserTurn(answerTurns) && (isPair || repeatsPrompt(answerTurns, prompt))) {
             Set<ChatMessage> repeated = new HashSet<>(messages(answerTurns));
-            prompt.stream().filter(turn -> repeated.contains(turn.message())).forEach(turn -> turn.buildAndMarkUsed(Use.PROMPT));
-            all.removeIf(turn -> !turn.hasRole(Turn.SYSTEM) || answerTurns.get(0).hasRole(Turn.SYSTEM));
+            prompt.stream()
+                    .filter(turn -> repeated.contains(turn.message()))
+                    .forEach(turn -> turn.buildAndMarkUsed(Use.PROMPT));
+            all.removeIf(
+                    turn -> !turn.hasRole(Turn.SYSTEM) || answerTurns.get(0).hasRole(Turn.SYSTEM));
         } else if (prompt.stream().allMatch(turn -> turn.hasRole(Turn.SYSTEM))) {
             throw new InvalidConversation(
                     InvalidConversation.Cause.NO_QUESTION,
@@ -278,7 +287,7 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
         return !prompt.isEmpty() && messages(answerTurns).contains(last(prompt).message());
     }
 
-    private static Example prompt(RowFields row, Dialogue dialogue) {
+    private static Example prompt(RowFields row, ConversationBuilder dialogue) {
         List<Turn> turns = dialogue.turns();
         // A final assistant message serves as the reference answer.
         Turn referenceTurn = endsWithAnswer(turns) ? turns.remove(turns.size() - 1) : null;
@@ -289,7 +298,7 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
                     "has no question",
                     "a message of the user in its prompt");
         }
-        Talk conversation = toConversation(dialogue, turns, Use.PROMPT);
+        ParsedConversation conversation = toConversation(dialogue, turns, Use.PROMPT);
         ObjectNode fields =
                 row.row().node() instanceof ObjectNode all ? all.deepCopy() : JsonNodeFactory.instance.objectNode();
         fields.put("prompt", lastText(turns));
@@ -305,8 +314,8 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
         } else if (referenceAnswer != null && !referenceAnswer.isEmpty()) {
             referenceTurn = null;
             referenceAnswer.use(Use.KEY);
-            boolean hasExponent =
-                    referenceAnswer.node().isNumber() && !referenceAnswer.scalar().equals(referenceAnswer.node().asText());
+            boolean hasExponent = referenceAnswer.node().isNumber()
+                    && !referenceAnswer.scalar().equals(referenceAnswer.node().asText());
             fields.set(ANSWER, hasExponent ? fields.textNode(referenceAnswer.scalar()) : referenceAnswer.node());
         } else if (!fallsBackToSftAnswer) {
             referenceTurn = null;
@@ -330,9 +339,11 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
         return nested != null && !nested.isEmpty() ? nested : row.row().field(REFERENCE_ANSWER_FIELDS);
     }
 
-    private static Talk toConversation(Dialogue dialogue, List<Turn> turns, Use answerUse) {
-        return new Talk(
-                turns.stream().map(turn -> toMessage(turn, answerUse)).toList(), dialogue.consumeTools(), dialogue.form());
+    private static ParsedConversation toConversation(ConversationBuilder dialogue, List<Turn> turns, Use answerUse) {
+        return new ParsedConversation(
+                turns.stream().map(turn -> toMessage(turn, answerUse)).toList(),
+                dialogue.consumeTools(),
+                dialogue.form());
     }
 
     private static ChatMessage toMessage(Turn turn, Use answerUse) {

@@ -61,13 +61,17 @@ public final class FieldMap {
      */
     Map<FieldRole, RowValue> values(RowValue row) {
         Map<FieldRole, RowValue> values = new EnumMap<>(FieldRole.class);
-        boolean hasMappedColumn = columns.values().stream().flatMap(List::stream).anyMatch(column -> row.at(column) != null);
+        boolean hasMappedColumn =
+                columns.values().stream().flatMap(List::stream).anyMatch(column -> row.at(column) != null);
         mappings.forEach((role, text) -> {
             if (text.isEmpty()) {
                 values.put(role, null);
             } else if (hasMappedColumn) {
                 values.put(
-                        role, isTemplate(text) ? renderTemplate(role, row) : column(role, text, row, REQUIRED.contains(role)));
+                        role,
+                        isTemplate(text)
+                                ? renderTemplate(role, row)
+                                : column(role, text, row, REQUIRED.contains(role)));
             }
         });
         return values;

@@ -60,7 +60,8 @@ public final class InputTally {
     }
 
     private Key key(String source, FieldUse use) {
-        String name = use.field().length() > MAX_NAME_LENGTH ? use.field().substring(0, MAX_NAME_LENGTH) + "…" : use.field();
+        String name =
+                use.field().length() > MAX_NAME_LENGTH ? use.field().substring(0, MAX_NAME_LENGTH) + "…" : use.field();
         Key key = new Key(source, name, use.use());
         if (fields.size() < MAX_FIELDS || fields.containsKey(key)) {
             return key;

@@ -66,7 +66,9 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
         RowValue role = item.field(Turns.ROLE_FIELDS);
         return role != null
                 && ROLES.contains(Turns.role(role.scalar()))
-                && (item.field(CONTENT_KEYS) != null || item.field(TOOL_CALL_KEYS) != null || item.field(REASONING_KEYS) != null);
+                && (item.field(CONTENT_KEYS) != null
+                        || item.field(TOOL_CALL_KEYS) != null
+                        || item.field(REASONING_KEYS) != null);
     }
 
     private static void rejectMalformedMessageList(RowValue text) {
@@ -207,6 +209,9 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
         JsonNode values = arguments == null || arguments.isEmpty()
                 ? JsonNodeFactory.instance.objectNode()
                 : arguments.parsed().node();
-        turn.addToolCall(new ToolCall(name.scalar(), values, turn.readIdentifier(call.field("id"), Use.CALL_ID)), name, arguments);
+        turn.addToolCall(
+                new ToolCall(name.scalar(), values, turn.readIdentifier(call.field("id"), Use.CALL_ID)),
+                name,
+                arguments);
     }
 }

@@ -43,12 +43,12 @@ final class ArrowBatch {
     private static final int MAX_SCALE = 100;
 
     /** Adds one value to a row, as JSON. */
-    interface Values {
+    interface ValueWriter {
         void write(int index, RowBytes row);
     }
 
     /** The values of a field. */
-    record Column(String name, int length, IntPredicate isNull, Values values) {
+    record Column(String name, int length, IntPredicate isNull, ValueWriter values) {
         void write(int index, RowBytes row) {
             if (isNull.test(Objects.checkIndex(index, length))) {
                 row.literal("null");
@@ -97,11 +97,13 @@ final class ArrowBatch {
         }
         ByteBuffer validity = nextBuffer();
         IntPredicate isNull = node.nullCount() == 0 ? index -> false : index -> !bit(validity, index);
-        Values values = dictionaryEncoded ? dictionaryEncoded(field) : values(field, omitsNulls || NullMembers.areOmittedIn(name), depth);
+        ValueWriter values = dictionaryEncoded
+                ? dictionaryEncoded(field)
+                : values(field, omitsNulls || NullMembers.areOmittedIn(name), depth);
         return new Column(name, length, isNull, values);
     }
 
-    private Values values(Field field, boolean omitsNulls, int depth) throws IOException {
+    private ValueWriter values(Field field, boolean omitsNulls, int depth) throws IOException {
         return switch (field.typeType()) {
             case Type.Utf8, Type.Binary -> strings(field, bytes(offsets(false), nextBuffer()));
             case Type.LargeUtf8, Type.LargeBinary -> strings(field, bytes(offsets(true), nextBuffer()));
@@ -122,7 +124,7 @@ final class ArrowBatch {
         };
     }
 
-    private Values scalars(Field field) throws IOException {
+    private ValueWriter scalars(Field field) throws IOException {
         ByteBuffer data = nextBuffer();
         return switch (field.typeType()) {
             case Type.Bool -> (index, row) -> row.literal(Boolean.toString(bit(data, index)));
@@ -164,7 +166,7 @@ final class ArrowBatch {
                 + " in a form that is not supported; remove the column, or save the table as Parquet");
     }
 
-    private static Values decimals(Decimal type, ByteBuffer data) throws DamagedInput {
+    private static ValueWriter decimals(Decimal type, ByteBuffer data) throws DamagedInput {
         int width = type.bitWidth() / Byte.SIZE;
         if (width < 1 || width > 32 || type.scale() < -MAX_SCALE || type.scale() > MAX_SCALE) {
             throw ArrowMessages.damaged();
@@ -178,7 +180,7 @@ final class ArrowBatch {
         };
     }
 
-    private Values dictionaryEncoded(Field field) throws IOException {
+    private ValueWriter dictionaryEncoded(Field field) throws IOException {
         ByteBuffer indices = nextBuffer();
         Int type = field.dictionary().indexType();
         int bits = type == null ? Integer.SIZE : type.bitWidth();
@@ -191,7 +193,7 @@ final class ArrowBatch {
         };
     }
 
-    private static Values strings(Field field, IntFunction<byte[]> bytes) {
+    private static ValueWriter strings(Field field, IntFunction<byte[]> bytes) {
         for (int i = 0; i < field.customMetadataLength(); i++) {
             if ("ARROW:extension:name".equals(field.customMetadata(i).key())
                     && "arrow.json".equals(field.customMetadata(i).value())) {
@@ -221,7 +223,7 @@ final class ArrowBatch {
         };
     }
 
-    private static Values list(IntUnaryOperator offsets, Column elements) {
+    private static ValueWriter list(IntUnaryOperator offsets, Column elements) {
         return (index, row) -> {
             int first = offsets.applyAsInt(index);
             row.punctuation('[');
@@ -236,7 +238,7 @@ final class ArrowBatch {
     }
 
     /** Writes an Arrow map as a JSON object if its keys are strings, otherwise as a list of entries. */
-    private Values map(Field field, boolean omitsNulls, int depth) throws IOException {
+    private ValueWriter map(Field field, boolean omitsNulls, int depth) throws IOException {
         IntUnaryOperator offsets = offsets(false);
         Field entries = field.children(0);
         if (entries.children(0).typeType() != Type.Utf8) {
@@ -261,7 +263,7 @@ final class ArrowBatch {
         };
     }
 
-    private Values struct(Field field, boolean omitsNulls, int depth) throws IOException {
+    private ValueWriter struct(Field field, boolean omitsNulls, int depth) throws IOException {
         List<Column> members = new ArrayList<>();
         for (int i = 0; i < field.childrenLength(); i++) {
             members.add(child(field, i, omitsNulls, depth));

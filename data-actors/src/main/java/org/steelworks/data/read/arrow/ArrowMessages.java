@@ -81,7 +81,9 @@ final class ArrowMessages implements Closeable {
 
     /** @param compression null for none */
     ByteBuffer buffer(Buffer location, BodyCompression compression) throws IOException {
-        if (location.offset() < 0 || location.length() < 0 || location.length() > position - bodyOffset - location.offset()) {
+        if (location.offset() < 0
+                || location.length() < 0
+                || location.length() > position - bodyOffset - location.offset()) {
             throw damaged();
         }
         ByteBuffer stored = bytes(bodyOffset + location.offset(), location.length());

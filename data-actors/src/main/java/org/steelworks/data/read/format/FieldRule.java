@@ -30,7 +30,8 @@ public enum FieldRule {
             List.of("q_main", "option_a", "option_b", "option_c", "option_d", "option_e");
 
     /** The fields that make up the text of an exam question. */
-    static final List<String> EXAM_FIELDS = Stream.concat(QUESTION_FIELDS.stream(), Stream.of("std_ans", "answer_detail"))
+    static final List<String> EXAM_FIELDS = Stream.concat(
+                    QUESTION_FIELDS.stream(), Stream.of("std_ans", "answer_detail"))
             .toList();
 
     /** Matches Python's parser: NaN and Infinity are numbers, and strings have no length limit. */

@@ -80,7 +80,9 @@ public final class GenericReader implements RawReader {
             return new RawRecord.Skipped("no turn has text");
         }
         if (configuredValue.isPresent() || keys.hasAny(TEXT_KEYS) || keys.hasAny(FALLBACK_KEYS)) {
-            return blank(configuredValue.isPresent() ? field.name() : "text", configuredValue.orElse(text == null ? fallbackValue : text));
+            return blank(
+                    configuredValue.isPresent() ? field.name() : "text",
+                    configuredValue.orElse(text == null ? fallbackValue : text));
         }
         throw new MalformedRecord("no field holds a text (" + names(record) + "); name it with --text-field");
     }

@@ -68,7 +68,8 @@ record DatasetCard(List<JsonNode> configs) {
                     }
                 }
             } else if (files.isObject()) {
-                files.properties().forEach(split -> assignMatches(splits, paths, prefix, split.getKey(), split.getValue()));
+                files.properties()
+                        .forEach(split -> assignMatches(splits, paths, prefix, split.getKey(), split.getValue()));
             } else {
                 for (JsonNode entry : asIterable(files)) {
                     assignMatches(
@@ -107,7 +108,9 @@ record DatasetCard(List<JsonNode> configs) {
         boolean anyPrefixMatches = true;
         while (globIndex < glob.length() && anyPrefixMatches) {
             int closingBracket = glob.charAt(globIndex) == '[' ? glob.indexOf(']', globIndex) : -1;
-            int length = glob.startsWith("**/", globIndex) ? 3 : glob.startsWith("**", globIndex) ? 2 : Math.max(1, closingBracket + 1 - globIndex);
+            int length = glob.startsWith("**/", globIndex)
+                    ? 3
+                    : glob.startsWith("**", globIndex) ? 2 : Math.max(1, closingBracket + 1 - globIndex);
             String token = glob.substring(globIndex, globIndex + length);
             globIndex += length;
             boolean[] nextPrefixMatches = new boolean[prefixMatches.length];

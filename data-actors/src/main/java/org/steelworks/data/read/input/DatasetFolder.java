@@ -81,7 +81,10 @@ public final class DatasetFolder {
         }
         DatasetFolder folder = new DatasetFolder(skippedFiles);
         folder.assignSplits(
-                root, files.stream().filter(file -> DATA_FILE_NAMES.accepts(name(file))).toList());
+                root,
+                files.stream()
+                        .filter(file -> DATA_FILE_NAMES.accepts(name(file)))
+                        .toList());
         if (!folder.isDeclaredDataset && !folder.has(Split.TRAIN)) {
             return files;
         }
@@ -103,7 +106,8 @@ public final class DatasetFolder {
         for (Path file : withoutMetadata(listed)) {
             files.put(root.relativize(file).toString().replace('\\', '/'), file);
         }
-        Map<String, String> splitNameByPath = files.isEmpty() ? Map.of() : declaredSplits(root, List.copyOf(files.keySet()));
+        Map<String, String> splitNameByPath =
+                files.isEmpty() ? Map.of() : declaredSplits(root, List.copyOf(files.keySet()));
         isDeclaredDataset |= !splitNameByPath.isEmpty();
         boolean hasPlainTrain = splitNameByPath.containsValue("train");
         files.forEach((path, file) -> {
@@ -118,7 +122,8 @@ public final class DatasetFolder {
             }
         });
         Path folderName = root.toAbsolutePath().normalize().getFileName();
-        boolean isKeyword = folderName != null && Split.words(folderName.toString()).size() == 1;
+        boolean isKeyword =
+                folderName != null && Split.words(folderName.toString()).size() == 1;
         folderSplit = isKeyword && !has(Split.TRAIN) ? Split.of(folderName.toString()) : Split.OTHER;
     }
 
@@ -171,7 +176,7 @@ public final class DatasetFolder {
         for (Map.Entry<Path, Set<String>> folder : dataFilesByFolder.entrySet()) {
             if (!folder.getValue().isEmpty()) {
                 throw new IOException(folder.getKey().resolve(STATE_FILE) + " lists "
-                        + ShownName.of(
+                        + DisplayName.of(
                                 folder.getValue().stream().sorted().findFirst().orElseThrow())
                         + ", which is missing; copy or save the data set again");
             }
@@ -225,7 +230,8 @@ public final class DatasetFolder {
     /** Returns the files of the validation split, falling back to the test split and then to all files. */
     public List<Path> forValidation() {
         Split preferredSplit = has(Split.VALIDATION) ? Split.VALIDATION : Split.TEST;
-        Predicate<Split> used = split -> split == preferredSplit || !has(preferredSplit) || (split == Split.OTHER && !has(Split.TRAIN));
+        Predicate<Split> used =
+                split -> split == preferredSplit || !has(preferredSplit) || (split == Split.OTHER && !has(Split.TRAIN));
         of(used.negate()).forEach(file -> skippedFiles.add(file, "it is not in the split that is used for validation"));
         return of(used);
     }

@@ -25,7 +25,7 @@ public final class DetectedEncodings {
     }
 
     private static String summarize(List<String> names, String encoding) {
-        String first = ShownName.of(names.get(0));
+        String first = DisplayName.of(names.get(0));
         return names.size() == 1
                 ? first + " was read as " + encoding
                 : String.format("%,d files were read as %s, such as %s", names.size(), encoding, first);

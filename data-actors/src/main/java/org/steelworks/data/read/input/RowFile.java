@@ -22,7 +22,7 @@ import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.record.RecordSource;
 import org.steelworks.data.read.record.TextField;
 import org.steelworks.data.read.sheet.TableLayout;
-import org.steelworks.data.read.unit.TextFiles;
+import org.steelworks.data.read.unit.TextFileOptions;
 import org.steelworks.text.encoding.Encoding;
 
 /**
@@ -36,7 +36,7 @@ public final class RowFile {
     private static final Pattern JSON_START = Pattern.compile("[^!-~]*+([{\\[]|$)");
 
     /** Receives each row. */
-    public interface Rows {
+    public interface RowConsumer {
         void accept(RawLine row) throws IOException;
     }
 
@@ -69,8 +69,9 @@ public final class RowFile {
             throw new DamagedInput(path + " is a Git LFS pointer instead of the data; run git lfs pull in its folder");
         }
         try {
-            FormatScan.Detection detection =
-                    new FormatScan(name, path, TextField.TEXT, TextFiles.DEFAULT, MAX_ROW_BYTES).detectContainer();
+            FormatDetector.Detection detection = new FormatDetector(
+                            name, path, TextField.TEXT, TextFileOptions.DEFAULT, MAX_ROW_BYTES)
+                    .detectContainer();
             String lowerName = name.toLowerCase(Locale.ROOT);
             Container container = detection.container();
             if (lowerName.endsWith(".parquet")) {
@@ -80,7 +81,7 @@ public final class RowFile {
                 container = JSON_START.matcher(prefix).lookingAt() ? container : Container.CSV;
             }
             return new RowFile(path, layout, container, detection.encoding());
-        } catch (FormatScan.NotRead e) {
+        } catch (FormatDetector.UnsupportedFile e) {
             throw new DamagedInput(path + " cannot be read: " + e.getMessage());
         }
     }
@@ -104,16 +105,17 @@ public final class RowFile {
     }
 
     /** @throws DamagedInput naming file and row, if a part of the file cannot be read */
-    public void forEach(Rows consumer) throws IOException {
+    public void forEach(RowConsumer consumer) throws IOException {
         forFirst(Long.MAX_VALUE, consumer);
     }
 
     /** Reads at most {@code limit} rows, and returns the number read. */
-    public long forFirst(long limit, Rows consumer) throws IOException {
+    public long forFirst(long limit, RowConsumer consumer) throws IOException {
         long count = 0;
         ReadOptions readOptions =
                 ReadOptions.whole(MAX_ROW_BYTES, ReadingRules.CORRECTED).withEncoding(encoding);
-        OpenRecords open = OpenRecords.open(path, path.getFileName().toString(), container, List.of(), layout, readOptions);
+        OpenRecords open =
+                OpenRecords.open(path, path.getFileName().toString(), container, List.of(), layout, readOptions);
         try (RecordSource records = open.records()) {
             source = records;
             for (RawLine line = records.next(); line != null && count < limit; line = records.next()) {
@@ -121,7 +123,7 @@ public final class RowFile {
                 if (!line.problem().isEmpty() && (line.laterRecordsLost() || line.bytes().length == 0)) {
                     boolean hasHint =
                             line.problem().matches(".*; (add|copy|decrypt|export|extract|open|remove|save|shorten) .*");
-                    throw new DamagedInput(ShownName.of(location(line.number()) + ": " + line.problem())
+                    throw new DamagedInput(DisplayName.of(location(line.number()) + ": " + line.problem())
                             + (hasHint ? "" : "; repair the file, or leave it out"));
                 }
                 consumer.accept(line);

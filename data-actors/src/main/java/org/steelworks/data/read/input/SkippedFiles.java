@@ -29,7 +29,8 @@ public final class SkippedFiles {
 
     /** Notes a part of a file that is not read, such as {@code skipped sheet "Notes"}. */
     public void addPartialSkip(Path file, String note) {
-        partialSkips.computeIfAbsent(
+        partialSkips
+                .computeIfAbsent(
                         NUMBERS_AND_QUOTES.matcher(note).replaceAll("0"), kind -> new Cause(note, new ArrayList<>()))
                 .files()
                 .add(file);
@@ -41,7 +42,7 @@ public final class SkippedFiles {
                 .sorted((a, b) -> Integer.compare(b.files().size(), a.files().size()))
                 .map(cause -> summarize(cause.why(), cause.files()));
         Stream<String> partial = partialSkips.values().stream()
-                .map(part -> ShownName.of(part.files().get(0)) + ": " + part.why()
+                .map(part -> DisplayName.of(part.files().get(0)) + ": " + part.why()
                         + (part.files().size() == 1
                                 ? ""
                                 : " (and " + (part.files().size() - 1) + " more like this)"));
@@ -50,8 +51,8 @@ public final class SkippedFiles {
 
     private static String summarize(String reason, List<Path> files) {
         return files.size() == 1
-                ? ShownName.of(files.get(0)) + " was skipped: " + reason
+                ? DisplayName.of(files.get(0)) + " was skipped: " + reason
                 : String.format(
-                        "%,d files were skipped, such as %s: %s", files.size(), ShownName.of(files.get(0)), reason);
+                        "%,d files were skipped, such as %s: %s", files.size(), DisplayName.of(files.get(0)), reason);
     }
 }

@@ -12,7 +12,7 @@ import org.jsoup.nodes.Document;
 import org.jsoup.nodes.Element;
 import org.steelworks.data.read.page.PageEncoding;
 import org.steelworks.data.read.page.PageText;
-import org.steelworks.data.read.page.PlainLayout;
+import org.steelworks.data.read.page.PlainTextBuilder;
 import org.steelworks.data.read.record.DamagedInput;
 import org.steelworks.text.encoding.Encoding;
 
@@ -44,7 +44,7 @@ final class EpubText {
                 }
             }
         }
-        PlainLayout text = new PlainLayout();
+        PlainTextBuilder text = new PlainTextBuilder();
         for (String chapter : chapters) {
             try {
                 text.appendVerbatim(chapter(chapter, parts.bytes(chapter)));

@@ -14,16 +14,19 @@ import java.util.stream.Stream;
  */
 final class HyphenRule {
     private static final Pattern WORD = Pattern.compile("[\\p{L}\\p{M}\\p{N}]++(?:-[\\p{L}\\p{M}\\p{N}]++)*+");
-    private static final Set<String> COMPOUND_PREFIXES = words("well self half ill non cross semi quasi high low long short"
-            + " full real open third twenty thirty forty fifty sixty seventy eighty ninety");
-    private static final Set<String> COMPOUND_SUFFIXES = words("based known specific related oriented defined friendly scale"
-            + " level term free driven owned made shaped sized style class quality year old dimensional purpose");
+    private static final Set<String> COMPOUND_PREFIXES =
+            words("well self half ill non cross semi quasi high low long short"
+                    + " full real open third twenty thirty forty fifty sixty seventy eighty ninety");
+    private static final Set<String> COMPOUND_SUFFIXES = words(
+            "based known specific related oriented defined friendly scale"
+                    + " level term free driven owned made shaped sized style class quality year old dimensional purpose");
     private static final Set<String> SUFFIXES = words("ing ings er ers est ed ly ness ish less ize ized izes ization"
             + " ity ities ism istic ist en ened age ages way ways light lights lighted lighting cut cuts hand"
             + " sense nar nars colon colons conductor conductors come itude eth");
     /** Words that usually form compounds without a hyphen, as in "framework". */
-    private static final Set<String> UNHYPHENATED_PREFIXES = words("with some every there where what when over under them your else"
-            + " work data name time back down frame inter counter after through never");
+    private static final Set<String> UNHYPHENATED_PREFIXES =
+            words("with some every there where what when over under them your else"
+                    + " work data name time back down frame inter counter after through never");
 
     private static final Set<String> CONJUNCTIONS = words("and or und oder bzw");
 
@@ -35,8 +38,8 @@ final class HyphenRule {
         lines.forEachOrdered(line -> {
             Matcher word = WORD.matcher(line);
             while (word.find()) {
-                boolean fragment =
-                        (previousLineHyphenated[0] && word.start() == 0) || (word.end() == line.length() - 1 && endsWithHyphen(line));
+                boolean fragment = (previousLineHyphenated[0] && word.start() == 0)
+                        || (word.end() == line.length() - 1 && endsWithHyphen(line));
                 if (!fragment) {
                     wordCounts.merge(word.group().toLowerCase(Locale.ROOT), 1, Integer::sum);
                 }
@@ -91,10 +94,13 @@ final class HyphenRule {
             // A long compound usually breaks at one of its hyphens.
             return true;
         }
-        boolean bothAreWords =
-                last.length() > 3 && first.length() > 3 && wordCounts.containsKey(last) && wordCounts.containsKey(first);
+        boolean bothAreWords = last.length() > 3
+                && first.length() > 3
+                && wordCounts.containsKey(last)
+                && wordCounts.containsKey(first);
         return COMPOUND_PREFIXES.contains(last)
-                || (!UNHYPHENATED_PREFIXES.contains(last) && (bothAreWords || (last.length() > 2 && COMPOUND_SUFFIXES.contains(first))));
+                || (!UNHYPHENATED_PREFIXES.contains(last)
+                        && (bothAreWords || (last.length() > 2 && COMPOUND_SUFFIXES.contains(first))));
     }
 
     private static Set<String> words(String words) {

@@ -17,7 +17,7 @@ import org.apache.tika.parser.AutoDetectParser;
 import org.apache.tika.parser.ParseContext;
 import org.apache.tika.parser.microsoft.OfficeParserConfig;
 import org.apache.tika.sax.BodyContentHandler;
-import org.steelworks.data.read.page.PlainLayout;
+import org.steelworks.data.read.page.PlainTextBuilder;
 import org.steelworks.data.read.record.DamagedInput;
 import org.xml.sax.SAXException;
 
@@ -37,8 +37,9 @@ final class LegacyWordText {
         ParseContext context = new ParseContext();
         context.set(OfficeParserConfig.class, config);
         BodyContentHandler handler = new BodyContentHandler(OfficeText.MAX_CHARS);
-        try (InputStream in =
-                fileHeader.startsWith("{\\rtf") ? TikaInputStream.get(moveFootnotesToEnd(file)) : TikaInputStream.get(file)) {
+        try (InputStream in = fileHeader.startsWith("{\\rtf")
+                ? TikaInputStream.get(moveFootnotesToEnd(file))
+                : TikaInputStream.get(file)) {
             new AutoDetectParser().parse(in, handler, metadata, context);
         } catch (EncryptedDocumentException e) {
             throw new DamagedInput(OfficeText.PROTECTED);
@@ -50,7 +51,7 @@ final class LegacyWordText {
         if ("application/octet-stream".equals(metadata.get(Metadata.CONTENT_TYPE))) {
             throw new DamagedInput(OfficeText.DAMAGED);
         }
-        PlainLayout text = new PlainLayout();
+        PlainTextBuilder text = new PlainTextBuilder();
         text.appendVerbatim(handler.toString());
         return text.toString().replaceAll("\\n{3,}", "\n\n");
     }
@@ -73,7 +74,9 @@ final class LegacyWordText {
         }
         body.append(rtf, position, rtf.length());
         int close = body.lastIndexOf("}");
-        return body.insert(close < 0 ? body.length() : close, footnotes).toString().getBytes(StandardCharsets.ISO_8859_1);
+        return body.insert(close < 0 ? body.length() : close, footnotes)
+                .toString()
+                .getBytes(StandardCharsets.ISO_8859_1);
     }
 
     private static int groupEnd(String rtf, int start) {

@@ -44,10 +44,10 @@ public final class OfficeReader {
     }
 
     /** Thrown if no text can be extracted. The message is a clause about the document. */
-    public static final class NoText extends Exception {
+    public static final class ExtractionFailed extends Exception {
         private static final long serialVersionUID = 1L;
 
-        NoText(String message) {
+        ExtractionFailed(String message) {
             super(message);
         }
     }
@@ -62,7 +62,7 @@ public final class OfficeReader {
      *
      * @throws IOException if the child process cannot be started
      */
-    public synchronized OfficeText read(Path file) throws IOException, NoText {
+    public synchronized OfficeText read(Path file) throws IOException, ExtractionFailed {
         if (process == null || !process.isAlive()) {
             start();
         }
@@ -80,7 +80,7 @@ public final class OfficeReader {
             }
             String reply = readString();
             if (kind == OfficeProcess.ERROR) {
-                throw new NoText(reply);
+                throw new ExtractionFailed(reply);
             }
             List<String> warnings = new ArrayList<>();
             for (int remaining = replies.readInt(); remaining > 0; remaining--) {
@@ -89,7 +89,7 @@ public final class OfficeReader {
             return new OfficeText(reply, warnings);
         } catch (IOException e) {
             boolean stalled = watchdog.getDelay(TimeUnit.NANOSECONDS) <= 0;
-            throw new NoText(
+            throw new ExtractionFailed(
                     stalled
                             ? "reading it made no progress for " + timeoutSeconds + " s; export it again or split it"
                             : exitReason(child));

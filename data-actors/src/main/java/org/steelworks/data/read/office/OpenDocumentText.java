@@ -51,7 +51,8 @@ final class OpenDocumentText implements XmlEvents {
                 }
             }
             case "p", "h" -> paragraphDepth++;
-            case "span" -> scriptMarkers.push(scriptStyles.getOrDefault(attribute(xml, "style-name"), scriptMarkers.element()));
+            case "span" ->
+                scriptMarkers.push(scriptStyles.getOrDefault(attribute(xml, "style-name"), scriptMarkers.element()));
             case "s" -> {
                 String count = attribute(xml, "c");
                 add(" ".repeat(count.matches("\\d{1,2}") ? Integer.parseInt(count) : 1));

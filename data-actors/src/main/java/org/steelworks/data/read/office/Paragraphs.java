@@ -1,6 +1,6 @@
 package org.steelworks.data.read.office;
 
-import org.steelworks.data.read.page.PlainLayout;
+import org.steelworks.data.read.page.PlainTextBuilder;
 import org.steelworks.data.read.record.DamagedInput;
 
 /** The paragraphs and tables of a document as plain text. Not thread-safe. */
@@ -8,7 +8,7 @@ final class Paragraphs {
     /** The marker for text that is neither superscript nor subscript. */
     static final char BASELINE = ' ';
 
-    private final PlainLayout text = new PlainLayout();
+    private final PlainTextBuilder text = new PlainTextBuilder();
     /** The content of text boxes, buffered until the enclosing paragraph or table ends. */
     private final StringBuilder pendingTextBoxes = new StringBuilder();
 

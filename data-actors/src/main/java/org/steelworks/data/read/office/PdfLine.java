@@ -27,7 +27,8 @@ record PdfLine(String text, float left, float right, float y, float fontSize, bo
     /** The font size of most text. */
     static float bodyFontSize(List<Page> pages) {
         Map<Float, Integer> counts = new TreeMap<>();
-        pages.forEach(page -> page.lines().forEach(line -> counts.merge(line.fontSize, line.text.length(), Integer::sum)));
+        pages.forEach(
+                page -> page.lines().forEach(line -> counts.merge(line.fontSize, line.text.length(), Integer::sum)));
         return mostFrequent(counts, 1);
     }
 

@@ -20,7 +20,7 @@ import org.apache.pdfbox.pdmodel.interactive.form.PDField;
 import org.apache.pdfbox.pdmodel.interactive.form.PDTextField;
 import org.apache.pdfbox.text.PDFTextStripper;
 import org.apache.pdfbox.text.TextPosition;
-import org.steelworks.data.read.page.PlainLayout;
+import org.steelworks.data.read.page.PlainTextBuilder;
 import org.steelworks.data.read.record.DamagedInput;
 
 /** Collects the lines that PDFBox finds, with their positions. */
@@ -71,7 +71,7 @@ final class PdfPages extends PDFTextStripper {
 
     /** Returns one line per filled text or choice field, prefixed with its label if it has one. */
     private String fields(PDDocument pdf) {
-        PlainLayout text = new PlainLayout();
+        PlainTextBuilder text = new PlainTextBuilder();
         try {
             // Without an argument, PDFBox would first draw the fields.
             PDAcroForm form = pdf.getDocumentCatalog().getAcroForm(null);
@@ -167,7 +167,8 @@ final class PdfPages extends PDFTextStripper {
         TextPosition previousGlyph = null;
         for (Word word : words) {
             TextPosition first = word.glyphs().get(0);
-            float gap = previousGlyph == null ? 0 : (first.getXDirAdj() - right(previousGlyph)) / fontSize(typicalGlyph);
+            float gap =
+                    previousGlyph == null ? 0 : (first.getXDirAdj() - right(previousGlyph)) / fontSize(typicalGlyph);
             if (previousGlyph != null && !isJoined(previousGlyph, first, gap)) {
                 boolean code = isMonospaced(previousGlyph) && isMonospaced(first);
                 int spaces = code ? Math.max(1, Math.min(40, Math.round(gap / 0.55f))) : 1;
@@ -177,7 +178,9 @@ final class PdfPages extends PDFTextStripper {
             if (word.glyphs().stream().allMatch(glyph -> scriptMarker(glyph, typicalGlyph) == Paragraphs.BASELINE)) {
                 text.append(word.text().replace('\u00AD', '\u2010'), Paragraphs.BASELINE);
             } else {
-                word.glyphs().forEach(glyph -> text.append(normalize(glyph.getUnicode()), scriptMarker(glyph, typicalGlyph)));
+                word.glyphs()
+                        .forEach(
+                                glyph -> text.append(normalize(glyph.getUnicode()), scriptMarker(glyph, typicalGlyph)));
             }
             previousGlyph = word.glyphs().get(word.glyphs().size() - 1);
         }
@@ -196,7 +199,7 @@ final class PdfPages extends PDFTextStripper {
     }
 
     private static boolean isUnspaced(TextPosition glyph) {
-        return glyph.getUnicode().codePoints().anyMatch(PlainLayout::isUnspaced);
+        return glyph.getUnicode().codePoints().anyMatch(PlainTextBuilder::isUnspaced);
     }
 
     private static char scriptMarker(TextPosition glyph, TextPosition typicalGlyph) {

@@ -3,7 +3,7 @@ package org.steelworks.data.read.office;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
-import org.steelworks.data.read.page.PlainLayout;
+import org.steelworks.data.read.page.PlainTextBuilder;
 
 /**
  * Rebuilds paragraphs from the lines of a PDF, including across columns and pages. Code, lists and table rows keep
@@ -30,7 +30,7 @@ final class PdfText {
      * @param rightMargin the column's right edge
      * @param indent the indentation of a code line, in characters
      */
-    private record Placed(PdfLine line, int page, float rightMargin, int indent) {}
+    private record PositionedLine(PdfLine line, int page, float rightMargin, int indent) {}
 
     private final HyphenRule hyphens;
     private final float spacing;
@@ -46,7 +46,7 @@ final class PdfText {
     }
 
     static String of(List<PdfLine.Page> rawPages) {
-        List<PdfLine.Page> pages = RunningLineRule.removeHeadersAndFooters(rawPages);
+        List<PdfLine.Page> pages = HeaderFooterRule.removeHeadersAndFooters(rawPages);
         List<PdfLine> all =
                 pages.stream().flatMap(page -> page.lines().stream()).toList();
         PdfText writer = new PdfText(
@@ -54,12 +54,12 @@ final class PdfText {
                 PdfLine.lineSpacing(pages),
                 all.stream().allMatch(PdfLine::monospaced));
         float bodySize = PdfLine.bodyFontSize(pages);
-        List<Placed> footnotes = new ArrayList<>();
-        Placed previous = null;
+        List<PositionedLine> footnotes = new ArrayList<>();
+        PositionedLine previous = null;
         for (int page = 0; page < pages.size(); page++) {
-            List<Placed> lines = positioned(pages.get(page).lines(), page);
+            List<PositionedLine> lines = positioned(pages.get(page).lines(), page);
             int bodyLineCount = bodyLines(pages.get(page).lines(), bodySize);
-            for (Placed line : lines.subList(0, bodyLineCount)) {
+            for (PositionedLine line : lines.subList(0, bodyLineCount)) {
                 if (!footnotes.isEmpty() && writer.breakBetween(previous, line) != Break.NONE) {
                     writer.flushFootnotes(footnotes);
                     previous = null;
@@ -84,13 +84,14 @@ final class PdfText {
         return bodyLineCount == 0 ? lines.size() : bodyLineCount;
     }
 
-    private static List<Placed> positioned(List<PdfLine> lines, int page) {
-        List<Placed> positioned = new ArrayList<>();
+    private static List<PositionedLine> positioned(List<PdfLine> lines, int page) {
+        List<PositionedLine> positioned = new ArrayList<>();
         float codeLeft = 0;
         for (int i = 0; i < lines.size(); i++) {
             PdfLine line = lines.get(i);
             float rightMargin = line.right();
-            for (PdfLine neighbour : lines.subList(Math.max(0, i - NEIGHBOURS), Math.min(lines.size(), i + NEIGHBOURS + 1))) {
+            for (PdfLine neighbour :
+                    lines.subList(Math.max(0, i - NEIGHBOURS), Math.min(lines.size(), i + NEIGHBOURS + 1))) {
                 if (Math.abs(neighbour.left() - line.left()) < 4 * line.fontSize() && isSameSize(line, neighbour)) {
                     rightMargin = Math.max(rightMargin, neighbour.right());
                 }
@@ -100,19 +101,19 @@ final class PdfText {
             float charWidth =
                     Math.max(1, (line.right() - line.left()) / line.text().length());
             int indent = line.monospaced() ? Math.min(40, Math.round((line.left() - codeLeft) / charWidth)) : 0;
-            positioned.add(new Placed(line, page, rightMargin, indent));
+            positioned.add(new PositionedLine(line, page, rightMargin, indent));
         }
         return positioned;
     }
 
-    private void flushFootnotes(List<Placed> lines) {
+    private void flushFootnotes(List<PositionedLine> lines) {
         for (int i = 0; i < lines.size(); i++) {
             add(i == 0 ? null : lines.get(i - 1), lines.get(i));
         }
         lines.clear();
     }
 
-    private void add(Placed previous, Placed next) {
+    private void add(PositionedLine previous, PositionedLine next) {
         String words = next.line().text();
         Break breakBetween = breakBetween(previous, next);
         if (breakBetween != Break.NONE) {
@@ -127,10 +128,10 @@ final class PdfText {
     }
 
     private static boolean needsSpace(int before, int after) {
-        return !PlainLayout.isUnspaced(before) && !PlainLayout.isUnspaced(after) && before != '—';
+        return !PlainTextBuilder.isUnspaced(before) && !PlainTextBuilder.isUnspaced(after) && before != '—';
     }
 
-    private Break breakBetween(Placed previous, Placed following) {
+    private Break breakBetween(PositionedLine previous, PositionedLine following) {
         if (previous == null || !isSameSize(previous.line(), following.line())) {
             return Break.PARAGRAPH;
         }
@@ -156,11 +157,13 @@ final class PdfText {
         if (SENTENCE_END.matcher(line.text()).find()) {
             boolean indented = next.left() > line.left() + 0.8f * line.fontSize()
                     && !LIST_ITEM.matcher(line.text()).lookingAt();
-            return !newColumn && !indented && line.widthInEms() > 20 && isWrapped(previous, next) ? Break.NONE : defaultBreak;
+            return !newColumn && !indented && line.widthInEms() > 20 && isWrapped(previous, next)
+                    ? Break.NONE
+                    : defaultBreak;
         }
         boolean nearlyFull = line.right() - line.left() > 0.6f * (previous.rightMargin() - line.left());
-        boolean unspaced =
-                PlainLayout.isUnspaced(line.text().codePointBefore(line.text().length()));
+        boolean unspaced = PlainTextBuilder.isUnspaced(
+                line.text().codePointBefore(line.text().length()));
         boolean continues = (lowerCase && (newColumn || (nearlyFull && line.widthInEms() > 10)))
                 || (unspaced
                         && line.widthInEms() > 12
@@ -179,14 +182,16 @@ final class PdfText {
     }
 
     /** Whether the line was wrapped, meaning that the first word of the next line would not have fitted on it. */
-    private static boolean isWrapped(Placed positioned, PdfLine next) {
+    private static boolean isWrapped(PositionedLine positioned, PdfLine next) {
         int firstWordLength = 0;
         while (firstWordLength < next.text().length()
                 && next.text().charAt(firstWordLength) > ' '
-                && !PlainLayout.isUnspaced(next.text().charAt(firstWordLength))) {
+                && !PlainTextBuilder.isUnspaced(next.text().charAt(firstWordLength))) {
             firstWordLength++;
         }
-        float width = (next.right() - next.left()) * (firstWordLength + 1) / next.text().length();
+        float width = (next.right() - next.left())
+                * (firstWordLength + 1)
+                / next.text().length();
         return positioned.line().right() + width + next.fontSize() > positioned.rightMargin();
     }
 

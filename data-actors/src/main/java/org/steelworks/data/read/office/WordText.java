@@ -63,7 +63,8 @@ final class WordText implements XmlEvents {
         }
         Map<String, String> related = related(parts, body);
         String numberingPart = related.getOrDefault("numbering", "");
-        WordText text = new WordText(new WordNumbering(parts.has(numberingPart) ? parts.parseXml(numberingPart) : new Element("none")));
+        WordText text = new WordText(
+                new WordNumbering(parts.has(numberingPart) ? parts.parseXml(numberingPart) : new Element("none")));
         parts.stream(body, text);
         for (String kind : List.of("footnote", "endnote")) {
             if (text.referencedNotes.stream().anyMatch(note -> note.startsWith(kind))) {

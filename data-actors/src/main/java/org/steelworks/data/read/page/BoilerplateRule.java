@@ -6,14 +6,15 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.jsoup.nodes.Element;
-import org.steelworks.data.read.page.Measures.Measure;
+import org.steelworks.data.read.page.PageStats.ElementStats;
 
 /**
  * Detects web page boilerplate: menus, banners, sidebars and footers. A class name or ID alone is weak evidence,
  * because a restaurant has a menu and a recipe has cookies, so most names also need matching content.
  */
 final class BoilerplateRule {
-    private static final Set<String> BOILERPLATE_ROLES = words("banner contentinfo dialog alertdialog search menu menubar toolbar");
+    private static final Set<String> BOILERPLATE_ROLES =
+            words("banner contentinfo dialog alertdialog search menu menubar toolbar");
 
     /** Class or ID keywords that mark an element as boilerplate if its text is mostly links. */
     private static final Set<String> LINK_NAMES = words("nav navbar navigation navheader navfooter navbox menu menubar"
@@ -36,9 +37,10 @@ final class BoilerplateRule {
             Pattern.compile("related (posts?|articles?|stories)|share (buttons?|this)|social share|comment respond");
 
     /** Words that are ignored when matching a class name or ID. */
-    private static final Set<String> IGNORED_WORDS = words("site page main global top bottom left right primary secondary js"
-            + " wrapper wrap container inner outer area box bar block section widget notice notification message law"
-            + " info signup form links text slot unit sdk overlay dialog warning alert is");
+    private static final Set<String> IGNORED_WORDS =
+            words("site page main global top bottom left right primary secondary js"
+                    + " wrapper wrap container inner outer area box bar block section widget notice notification message law"
+                    + " info signup form links text slot unit sdk overlay dialog warning alert is");
 
     private static final Set<String> CONTAINERS = words("div ul ol dl table tr td p section aside form center span");
     private static final Pattern WORD_BOUNDARY = Pattern.compile("[^A-Za-z]+|(?<=[a-z])(?=[A-Z])");
@@ -60,7 +62,7 @@ final class BoilerplateRule {
      * @param before the number of prose (non-link) characters before the element
      * @param page the statistics of the whole page
      */
-    record Position(boolean inArticle, boolean inSection, int before, Measure page) {}
+    record Position(boolean inArticle, boolean inSection, int before, ElementStats page) {}
 
     private BoilerplateRule() {}
 
@@ -68,7 +70,7 @@ final class BoilerplateRule {
         return element.nameIs("nav") || element.attr("role").equals("navigation");
     }
 
-    static boolean matches(Element element, Measure stats, Position position) {
+    static boolean matches(Element element, ElementStats stats, Position position) {
         String tag = element.normalName();
         if (tag.equals("a")) {
             return element.attr("href").startsWith("#")
@@ -80,7 +82,7 @@ final class BoilerplateRule {
         if (tag.equals("button")) {
             return isControl(element, stats);
         }
-        if (Measures.isMain(element) || isMostOfPage(stats, position)) {
+        if (PageStats.isMain(element) || isMostOfPage(stats, position)) {
             return false;
         }
         if (isNavigation(element)) {
@@ -120,7 +122,7 @@ final class BoilerplateRule {
      * Returns whether the element holds most of the page's prose. Such an element is kept, since it is a wrapper with a
      * misleading name or lacks its end tag.
      */
-    private static boolean isMostOfPage(Measure stats, Position position) {
+    private static boolean isMostOfPage(ElementStats stats, Position position) {
         return stats.proseChars() > MAX_NOTICE_CHARS
                 && stats.proseChars() * 3L > position.page().proseChars() * 2L
                 && stats.landmarks() == position.page().landmarks();
@@ -130,7 +132,7 @@ final class BoilerplateRule {
      * Returns whether a {@code header} element belongs to a post or chapter rather than to the site. A site header
      * contains links or is the first element of the body.
      */
-    private static boolean isPostHeader(Element header, Measure stats) {
+    private static boolean isPostHeader(Element header, ElementStats stats) {
         Element first = header.firstElementChild();
         return stats.links() == 0
                 && first != null
@@ -147,7 +149,7 @@ final class BoilerplateRule {
      * Returns whether a button is a UI control. Buttons inside a paragraph or heading, and expandable FAQ questions,
      * count as content.
      */
-    private static boolean isControl(Element button, Measure stats) {
+    private static boolean isControl(Element button, ElementStats stats) {
         String parent = button.parent().normalName();
         if (parent.equals("p") || parent.matches("h[1-6]|dt|summary|th")) {
             return false;
@@ -155,11 +157,11 @@ final class BoilerplateRule {
         return stats.text() > MAX_LINE_CHARS || !button.text().matches(".*[?？]");
     }
 
-    private static boolean isMostlyLinks(Measure stats) {
+    private static boolean isMostlyLinks(ElementStats stats) {
         return stats.links() > 0 && stats.linked() * 2L >= stats.text();
     }
 
-    private static boolean hasBoilerplateName(Element element, Measure stats, Position position) {
+    private static boolean hasBoilerplateName(Element element, ElementStats stats, Position position) {
         if (element.attributesSize() == 0 || (element.nameIs("span") && position.inArticle())) {
             return false;
         }
@@ -186,7 +188,8 @@ final class BoilerplateRule {
             boolean notice = words.stream().anyMatch(NOTICE_NAMES::contains);
             if (!words.isEmpty()
                     && (notice || !position.inArticle())
-                    && words.stream().allMatch(word -> NOTICE_NAMES.contains(word) || SITE_LAYOUT_NAMES.contains(word))) {
+                    && words.stream()
+                            .allMatch(word -> NOTICE_NAMES.contains(word) || SITE_LAYOUT_NAMES.contains(word))) {
                 return true;
             }
             if (words.equals(List.of("header"))
@@ -215,7 +218,7 @@ final class BoilerplateRule {
     /**
      * Detects menus, cookie notices and copyright lines that lack a descriptive name, at the start or end of a page.
      */
-    private static boolean isBoilerplateByContent(Element element, Measure stats, Position position) {
+    private static boolean isBoilerplateByContent(Element element, ElementStats stats, Position position) {
         int proseAfter = position.page().proseChars() - position.before() - stats.proseChars();
         if (stats.text() == 0 || element.nameIs("span") || position.before() + proseAfter == 0) {
             return false;
@@ -226,7 +229,8 @@ final class BoilerplateRule {
                     || element.nameIs("td")
                     || element.parent().nameIs("li");
             boolean outside = Math.min(position.before(), proseAfter) < MAX_LINE_CHARS && atEdge;
-            return (partOfTable ? position.before() == 0 || proseAfter == 0 : outside) && !followsHeadingOrColon(element);
+            return (partOfTable ? position.before() == 0 || proseAfter == 0 : outside)
+                    && !followsHeadingOrColon(element);
         }
         // The limit on blocks keeps the search linear in deeply nested pages.
         if (stats.text() > MAX_NOTICE_CHARS || stats.blocks() > MAX_NOTICE_BLOCKS) {
@@ -241,7 +245,7 @@ final class BoilerplateRule {
                 && COPYRIGHT.matcher(element.text()).find();
     }
 
-    private static boolean isCookieNotice(Element element, Measure stats) {
+    private static boolean isCookieNotice(Element element, ElementStats stats) {
         return stats.blocks() <= 4 && CONSENT.matcher(element.text()).find();
     }
 

@@ -13,7 +13,8 @@ import org.jsoup.nodes.Element;
  */
 public final class Formulas {
     private static final Set<String> WRAPPER_CLASSES = Set.of("katex", "katex-display", "mwe-math-element");
-    private static final Set<String> FORMULA_IMAGE_CLASSES = Set.of("math", "tex", "latex", "mwe-math-fallback-image-inline");
+    private static final Set<String> FORMULA_IMAGE_CLASSES =
+            Set.of("math", "tex", "latex", "mwe-math-fallback-image-inline");
     private static final String WIKI_STYLE = "{\\displaystyle";
     private static final int MAX_DEPTH = 100;
 

@@ -27,7 +27,8 @@ final class HiddenElements implements Predicate<Element> {
      * CSS classes of line numbers and anchor symbols. They hide an element only if it contains no letters, because
      * layout grids, listings and headings use the same names.
      */
-    private static final Set<String> DECORATION_CLASSES = Set.of("linenos", "lineno", "linenodiv", "gutter", "header-anchor");
+    private static final Set<String> DECORATION_CLASSES =
+            Set.of("linenos", "lineno", "linenodiv", "gutter", "header-anchor");
 
     /** The maximum number of nodes searched for letters, which keeps the total time linear in deeply nested pages. */
     private static final int MAX_SEARCHED_NODES = 200;

@@ -32,7 +32,7 @@ record MainContent(List<Element> roots, Predicate<Element> skipped, boolean hasO
 
     private record Visit(Element element, Position position, boolean inMain, int depth) {}
 
-    static MainContent of(Element body, Predicate<Element> hidden, Measures measures) {
+    static MainContent of(Element body, Predicate<Element> hidden, PageStats measures) {
         Set<Element> boilerplate = Collections.newSetFromMap(new IdentityHashMap<>());
         List<Element> mains = new ArrayList<>();
         List<Element> titles = new ArrayList<>();
@@ -45,14 +45,19 @@ record MainContent(List<Element> roots, Predicate<Element> skipped, boolean hasO
             Element element = visit.element();
             Position rawPosition = visit.position();
             // Exclude the boilerplate removed so far from the prose counts.
-            Measures.Measure remainingPageStats = rawPosition.page().plus(new Measures.Measure(-removedProseChars, 0, 0, 0, 0, 0, 0, 0));
-            Position position = new Position(rawPosition.inArticle(), rawPosition.inSection(), rawPosition.before() - removedProseChars, remainingPageStats);
+            PageStats.ElementStats remainingPageStats =
+                    rawPosition.page().plus(new PageStats.ElementStats(-removedProseChars, 0, 0, 0, 0, 0, 0, 0));
+            Position position = new Position(
+                    rawPosition.inArticle(),
+                    rawPosition.inSection(),
+                    rawPosition.before() - removedProseChars,
+                    remainingPageStats);
             if (visit.depth() > 0 && BoilerplateRule.matches(element, measures.of(element), position)) {
                 boilerplate.add(element);
                 removedProseChars += measures.of(element).proseChars();
                 continue;
             }
-            if (!visit.inMain() && Measures.isMain(element)) {
+            if (!visit.inMain() && PageStats.isMain(element)) {
                 mains.add(element);
             } else if (!visit.inMain() && mains.isEmpty() && element.nameIs("h1")) {
                 if (!element.parent().nameIs("header")) {
@@ -71,16 +76,16 @@ record MainContent(List<Element> roots, Predicate<Element> skipped, boolean hasO
         return choose(body, mains, articles, titles, skipped, hidden);
     }
 
-    private static List<Visit> children(Visit parent, Predicate<Element> hidden, Measures measures) {
+    private static List<Visit> children(Visit parent, Predicate<Element> hidden, PageStats measures) {
         Element element = parent.element();
-        boolean inMain = parent.inMain() || Measures.isMain(element);
+        boolean inMain = parent.inMain() || PageStats.isMain(element);
         boolean inArticle = parent.position().inArticle() || inMain || element.nameIs("article");
         boolean inSection = parent.position().inSection() || inArticle || SECTIONS.contains(element.normalName());
         int proseBefore = parent.position().before();
         List<Visit> children = new ArrayList<>();
         for (Node node : element.childNodes()) {
             if (node instanceof TextNode textNode && !element.nameIs("a")) {
-                proseBefore += Measures.visibleChars(textNode.getWholeText());
+                proseBefore += PageStats.visibleChars(textNode.getWholeText());
             } else if (node instanceof Element child && !hidden.test(child)) {
                 Position position = new Position(
                         inArticle, inSection, proseBefore, parent.position().page());
@@ -98,17 +103,20 @@ record MainContent(List<Element> roots, Predicate<Element> skipped, boolean hasO
             List<Element> titles,
             Predicate<Element> skipped,
             Predicate<Element> hidden) {
-        Measures keptStats = Measures.of(body, skipped);
+        PageStats keptStats = PageStats.of(body, skipped);
         if (keptStats.of(body).text() == 0) {
             return new MainContent(List.of(body), hidden.or(BoilerplateRule::isNavigation), false);
         }
         if (articles.size() == 1
-                && keptStats.of(articles.get(0)).proseChars() * 3L >= keptStats.of(body).proseChars() * 2L) {
+                && keptStats.of(articles.get(0)).proseChars() * 3L
+                        >= keptStats.of(body).proseChars() * 2L) {
             // One article holds most of the prose, so treat everything else as teasers and comments.
             return new MainContent(articles, skipped, true);
         }
-        long mainTextChars = mains.stream().mapToLong(main -> keptStats.of(main).text()).sum();
-        if (mainTextChars == 0 || mainTextChars * MAX_PAGE_TO_MAIN_RATIO < keptStats.of(body).proseChars()) {
+        long mainTextChars =
+                mains.stream().mapToLong(main -> keptStats.of(main).text()).sum();
+        if (mainTextChars == 0
+                || mainTextChars * MAX_PAGE_TO_MAIN_RATIO < keptStats.of(body).proseChars()) {
             return new MainContent(List.of(body), skipped, false);
         }
         boolean titled = mains.stream().anyMatch(main -> keptStats.of(main).titles() > 0);

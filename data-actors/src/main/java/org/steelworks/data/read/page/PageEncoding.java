@@ -87,7 +87,8 @@ public final class PageEncoding {
         }
         EncodingRule.Decision detected = EncodingRule.decide(sample(page, latin.lastIndexOf('>', firstNonAscii) + 1));
         for (String label : labels(latin.substring(0, Math.min(latin.length(), HEAD_BYTES)), contentType)) {
-            Optional<Encoding> declared = forLabel(label).filter(encoding -> decodesWithFewErrors(page, encoding, nonAscii));
+            Optional<Encoding> declared =
+                    forLabel(label).filter(encoding -> decodesWithFewErrors(page, encoding, nonAscii));
             if (declared.isPresent()) {
                 // Site templates often declare Latin-1 regardless of the actual encoding.
                 boolean isWrongLatin1Declaration = declared.get() == Encoding.WINDOWS_1252

@@ -38,15 +38,16 @@ public final class PageText {
     public static String of(String html) {
         Document page = Jsoup.parse(html);
         Predicate<Element> hidden = HiddenElements.of(page);
-        Measures measures = Measures.of(page.body(), hidden);
+        PageStats measures = PageStats.of(page.body(), hidden);
         if (measures.of(page.body()).text() == 0) {
             // Nothing is visible, so assume that JavaScript reveals the hidden elements.
             hidden = HiddenElements::isNeverText;
-            measures = Measures.of(page.body(), hidden);
+            measures = PageStats.of(page.body(), hidden);
         } else if (measures.of(page.body()).proseChars() <= SHORT_PAGE_CHARS) {
             hidden = hidden.and(
-                    revealedByScript(page.body(), measures.of(page.body()).proseChars()).negate());
-            measures = Measures.of(page.body(), hidden);
+                    revealedByScript(page.body(), measures.of(page.body()).proseChars())
+                            .negate());
+            measures = PageStats.of(page.body(), hidden);
         }
         MainContent content = MainContent.of(page.body(), hidden, measures);
         String text = PageWriter.write(content.roots(), content.skipped());
@@ -61,10 +62,12 @@ public final class PageText {
      * placeholder until their script has run.
      */
     private static Predicate<Element> revealedByScript(Element body, int visibleProse) {
-        Measures statsWithHidden = Measures.of(body, HiddenElements::isNeverText);
+        PageStats statsWithHidden = PageStats.of(body, HiddenElements::isNeverText);
         int minProse = Math.max(
                 SHORT_PAGE_CHARS,
-                Math.max(MIN_HIDDEN_TO_VISIBLE_RATIO * visibleProse, statsWithHidden.of(body).proseChars() / 2));
+                Math.max(
+                        MIN_HIDDEN_TO_VISIBLE_RATIO * visibleProse,
+                        statsWithHidden.of(body).proseChars() / 2));
         return element -> statsWithHidden.of(element).proseChars() > minProse
                 && statsWithHidden.of(element).cookies() == 0
                 && !element.nameIs("dialog")

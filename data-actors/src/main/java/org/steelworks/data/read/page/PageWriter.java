@@ -41,7 +41,7 @@ final class PageWriter implements NodeFilter {
     private record OpenElement(int startOffset, boolean verbatim, boolean singleLine, boolean inListItem) {}
 
     private final Predicate<Element> skipped;
-    private final PlainLayout text = new PlainLayout();
+    private final PlainTextBuilder text = new PlainTextBuilder();
     private final Deque<OpenElement> openElements = new ArrayDeque<>();
     /** The next number of each open numbered list. */
     private final Deque<Integer> listCounters = new ArrayDeque<>();
@@ -104,7 +104,8 @@ final class PageWriter implements NodeFilter {
                 case "span" -> {
                     Matcher aligned = ALIGNED.matcher(element.attr("style"));
                     if (aligned.find()) {
-                        text.markSuperOrSubscript(closed.startOffset(), aligned.group(1).equals("super") ? '^' : '_');
+                        text.markSuperOrSubscript(
+                                closed.startOffset(), aligned.group(1).equals("super") ? '^' : '_');
                     }
                 }
                 default -> {}

@@ -81,7 +81,8 @@ final class CellFormats {
         if (asianDate) {
             return date(number, plain);
         }
-        String format = customFormats.containsKey(id) || id == 0 ? customFormats.get(id) : BuiltinFormats.getBuiltinFormat(id);
+        String format =
+                customFormats.containsKey(id) || id == 0 ? customFormats.get(id) : BuiltinFormats.getBuiltinFormat(id);
         if (format == null || format.matches("(?i)general|@|reserved.*|")) {
             // Programs other than Excel store long integers exactly.
             return value.matches("-?[1-9][0-9]*") ? value : plain;

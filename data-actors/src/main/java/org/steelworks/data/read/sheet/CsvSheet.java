@@ -33,14 +33,14 @@ final class CsvSheet implements Sheet {
     /** The Markdown fence around a table that was copied from a chat or a README. */
     private static final Pattern CODE_FENCE = Pattern.compile("```(csv|tsv)?");
 
-    private final Characters in;
+    private final BoundedLatin1Reader in;
     private final CSVParser parser;
     private final Iterator<CSVRecord> rows;
     private final boolean hasSepLine;
     private final boolean numberByLine;
     private long position;
 
-    private CsvSheet(Characters in, CSVParser parser, boolean hasSepLine, boolean numberByLine) {
+    private CsvSheet(BoundedLatin1Reader in, CSVParser parser, boolean hasSepLine, boolean numberByLine) {
         this.in = in;
         this.parser = parser;
         this.rows = parser.iterator();
@@ -79,7 +79,7 @@ final class CsvSheet implements Sheet {
                 .setIgnoreSurroundingSpaces(!exact || dialect.padded())
                 .setIgnoreEmptyLines(false)
                 .get();
-        Characters characters = new Characters(in, maxRowBytes, !dialect.crEndsRows());
+        BoundedLatin1Reader characters = new BoundedLatin1Reader(in, maxRowBytes, !dialect.crEndsRows());
         return new CsvSheet(characters, CSVParser.parse(characters, format), dialect.hasSepLine(), exact);
     }
 
@@ -132,14 +132,14 @@ final class CsvSheet implements Sheet {
     }
 
     /** Maps each byte to one character. It limits the row size, so that an unclosed quote cannot exhaust memory. */
-    private static final class Characters extends Reader {
+    private static final class BoundedLatin1Reader extends Reader {
         private final BufferedInputStream in;
         private final int maxRowBytes;
         private final boolean hidesCr;
         private final byte[] bytes = new byte[1 << 13];
         private long rowBytes;
 
-        Characters(BufferedInputStream in, int maxRowBytes, boolean hidesCr) {
+        BoundedLatin1Reader(BufferedInputStream in, int maxRowBytes, boolean hidesCr) {
             this.in = in;
             this.maxRowBytes = maxRowBytes;
             this.hidesCr = hidesCr;

@@ -40,7 +40,8 @@ final class HeaderRule {
         if (bestIndex != NONE || !layout.defaultColumns().isEmpty()) {
             return bestIndex;
         }
-        int maxCellCount = rows.stream().mapToInt(row -> row.cells().size()).max().orElse(0);
+        int maxCellCount =
+                rows.stream().mapToInt(row -> row.cells().size()).max().orElse(0);
         for (int i = 0; i < rows.size(); i++) {
             if (2 * rows.get(i).cells().size() > maxCellCount) {
                 return i;
@@ -73,7 +74,10 @@ final class HeaderRule {
             String name = cell.replace("\uFEFF", "").replace('\u00A0', ' ').strip();
             if (!name.isEmpty()) {
                 columnNames.put(
-                        column, seen.add(NormalizedKeys.normalize(name)) ? name : name + " (" + defaultColumnName(column) + ")");
+                        column,
+                        seen.add(NormalizedKeys.normalize(name))
+                                ? name
+                                : name + " (" + defaultColumnName(column) + ")");
             }
         });
         return columnNames;

@@ -114,7 +114,8 @@ public final class SheetSource implements RecordSource {
         if (headerIndex > 0) {
             String text = String.join(" ", bufferedRows.get(0).cells().values()).replaceAll("\\p{Cc}", " ");
             int shown = Math.min(EXCERPT_LENGTH, text.codePointCount(0, text.length()));
-            notes.add(skippedRowsMessage(headerIndex) + " above the header: \"" + text.substring(0, text.offsetByCodePoints(0, shown)) + "\"");
+            notes.add(skippedRowsMessage(headerIndex) + " above the header: \""
+                    + text.substring(0, text.offsetByCodePoints(0, shown)) + "\"");
         }
         bufferedRows.subList(0, headerIndex + 1).clear();
     }

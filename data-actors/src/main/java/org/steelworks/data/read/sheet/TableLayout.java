@@ -22,7 +22,8 @@ public record TableLayout(ToIntFunction<Set<String>> knownNameCounter, List<Stri
      * ones.
      */
     public static TableLayout ofTexts(Collection<String> columns) {
-        Set<String> extraColumns = columns.stream().map(NormalizedKeys::normalize).collect(Collectors.toSet());
+        Set<String> extraColumns =
+                columns.stream().map(NormalizedKeys::normalize).collect(Collectors.toSet());
         return new TableLayout(
                 names -> (int) names.stream()
                         .filter(name -> extraColumns.contains(name) || GenericReader.isKnown(name))

@@ -142,7 +142,9 @@ final class Workbook implements Closeable {
         Map<String, Relation> relations = relations(workbookPart);
         readTabs(workbookPart, relations);
         for (Relation relation : relations.values()) {
-            if (relation.type().endsWith("/sharedStrings") && sharedStrings.isEmpty() && parts.containsKey(relation.part())) {
+            if (relation.type().endsWith("/sharedStrings")
+                    && sharedStrings.isEmpty()
+                    && parts.containsKey(relation.part())) {
                 readStrings(relation.part());
             } else if (relation.type().endsWith("/styles") && formats.isEmpty() && parts.containsKey(relation.part())) {
                 try (XmlPart styles = part(relation.part())) {

@@ -79,9 +79,10 @@ public final class WorkbookSource implements RecordSource {
                 }
             }
         }
-        int requiredCount = Math.min(MIN_KNOWN_NAMES, knownNameCounts.values().stream().reduce(0, Math::max));
-        boolean hasTrain =
-                !layout.strict() && knownNameCounts.keySet().stream().anyMatch(tab -> Split.of(tab.name()) == Split.TRAIN);
+        int requiredCount =
+                Math.min(MIN_KNOWN_NAMES, knownNameCounts.values().stream().reduce(0, Math::max));
+        boolean hasTrain = !layout.strict()
+                && knownNameCounts.keySet().stream().anyMatch(tab -> Split.of(tab.name()) == Split.TRAIN);
         knownNameCounts.forEach((tab, nameCount) -> {
             if (hasTrain && Split.of(tab.name()).isHeldOut()) {
                 notes.add(
@@ -96,7 +97,9 @@ public final class WorkbookSource implements RecordSource {
             notes.add("read "
                     + String.join(
                             ", ",
-                            pendingSheets.stream().map(tab -> sheetLabel(tab.name())).toList()));
+                            pendingSheets.stream()
+                                    .map(tab -> sheetLabel(tab.name()))
+                                    .toList()));
         }
         if (book.hasCommentsOrImages()) {
             notes.add("skipped its comments and images");
@@ -119,7 +122,8 @@ public final class WorkbookSource implements RecordSource {
                         throw Workbook.tooLarge();
                     }
                     ended = row.laterRecordsLost();
-                    return new RawLine(rowsBefore + row.number(), records++, row.bytes(), row.problem(), row.laterRecordsLost());
+                    return new RawLine(
+                            rowsBefore + row.number(), records++, row.bytes(), row.problem(), row.laterRecordsLost());
                 }
                 notes.addAll(currentNotes());
                 rowsBefore += current.lines();
@@ -147,7 +151,8 @@ public final class WorkbookSource implements RecordSource {
         return current == null
                 ? List.of()
                 : current.notes().stream()
-                        .map(note -> sheetLabel(sheetNamesByRowOffset.lastEntry().getValue()) + ": " + note)
+                        .map(note ->
+                                sheetLabel(sheetNamesByRowOffset.lastEntry().getValue()) + ": " + note)
                         .toList();
     }
 

@@ -123,7 +123,8 @@ final class Worksheet implements Sheet {
         }
         if (value.isEmpty()) {
             if (formula && !type.equals("str")) {
-                problem = "cell " + cellReference(column) + " has a formula without a saved result; open the workbook in a"
+                problem = "cell " + cellReference(column)
+                        + " has a formula without a saved result; open the workbook in a"
                         + " spreadsheet program and save it";
             }
             return "";

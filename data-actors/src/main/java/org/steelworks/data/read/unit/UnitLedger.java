@@ -34,7 +34,7 @@ public final class UnitLedger {
     public record Counts(long documents, long kept) {}
 
     /** First line of the file. */
-    private record Head(String plan) {}
+    private record Header(String plan) {}
 
     /** Each line after the first. */
     private record Entry(int unit, UnitTally tally) {}
@@ -51,7 +51,7 @@ public final class UnitLedger {
         if (!Files.exists(folder.ledger()) || !read(folder.ledger(), planDigest, ledger::recordCounts)) {
             folder.remove();
             Files.createDirectories(folder.folder());
-            store.append(folder.ledger(), JSON.writeValueAsString(new Head(planDigest)));
+            store.append(folder.ledger(), JSON.writeValueAsString(new Header(planDigest)));
         }
         return ledger;
     }
@@ -105,7 +105,7 @@ public final class UnitLedger {
                 new BufferedReader(new InputStreamReader(Files.newInputStream(file), StandardCharsets.UTF_8))) {
             String header = lines.readLine();
             if (header == null
-                    || !planDigest.equals(JSON.readValue(header, Head.class).plan())) {
+                    || !planDigest.equals(JSON.readValue(header, Header.class).plan())) {
                 return false;
             }
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {

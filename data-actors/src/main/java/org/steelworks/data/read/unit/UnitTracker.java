@@ -170,7 +170,10 @@ public final class UnitTracker {
 
     /** The number of nodes with running units. */
     public long busyNodes() {
-        return runningAttempts.values().stream().map(Assignment::node).distinct().count();
+        return runningAttempts.values().stream()
+                .map(Assignment::node)
+                .distinct()
+                .count();
     }
 
     /** Whether units are queued but no node accepts work. */

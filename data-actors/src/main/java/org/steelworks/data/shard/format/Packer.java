@@ -7,7 +7,7 @@ package org.steelworks.data.shard.format;
 public final class Packer {
 
     /** Receives the packed tokens in order. */
-    public interface Shards {
+    public interface ShardSink {
         /** Appends IDs to the current shard. */
         void tokens(int[] ids, int from, int to);
 
@@ -16,13 +16,13 @@ public final class Packer {
     }
 
     private final long tokensPerShard;
-    private final Shards shards;
+    private final ShardSink shards;
     private long tokensInShard;
     private long tokens;
     private long sealed;
 
     /** @param tokensPerShard the number of tokens per shard, a multiple of the block length */
-    public Packer(long tokensPerShard, Shards shards) {
+    public Packer(long tokensPerShard, ShardSink shards) {
         this(tokensPerShard, shards, 0, 0);
     }
 
@@ -32,7 +32,7 @@ public final class Packer {
      *
      * @param tokens the position of the next token, at most the end of the finished shards
      */
-    public Packer(long tokensPerShard, Shards shards, long sealed, long tokens) {
+    public Packer(long tokensPerShard, ShardSink shards, long sealed, long tokens) {
         if (tokensPerShard < 1) {
             throw new IllegalArgumentException("a shard holds at least one token, got " + tokensPerShard);
         }

@@ -233,7 +233,10 @@ class DataNodesActorTest {
         host(2);
         PrepareResults.of(run);
 
-        assertThat(progressUpdates.get(progressUpdates.size() - 1).blockedReason().english())
+        assertThat(progressUpdates
+                        .get(progressUpdates.size() - 1)
+                        .blockedReason()
+                        .english())
                 .isEmpty();
         assertThat(result("out")).isEqualTo(referenceResult());
     }

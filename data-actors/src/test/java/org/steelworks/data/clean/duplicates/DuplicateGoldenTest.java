@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.steelworks.data.clean.Likeness;
+import org.steelworks.data.clean.MatchCriterion;
 import org.steelworks.data.clean.dedup.SimHashDeduplicator;
 import org.steelworks.data.clean.dedup.TextNormalizer;
 
@@ -93,7 +93,11 @@ final class DuplicateGoldenTest {
 
     private static SimHashDeduplicator simHash(String tokens, boolean lastShingle, String ignored) {
         return new SimHashDeduplicator(
-                tokens, 6, lastShingle, new TextNormalizer(true, ignored), new Likeness.Near(6, 4));
+                tokens,
+                6,
+                lastShingle,
+                new TextNormalizer(true, ignored),
+                new MatchCriterion.WithinHammingDistance(6, 4));
     }
 
     private static List<JsonNode> lines(Path file) throws Exception {

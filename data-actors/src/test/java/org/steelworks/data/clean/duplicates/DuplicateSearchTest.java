@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.data.clean.Deduplicator;
-import org.steelworks.data.clean.Likeness;
+import org.steelworks.data.clean.MatchCriterion;
 import org.steelworks.data.clean.dedup.ExactDeduplicator;
 import org.steelworks.data.clean.dedup.JaccardDeduplicator;
 import org.steelworks.data.clean.dedup.MinHashBands;
@@ -35,7 +35,7 @@ final class DuplicateSearchTest {
     private Path folder;
 
     /** Parses a text of hexadecimal longs as its signature. */
-    private record Literal(int longs, Likeness similarity) implements Deduplicator {
+    private record Literal(int longs, MatchCriterion similarity) implements Deduplicator {
         @Override
         public int signatureLongs(long first) {
             return longs;
@@ -58,7 +58,8 @@ final class DuplicateSearchTest {
     @ValueSource(longs = {1, 2, 3, 4, 5})
     void shouldFindTheSameNearHashesAsBruteForce(long seed) throws Exception {
         Random random = new Random(seed);
-        Likeness.Near near = new Likeness.Near(4 + random.nextInt(4), 1 + random.nextInt(3));
+        MatchCriterion.WithinHammingDistance near =
+                new MatchCriterion.WithinHammingDistance(4 + random.nextInt(4), 1 + random.nextInt(3));
         List<Long> hashes = new ArrayList<>();
         for (int i = 0; i < 400; i++) {
             long hash = hashes.isEmpty() || random.nextInt(3) == 0
@@ -105,10 +106,10 @@ final class DuplicateSearchTest {
     @ValueSource(longs = {1, 2, 3, 4, 5, 6})
     void shouldReportTheFirstDuplicatePairsOfEachPart(long seed) throws Exception {
         Random random = new Random(seed);
-        Likeness similarity = seed % 3 == 0
-                ? new Likeness.Equal()
-                : seed % 3 == 1 ? new Likeness.Near(4, 2) : new Likeness.AnyPairEqual();
-        int longs = similarity instanceof Likeness.AnyPairEqual ? 4 : 1;
+        MatchCriterion similarity = seed % 3 == 0
+                ? new MatchCriterion.Equal()
+                : seed % 3 == 1 ? new MatchCriterion.WithinHammingDistance(4, 2) : new MatchCriterion.AnyPairEqual();
+        int longs = similarity instanceof MatchCriterion.AnyPairEqual ? 4 : 1;
         List<String> texts = new ArrayList<>();
         for (int i = 0; i < 120; i++) {
             StringBuilder text = new StringBuilder();
@@ -168,10 +169,10 @@ final class DuplicateSearchTest {
     }
 
     private static boolean matches(long[] a, long[] b, Literal literal) {
-        if (literal.similarity() instanceof Likeness.Near near) {
+        if (literal.similarity() instanceof MatchCriterion.WithinHammingDistance near) {
             return Long.bitCount(a[0] ^ b[0]) <= near.distance();
         }
-        if (literal.similarity() instanceof Likeness.Equal) {
+        if (literal.similarity() instanceof MatchCriterion.Equal) {
             return Arrays.equals(a, b);
         }
         return (a[0] == b[0] && a[1] == b[1]) || (a[2] == b[2] && a[3] == b[3]);
@@ -191,7 +192,7 @@ final class DuplicateSearchTest {
     void shouldJoinDocumentsOverSharedBands() throws Exception {
         // Documents 0 and 2 share the first band, and 2 and 3 the second, so all three form a cluster.
         List<String> texts = List.of("1 1 2 2", "3 3 1 1", "1 1 5 5", "7 7 5 5", "2 2 1 9");
-        List<Deduplicator> bands = List.of(new Literal(4, new Likeness.AnyPairEqual()));
+        List<Deduplicator> bands = List.of(new Literal(4, new MatchCriterion.AnyPairEqual()));
         assertThat(Searches.kept(texts, bands, folder, 8)).containsExactly(true, true, false, false, true);
     }
 
@@ -199,11 +200,12 @@ final class DuplicateSearchTest {
     void shouldKeepRelatedPartsButDropTheirCopies() throws Exception {
         List<Path> files = List.of(folder.resolve("signatures"));
         // two parts of a book, and a copy of it
-        for (Likeness similarity : List.of(new Likeness.Equal(), new Likeness.Near(4, 1))) {
+        for (MatchCriterion similarity :
+                List.of(new MatchCriterion.Equal(), new MatchCriterion.WithinHammingDistance(4, 1))) {
             try (OutputStream out = Files.newOutputStream(files.get(0))) {
                 for (long part : new long[] {5, 5, 4, 5}) {
                     out.write(Signatures.record(
-                            0, List.of(new long[] {similarity instanceof Likeness.Equal ? 5 : part})));
+                            0, List.of(new long[] {similarity instanceof MatchCriterion.Equal ? 5 : part})));
                 }
             }
             Path caseFolder =
@@ -224,8 +226,9 @@ final class DuplicateSearchTest {
 
     @Test
     void shouldLetLaterDeduplicatorsSeeWhatEarlierOnesLeft() throws Exception {
-        List<Deduplicator> both =
-                List.of(new Literal(1, new Likeness.Equal()), new Literal(1, new Likeness.Near(2, 1)));
+        List<Deduplicator> both = List.of(
+                new Literal(1, new MatchCriterion.Equal()),
+                new Literal(1, new MatchCriterion.WithinHammingDistance(2, 1)));
         List<Path> files = List.of(folder.resolve("signatures"));
         try (OutputStream out = Files.newOutputStream(files.get(0))) {
             // The first deduplicator drops the second document, which would otherwise link the other two.
@@ -271,7 +274,7 @@ final class DuplicateSearchTest {
     /** Each hash differs from the one before in four of the six blocks, so only one mask finds each link. */
     @Test
     void shouldJoinAChainWhoseLinksDifferentTasksFind() throws Exception {
-        Likeness.Near near = new Likeness.Near(6, 4);
+        MatchCriterion.WithinHammingDistance near = new MatchCriterion.WithinHammingDistance(6, 4);
         SplittableRandom random = new SplittableRandom(1);
         List<Long> masks = HashBlocks.masks(near);
         List<String> texts = new ArrayList<>();

@@ -85,7 +85,7 @@ class RecordSorterTest {
                 }
             }
             expected.sort(Arrays::compareUnsigned);
-            RecordSorter.Sorted sorted = sorter.sorted();
+            RecordSorter.SortedCursor sorted = sorter.sorted();
             assertThat(folder.toFile().list()).as("all runs share one file").hasSizeLessThan(2);
             long[] next = new long[longs];
             for (long[] record : expected) {

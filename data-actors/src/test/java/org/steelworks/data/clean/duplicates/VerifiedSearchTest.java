@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.data.clean.Deduplicator;
-import org.steelworks.data.clean.Likeness;
+import org.steelworks.data.clean.MatchCriterion;
 import org.steelworks.data.clean.dedup.ExactDeduplicator;
 import org.steelworks.data.clean.dedup.JaccardDeduplicator;
 
@@ -197,9 +197,9 @@ final class VerifiedSearchTest {
         }
 
         @Override
-        public Likeness similarity() {
-            Likeness.Verified verified = (Likeness.Verified) JACCARD.similarity();
-            return new Likeness.Verified(verified.keys(), (a, b) -> {
+        public MatchCriterion similarity() {
+            MatchCriterion.Verified verified = (MatchCriterion.Verified) JACCARD.similarity();
+            return new MatchCriterion.Verified(verified.keys(), (a, b) -> {
                 comparisons.incrementAndGet();
                 return verified.check().test(a, b);
             });

@@ -73,7 +73,12 @@ final class EvidenceTest {
         assertThat(evidence.operators().get(1).high())
                 .extracting(BoundaryExample::value)
                 .containsExactly(20.0, 16.0, 10.0, 21.0, 9.0, 2.0);
-        assertThat(evidence.withIndexOffset(7).operators().get(0).examples().get(0).index())
+        assertThat(evidence.withIndexOffset(7)
+                        .operators()
+                        .get(0)
+                        .examples()
+                        .get(0)
+                        .index())
                 .isEqualTo(7);
         // The second filter's histogram excludes documents that the first one dropped.
         assertThat(evidence.operators().get(2).bins().values().stream()

@@ -16,17 +16,17 @@ class ReportPageTest {
         String before = "a <b>bold</b> word";
         String after = "a bold word";
 
-        assertThat(ChangedText.before(before, after)).isEqualTo("a <del>&lt;b&gt;bold&lt;/b&gt;</del> word");
-        assertThat(ChangedText.after(before, after)).isEqualTo("a <ins>bold</ins> word");
-        assertThat(ChangedText.after("same", "same")).isEqualTo("same");
+        assertThat(HtmlDiff.before(before, after)).isEqualTo("a <del>&lt;b&gt;bold&lt;/b&gt;</del> word");
+        assertThat(HtmlDiff.after(before, after)).isEqualTo("a <ins>bold</ins> word");
+        assertThat(HtmlDiff.after("same", "same")).isEqualTo("same");
     }
 
     @Test
     void shouldNotCutACharacterInTwo() {
         // Same high surrogate.
-        assertThat(ChangedText.after("\uD83D\uDE00", "\uD83D\uDE01")).isEqualTo("<ins>\uD83D\uDE01</ins>");
+        assertThat(HtmlDiff.after("\uD83D\uDE00", "\uD83D\uDE01")).isEqualTo("<ins>\uD83D\uDE01</ins>");
         // Same low surrogate.
-        assertThat(ChangedText.after("\uD83C\uDE00", "\uD83D\uDE00")).isEqualTo("<ins>\uD83D\uDE00</ins>");
+        assertThat(HtmlDiff.after("\uD83C\uDE00", "\uD83D\uDE00")).isEqualTo("<ins>\uD83D\uDE00</ins>");
     }
 
     @Test

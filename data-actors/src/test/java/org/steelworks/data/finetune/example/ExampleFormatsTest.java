@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.example.MarkedToken;
-import org.steelworks.core.spec.ExamplesSpec.Learn;
+import org.steelworks.core.spec.ExamplesSpec.LossScope;
 import org.steelworks.core.spec.RunKind;
 
 class ExampleFormatsTest {
@@ -70,9 +70,9 @@ class ExampleFormatsTest {
     void shouldApplyTheRecipesLossMask() throws IOException {
         String row = "{\"history\": [[\"One?\", \"Two.\"]], \"instruction\": \"More?\", \"output\": \"No.\"}";
         String more = "<|im_start|>user\nMore?<|im_end|>\n<|im_start|>assistant\n";
-        requests.learn = Learn.LAST_ANSWER;
+        requests.learn = LossScope.LAST_ANSWER;
         assertThat(text(row)).isEqualTo(ONE + "Two.<|im_end|>\n" + more + "[No.<|im_end|>\n]");
-        requests.learn = Learn.ALL;
+        requests.learn = LossScope.ALL;
         assertThat(text(row)).isEqualTo("[" + ONE + "Two.<|im_end|>\n" + more + "No.<|im_end|>\n]");
     }
 
@@ -122,7 +122,7 @@ class ExampleFormatsTest {
     @Test
     void shouldReadPromptsWithTheirRightAnswers() throws IOException, URISyntaxException {
         requests.kind = RunKind.GRPO;
-        List<ExampleView.Sample> shown = requests.samples(
+        List<ExamplePreview.Sample> shown = requests.samples(
                 Path.of(getClass().getResource("/raw/nested.parquet").toURI()));
         assertThat(shown).hasSize(2);
         assertThat(requests.text(shown.get(0).rows().get(0)))
@@ -140,7 +140,7 @@ class ExampleFormatsTest {
                 folder.resolve("chat/b.json"), "[\n  {\"instruction\": \"One?\",\n   \"output\": \"Two.\"}\n]\n");
         Files.writeString(folder.resolve("chat/README.md"), "About these files.");
 
-        List<ExampleView.Sample> shown = requests.samples(folder.resolve("chat"));
+        List<ExamplePreview.Sample> shown = requests.samples(folder.resolve("chat"));
 
         assertThat(shown).hasSize(2);
         assertThat(requests.text(shown.get(0).rows().get(0))).contains("[今天天气很好，我们去公园吧。<|im_end|>\n]");

@@ -42,7 +42,7 @@ class ExampleGoldenTest {
         requests.tokenizer = Goldens.path("tokenizer");
         requests.template = template;
 
-        List<ExampleView.Sample> shown = requests.samples(Requests.file(folder, "chat.jsonl", lines));
+        List<ExamplePreview.Sample> shown = requests.samples(Requests.file(folder, "chat.jsonl", lines));
 
         assertThat(shown).hasSameSizeAs(lines);
         for (int i = 0; i < lines.length; i++) {

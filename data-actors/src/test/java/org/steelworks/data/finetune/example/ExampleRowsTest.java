@@ -23,7 +23,7 @@ import org.steelworks.core.example.MarkedToken;
 import org.steelworks.core.example.PairSample;
 import org.steelworks.core.example.PromptSample;
 import org.steelworks.core.spec.DataSpec;
-import org.steelworks.core.spec.ExamplesSpec.TooLong;
+import org.steelworks.core.spec.ExamplesSpec.OverlengthPolicy;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.data.shard.format.ShardHeader;
 import org.steelworks.text.Goldens;
@@ -113,7 +113,7 @@ class ExampleRowsTest {
 
     @Test
     void shouldCutAndCountWhatHasNoAnswerLeft() throws IOException {
-        requests.tooLong = TooLong.LLAMA_FACTORY;
+        requests.tooLong = OverlengthPolicy.LLAMA_FACTORY;
         requests.length = 6;
         String longer = "{\"instruction\": \"One?\", \"output\": \"" + "two ".repeat(90) + "\"}";
         Path file = Requests.file(folder, "chat.jsonl", "{\"instruction\": \"One?\", \"output\": \"2\"}", longer);

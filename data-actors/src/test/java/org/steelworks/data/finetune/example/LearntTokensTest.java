@@ -17,8 +17,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.steelworks.core.example.MarkedToken;
-import org.steelworks.core.spec.ExamplesSpec.Learn;
-import org.steelworks.core.spec.ExamplesSpec.TooLong;
+import org.steelworks.core.spec.ExamplesSpec.LossScope;
+import org.steelworks.core.spec.ExamplesSpec.OverlengthPolicy;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.data.finetune.example.InventedTemplate.Message;
 import org.steelworks.text.tokens.Tokenizer;
@@ -38,7 +38,7 @@ class LearntTokensTest {
     private Path folder;
 
     private final Requests requests = new Requests();
-    private final List<ExampleView.Sample> shown = new ArrayList<>();
+    private final List<ExamplePreview.Sample> shown = new ArrayList<>();
     private String report;
     private String refusal;
 
@@ -191,7 +191,7 @@ class LearntTokensTest {
 
     @Test
     void shouldNotSplitForTheLastAnswerOrForAllTokens() throws IOException {
-        requests.learn = Learn.LAST_ANSWER;
+        requests.learn = LossScope.LAST_ANSWER;
         assertThat(encode(InventedTemplate.BLOCK_IN_LAST.jinja, TWO_TURNS))
                 .singleElement()
                 .asString()
@@ -199,7 +199,7 @@ class LearntTokensTest {
                 .endsWith("[<think>\n\n</think>\n\nD.<|im_end|>]\n");
         assertThat(report).contains("such as \"Hm.\"");
 
-        requests.learn = Learn.ALL;
+        requests.learn = LossScope.ALL;
         assertThat(encode(InventedTemplate.BLOCK_IN_LAST.jinja, TWO_TURNS))
                 .singleElement()
                 .asString()
@@ -209,15 +209,15 @@ class LearntTokensTest {
     }
 
     @ParameterizedTest
-    @EnumSource(TooLong.class)
-    void shouldApplyTheLengthLimitToASplitConversation(TooLong tooLong) throws IOException {
+    @EnumSource(OverlengthPolicy.class)
+    void shouldApplyTheLengthLimitToASplitConversation(OverlengthPolicy tooLong) throws IOException {
         String row = TWO_TURNS.replace("D.", "D. ".repeat(200));
         requests.tooLong = tooLong;
 
         List<String> samples = encode(InventedTemplate.BLOCK_IN_LAST.jinja, row);
 
         assertThat(samples)
-                .hasSize(tooLong == TooLong.DROP ? 0 : 2)
+                .hasSize(tooLong == OverlengthPolicy.DROP ? 0 : 2)
                 .allMatch(text -> text.contains("assistant\n[<think>"));
         assertThat(shown).allMatch(sample -> sample.rows().get(0).length <= requests.length);
     }
@@ -252,7 +252,7 @@ class LearntTokensTest {
     /** For each run of learnt tokens, all ids before it and then its own. */
     private List<int[]> contextsAndTargets() {
         List<int[]> found = new ArrayList<>();
-        for (ExampleView.Sample sample : shown) {
+        for (ExamplePreview.Sample sample : shown) {
             int[] row = sample.rows().get(0);
             int[] ids = Arrays.stream(row).map(MarkedToken::id).toArray();
             int start = 0;
@@ -272,7 +272,7 @@ class LearntTokensTest {
     private List<String> encode(String template, String... rows) throws IOException {
         requests.useTemplate(folder, template);
         shown.clear();
-        ExampleView view = new ExampleView(requests.of(
+        ExamplePreview view = new ExamplePreview(requests.of(
                 Requests.file(folder, "rows.jsonl", String.join("\n", rows).replace('\'', '"'))));
         try (Tokenizer tokenizer = Tokenizer.open(requests.tokenizer)) {
             ExampleCounts counts = view.forEach(tokenizer, shown::add);

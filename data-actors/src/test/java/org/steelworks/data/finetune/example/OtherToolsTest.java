@@ -15,8 +15,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.steelworks.core.spec.ExamplesSpec.Learn;
-import org.steelworks.core.spec.ExamplesSpec.TooLong;
+import org.steelworks.core.spec.ExamplesSpec.LossScope;
+import org.steelworks.core.spec.ExamplesSpec.OverlengthPolicy;
 import org.steelworks.core.spec.FieldRole;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.text.tokens.Tokenizer;
@@ -39,8 +39,8 @@ class OtherToolsTest {
     private Path folder;
 
     private final Requests requests = new Requests();
-    private final List<ExampleView.Sample> shown = new ArrayList<>();
-    private ExampleView view;
+    private final List<ExamplePreview.Sample> shown = new ArrayList<>();
+    private ExamplePreview view;
     private ExampleCounts counts;
 
     @BeforeAll
@@ -102,7 +102,7 @@ class OtherToolsTest {
         assertThat(read(row, "{'messages': [" + wrong + "]}")).containsExactly(PROMPT + "Cold.|" + PROMPT + "[Hot.|]");
         assertThat(counts.leftOut()).isEqualTo(Map.of("no answer is flagged for training", 1L));
         assertThat(unused()).isEmpty();
-        requests.learn = Learn.ALL;
+        requests.learn = LossScope.ALL;
         assertThat(read(row).get(0)).contains("]Cold.|[");
     }
 
@@ -111,11 +111,11 @@ class OtherToolsTest {
         String row = "{'messages': [{'role': 'user', 'content': 'Oven?', 'train': false}, " + HOT + "]}";
         read(row);
         assertThat(unused()).isEmpty();
-        requests.learn = Learn.ALL;
+        requests.learn = LossScope.ALL;
         read(row);
         assertThat(unused()).containsExactly("messages[].train 1 false");
 
-        requests.learn = Learn.ANSWERS;
+        requests.learn = LossScope.ANSWERS;
         requests.kind = RunKind.DPO;
         assertThat(read("{'prompt': 'Oven?', 'chosen': {'role': 'assistant', 'content': 'Hot.', 'weight': 0.5},"
                         + " 'rejected': {'role': 'assistant', 'content': 'Cold.', 'loss': false}}"))
@@ -318,7 +318,7 @@ class OtherToolsTest {
     @ParameterizedTest
     @ValueSource(ints = {48, 49, 50, 77})
     void shouldCutTextAndKeepTheMarkersOfTurns(int length) throws IOException {
-        requests.tooLong = TooLong.CUT;
+        requests.tooLong = OverlengthPolicy.CUT;
         requests.length = length;
         String longer = "炉🔥".repeat(200);
         String cut = "[炉🔥]+";
@@ -346,12 +346,12 @@ class OtherToolsTest {
 
     @Test
     void shouldDropWholeExchangesFromTheEndOrFromTheStart() throws IOException {
-        requests.tooLong = TooLong.CUT;
+        requests.tooLong = OverlengthPolicy.CUT;
         requests.length = 60;
         String row = "[" + USER + ", " + HOT + (", " + USER + ", " + COLD).repeat(30) + "]";
 
         assertThat(read(row).get(0)).startsWith(PROMPT + "[Hot.|]").endsWith(PROMPT + "[Cold.|]");
-        requests.learn = Learn.LAST_ANSWER;
+        requests.learn = LossScope.LAST_ANSWER;
         assertThat(read(row).get(0)).startsWith(PROMPT).doesNotContain("Hot").endsWith(PROMPT + "[Cold.|]");
     }
 
@@ -363,7 +363,7 @@ class OtherToolsTest {
                         .map(row -> row.replace('\'', '"').replace('´', '\''))
                         .toArray(String[]::new));
         shown.clear();
-        view = new ExampleView(requests.of(file));
+        view = new ExamplePreview(requests.of(file));
         counts = view.forEach(tokenizer, shown::add);
         return shown.stream()
                 .flatMap(example -> example.rows().stream())

@@ -11,8 +11,8 @@ import java.util.Map;
 import org.steelworks.core.example.MarkedToken;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.spec.ExamplesSpec;
-import org.steelworks.core.spec.ExamplesSpec.Learn;
-import org.steelworks.core.spec.ExamplesSpec.TooLong;
+import org.steelworks.core.spec.ExamplesSpec.LossScope;
+import org.steelworks.core.spec.ExamplesSpec.OverlengthPolicy;
 import org.steelworks.core.spec.FieldRole;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
@@ -26,13 +26,13 @@ final class Requests {
 
     Path tokenizer = TOKENIZER;
     RunKind kind = RunKind.SFT;
-    Learn learn = Learn.ANSWERS;
+    LossScope learn = LossScope.ANSWERS;
     int length = 128;
     double share;
     String format = "auto";
     String template = "qwen";
     String specialInText = "text";
-    TooLong tooLong = TooLong.DROP;
+    OverlengthPolicy tooLong = OverlengthPolicy.DROP;
     Map<FieldRole, String> fields = Map.of();
     boolean packed;
     double maxBad = 0.05;
@@ -81,10 +81,10 @@ final class Requests {
     }
 
     /** Encodes all examples of the files. */
-    List<ExampleView.Sample> samples(Path... train) throws IOException {
-        List<ExampleView.Sample> samples = new ArrayList<>();
+    List<ExamplePreview.Sample> samples(Path... train) throws IOException {
+        List<ExamplePreview.Sample> samples = new ArrayList<>();
         try (Tokenizer open = Tokenizer.open(tokenizer)) {
-            new ExampleView(of(train)).forEach(open, samples::add);
+            new ExamplePreview(of(train)).forEach(open, samples::add);
         }
         return samples;
     }

@@ -17,7 +17,7 @@ import org.steelworks.core.example.MarkedToken;
 import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.chat.ChatRequest;
 import org.steelworks.text.chat.ModelTemplate;
-import org.steelworks.text.chat.Talk;
+import org.steelworks.text.chat.ParsedConversation;
 import org.steelworks.text.chat.ToolCall;
 import org.steelworks.text.tokens.Tokenizer;
 
@@ -75,14 +75,14 @@ class TemplateEncoderTest {
     void shouldExportATemplateThatWritesToolsAsQwenDoes() throws IOException {
         JsonNode tools = new ObjectMapper().readTree("[{\"name\": \"潮\", \"parameters\": {\"n\": [1, 2.5]}}]");
         ToolCall call = new ToolCall("潮", tools.get(0).get("parameters"));
-        Talk talk = new Talk(
+        ParsedConversation talk = new ParsedConversation(
                 List.of(
                         new ChatMessage("user", "When?"),
                         new ChatMessage("assistant", "", List.of(call, call)),
                         new ChatMessage("tool", "6"),
                         new ChatMessage("assistant", "At six.", List.of(call))),
                 tools,
-                Talk.Form.ROLES);
+                ParsedConversation.Form.ROLES);
         String exported = TemplateRule.forTraining("qwen", null, Optional.empty())
                 .orElseThrow()
                 .text();

@@ -31,7 +31,7 @@ import org.steelworks.data.read.record.RecordParser;
 import org.steelworks.data.read.record.RecordSource;
 import org.steelworks.data.read.record.TextField;
 import org.steelworks.data.read.sheet.TableLayout;
-import org.steelworks.data.read.unit.TextFiles;
+import org.steelworks.data.read.unit.TextFileOptions;
 
 /** The binary files come from tools/make_table_cases.py, which also has the expected values. */
 class RowFileTest {
@@ -159,7 +159,8 @@ class RowFileTest {
     void shouldFindATextFieldInAParquetStruct() throws Exception {
         Path path = TABLES.resolve("struct.parquet");
         TextField field = new TextField("Page.body");
-        FormatScan.Detection found = new FormatScan("struct.parquet", path, field, TextFiles.DEFAULT, 1000).detect();
+        FormatDetector.Detection found =
+                new FormatDetector("struct.parquet", path, field, TextFileOptions.DEFAULT, 1000).detect();
         ReadOptions reading = ReadOptions.whole(1000, ReadingRules.CORRECTED);
 
         try (RecordSource records = OpenRecords.open(

@@ -99,7 +99,7 @@ class OfficeReaderTest {
                 .hasMessageContaining("protected by a password");
         assertThatThrownBy(() -> reader.read(word())).hasMessageContaining("holds no text");
         Path broken = Files.write(folder.resolve("broken.pdf"), "%PDF-1.4 and nothing more".getBytes(UTF_8));
-        assertThatThrownBy(() -> reader.read(broken)).isInstanceOf(OfficeReader.NoText.class);
+        assertThatThrownBy(() -> reader.read(broken)).isInstanceOf(OfficeReader.ExtractionFailed.class);
     }
 
     @Test

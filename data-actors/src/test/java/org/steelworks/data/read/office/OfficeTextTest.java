@@ -57,7 +57,8 @@ class OfficeTextTest {
 
     @Test
     void shouldReadOnlyTheSpineInItsOrderWithNamedEntities() throws IOException {
-        OfficeText text = OfficeText.extract(book("t/a a.xhtml", "<p>5 m<sup>2</sup><span epub:type='pagebreak'>7</span>"));
+        OfficeText text =
+                OfficeText.extract(book("t/a a.xhtml", "<p>5 m<sup>2</sup><span epub:type='pagebreak'>7</span>"));
 
         assertThat(text.text()).isEqualTo("Zoë paid £5…\n\nA tip\n\n5 m^2");
         assertThat(text.warnings()).isEmpty();

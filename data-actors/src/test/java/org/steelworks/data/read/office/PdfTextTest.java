@@ -85,7 +85,8 @@ class PdfTextTest {
         }
 
         AtomicInteger progress = new AtomicInteger();
-        assertThat(OfficeText.extract(file, progress::incrementAndGet).text()).isEqualTo(JOINED + "\n\n* It weighed a ton.");
+        assertThat(OfficeText.extract(file, progress::incrementAndGet).text())
+                .isEqualTo(JOINED + "\n\n* It weighed a ton.");
         assertThat(progress).as("each page restarts the time limit").hasValue(3);
     }
 

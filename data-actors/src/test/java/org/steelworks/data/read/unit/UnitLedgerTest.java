@@ -37,7 +37,8 @@ class UnitLedgerTest {
     void shouldRememberWhatIsDone() throws IOException {
         UnitLedger.open(folder(), "plan", store).append(3, TALLY);
 
-        assertThat(UnitLedger.open(folder(), "plan", store).completedUnits()).isEqualTo(Map.of(3, new UnitLedger.Counts(7, 5)));
+        assertThat(UnitLedger.open(folder(), "plan", store).completedUnits())
+                .isEqualTo(Map.of(3, new UnitLedger.Counts(7, 5)));
         assertThat(UnitLedger.tallies(folder(), "plan")).isEqualTo(Map.of(3, TALLY));
     }
 
@@ -58,7 +59,8 @@ class UnitLedgerTest {
 
         UnitLedger.open(folder(), "plan", store).append(4, TALLY);
 
-        assertThat(UnitLedger.open(folder(), "plan", store).completedUnits().keySet()).containsExactly(1, 4);
+        assertThat(UnitLedger.open(folder(), "plan", store).completedUnits().keySet())
+                .containsExactly(1, 4);
     }
 
     @Test

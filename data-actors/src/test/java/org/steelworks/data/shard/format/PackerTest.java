@@ -11,7 +11,7 @@ class PackerTest {
     private final List<List<Integer>> sealed = new ArrayList<>();
     private List<Integer> open = new ArrayList<>();
 
-    private final Packer.Shards memory = new Packer.Shards() {
+    private final Packer.ShardSink memory = new Packer.ShardSink() {
         @Override
         public void tokens(int[] ids, int from, int to) {
             IntStream.range(from, to).forEach(i -> open.add(ids[i]));

@@ -28,7 +28,10 @@ final class Utf8 {
         if (leadByte < (byte) 0xF0) {
             return (leadByte & 0x0F) << 12 | (text[offset + 1] & 0x3F) << 6 | (text[offset + 2] & 0x3F);
         }
-        return (leadByte & 0x07) << 18 | (text[offset + 1] & 0x3F) << 12 | (text[offset + 2] & 0x3F) << 6 | (text[offset + 3] & 0x3F);
+        return (leadByte & 0x07) << 18
+                | (text[offset + 1] & 0x3F) << 12
+                | (text[offset + 2] & 0x3F) << 6
+                | (text[offset + 3] & 0x3F);
     }
 
     /** The start offset of the code point that precedes {@code end}. */

@@ -13,7 +13,7 @@ final class WordEncoder {
     private final BpeTables tables;
     private final MergeTable merges;
     private final WordCache cache = new WordCache();
-    private final LongWord longWord;
+    private final HeapBpeMerger longWord;
     private final int[] ids = new int[MAX_SHORT_WORD_BYTES];
     /** The rank of the pair at positions i and i + 1. */
     private final int[] ranks = new int[MAX_SHORT_WORD_BYTES];
@@ -23,7 +23,7 @@ final class WordEncoder {
     WordEncoder(BpeTables tables) {
         this.tables = tables;
         merges = tables.merges();
-        longWord = new LongWord(merges);
+        longWord = new HeapBpeMerger(merges);
     }
 
     /** Appends the token IDs of the non-empty word {@code text[from, to)}. */

@@ -53,7 +53,8 @@ public final class LargeBytes {
         ByteBuffer[] segments = new ByteBuffer[segmentCount(size, segmentBits)];
         for (int i = 0; i < segments.length; i++) {
             long start = (long) i << segmentBits;
-            segments[i] = channel.map(FileChannel.MapMode.READ_ONLY, from + start, Math.min(1L << segmentBits, size - start))
+            segments[i] = channel.map(
+                            FileChannel.MapMode.READ_ONLY, from + start, Math.min(1L << segmentBits, size - start))
                     .order(ByteOrder.LITTLE_ENDIAN);
         }
         return new LargeBytes(segments, segmentBits, size);

@@ -21,16 +21,16 @@ public record CallFormat(String beforeName, String beforeArguments, String after
     static final String PYTHON_TAG = "<|python_tag|>";
 
     /** A dummy tool call that is rendered through a chat template to discover the template's call syntax. */
-    static final ToolCall PROBE =
-            new ToolCall("probe_name", JsonNodeFactory.instance.objectNode().put("probe_key", "probe_value"), ID_PLACEHOLDER);
+    static final ToolCall PROBE = new ToolCall(
+            "probe_name", JsonNodeFactory.instance.objectNode().put("probe_key", "probe_value"), ID_PLACEHOLDER);
 
     static final Pattern PROBE_ARGUMENTS = Pattern.compile("\\{\\s*\"probe_key\"\\s*:\\s*\"probe_value\"\\s*}");
 
     private static final Pattern JSON_CALL_PATTERN = Pattern.compile("([^{]*\\{[^{}]*\"name\"\\s*:\\s*)\"probe_name\""
             + "(\\s*,\\s*\"(?:arguments|parameters)\"\\s*:\\s*)" + PROBE_ARGUMENTS
             + "(?:([^{}]*}[^{}]*\\{[^{}]*)\"probe_name\"\\2" + PROBE_ARGUMENTS + ")?([^{}]*}[^{}]*)");
-    private static final Pattern NAME_THEN_JSON_PATTERN = Pattern.compile("([<\\[][^{}]+?)probe_name([^{}]*)" + PROBE_ARGUMENTS
-            + "(?:([^{}]+)probe_name\\2" + PROBE_ARGUMENTS + ")?([^{}]*)");
+    private static final Pattern NAME_THEN_JSON_PATTERN = Pattern.compile("([<\\[][^{}]+?)probe_name([^{}]*)"
+            + PROBE_ARGUMENTS + "(?:([^{}]+)probe_name\\2" + PROBE_ARGUMENTS + ")?([^{}]*)");
     private static final Pattern LABELLED_ID =
             Pattern.compile("(?:,\\s*\"id\"\\s*:\\s*\"" + ID_PLACEHOLDER + "\")|\\[CALL_ID]" + ID_PLACEHOLDER);
 
@@ -103,8 +103,8 @@ public record CallFormat(String beforeName, String beforeArguments, String after
         String commonPrefix = closing();
         while (!separator().startsWith(commonPrefix)) {
             int before = commonPrefix.length() - 2;
-            commonPrefix =
-                    commonPrefix.substring(0, Math.max(commonPrefix.lastIndexOf('>', before), commonPrefix.lastIndexOf(']', before)) + 1);
+            commonPrefix = commonPrefix.substring(
+                    0, Math.max(commonPrefix.lastIndexOf('>', before), commonPrefix.lastIndexOf(']', before)) + 1);
         }
         return commonPrefix;
     }

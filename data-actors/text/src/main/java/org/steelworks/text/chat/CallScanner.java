@@ -198,7 +198,9 @@ public final class CallScanner {
     }
 
     private void emitBufferAsText() {
-        pendingText.append(afterCall && !hasText ? "" : pendingWhitespace).append(buffer, pythonTagLength(), buffer.length());
+        pendingText
+                .append(afterCall && !hasText ? "" : pendingWhitespace)
+                .append(buffer, pythonTagLength(), buffer.length());
         pendingWhitespace.setLength(0);
         buffer.setLength(0);
         state = State.TEXT;

@@ -73,7 +73,9 @@ final class CallSyntax {
     Optional<Call> parse(String name, String json) {
         try {
             Call call = isObject ? parseCallObject(json) : new Call(name, json);
-            return functionNames.contains(call.name()) && isJsonObject(call.arguments()) ? Optional.of(call) : Optional.empty();
+            return functionNames.contains(call.name()) && isJsonObject(call.arguments())
+                    ? Optional.of(call)
+                    : Optional.empty();
         } catch (IOException e) {
             return Optional.empty();
         }

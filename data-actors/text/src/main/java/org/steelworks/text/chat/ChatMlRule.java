@@ -53,7 +53,8 @@ public final class ChatMlRule {
      */
     private static boolean hasNoCustomToolOrReasoningFormat(ModelTemplate template, ChatTemplate format) {
         List<ChatMessage> plain = List.of(USER, new ChatMessage("assistant", "Three."));
-        List<ChatMessage> withToolCall = List.of(USER, new ChatMessage("assistant", "Three.", List.of(CallFormat.PROBE)));
+        List<ChatMessage> withToolCall =
+                List.of(USER, new ChatMessage("assistant", "Three.", List.of(CallFormat.PROBE)));
         ArrayNode tools = JsonNodeFactory.instance.arrayNode();
         tools.addObject().put("type", "function").putObject("function").put("name", "probe_tool");
         String plainPrompt = format.prompt(plain);

@@ -25,7 +25,9 @@ public enum MessagePart {
 
     /** The mark of this part in the message at the given index. */
     public char mark(int messageIndex) {
-        return messageIndex < MAX_MESSAGES ? (char) (FIRST_MARK + messageIndex * COUNT + ordinal()) : MarkedText.MESSAGE;
+        return messageIndex < MAX_MESSAGES
+                ? (char) (FIRST_MARK + messageIndex * COUNT + ordinal())
+                : MarkedText.MESSAGE;
     }
 
     /** The index of the message that a mark belongs to, or -1. */

@@ -76,7 +76,8 @@ final class ToolProbe {
 
     Optional<CallFormat> format(ToolCall call) {
         String twoCalls = renderedCalls(call, call);
-        return format(twoCalls).or(() -> format(renderedCalls(call)).filter(single -> twoCalls.isEmpty() || single.isObject()));
+        return format(twoCalls)
+                .or(() -> format(renderedCalls(call)).filter(single -> twoCalls.isEmpty() || single.isObject()));
     }
 
     /** Extracts the call format by comparing the rendering with that of an ordinary answer. */
@@ -89,8 +90,12 @@ final class ToolProbe {
             return Optional.empty();
         }
         String turnPrefix = renderedAnswer.substring(0, answerStart).stripTrailing();
-        String turnSuffix = renderedAnswer.substring(answerStart + ANSWER.content().length()).strip();
-        int end = turnSuffix.isEmpty() ? renderedCalls.length() : renderedCalls.indexOf(turnSuffix, renderedCalls.lastIndexOf(VALUE));
+        String turnSuffix = renderedAnswer
+                .substring(answerStart + ANSWER.content().length())
+                .strip();
+        int end = turnSuffix.isEmpty()
+                ? renderedCalls.length()
+                : renderedCalls.indexOf(turnSuffix, renderedCalls.lastIndexOf(VALUE));
         return renderedCalls.startsWith(turnPrefix) && end >= turnPrefix.length()
                 ? CallFormat.of(renderedCalls.substring(turnPrefix.length(), end))
                 : Optional.empty();

@@ -34,7 +34,7 @@ public final class ToolSupport {
     private final boolean rendersResults;
     private final boolean needsStringArguments;
     private final boolean needsResultNames;
-    private final Set<CallIds.Kind> rejectedIdKinds = EnumSet.noneOf(CallIds.Kind.class);
+    private final Set<CallIdRewriter.Kind> rejectedIdKinds = EnumSet.noneOf(CallIdRewriter.Kind.class);
     private final List<CallFormat> formats = new ArrayList<>();
 
     private ToolSupport(ToolProbe probe) {
@@ -47,7 +47,7 @@ public final class ToolSupport {
         rendersCalls = probe.renders(call);
         rendersResults = probe.rendersResult(precedingCalls(call), call.id(), call.name());
         needsResultNames = rendersResults && !probe.rendersResult(precedingCalls(call), call.id(), "");
-        for (CallIds.Kind kind : CallIds.Kind.values()) {
+        for (CallIdRewriter.Kind kind : CallIdRewriter.Kind.values()) {
             ToolCall other = new ToolCall(call.name(), call.arguments(), kind.example);
             if (rendersResults
                     ? !probe.rendersResult(precedingCalls(other), other.id(), other.name())
@@ -124,7 +124,7 @@ public final class ToolSupport {
      */
     public ChatRequest adapt(ChatRequest request) {
         List<ChatMessage> messages = new ArrayList<>();
-        CallIds ids = new CallIds(rejectedIdKinds, needsResultNames);
+        CallIdRewriter ids = new CallIdRewriter(rejectedIdKinds, needsResultNames);
         boolean afterResult = false;
         for (ChatMessage message : request.messages()) {
             boolean inlineResult = !rendersResults && message.role().equals("tool");

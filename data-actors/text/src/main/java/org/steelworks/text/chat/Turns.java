@@ -96,7 +96,9 @@ public final class Turns {
 
     /** Whether a field with this normalized name usually holds a question, an answer or messages. */
     public static boolean isKnownField(String normalizedName) {
-        return MESSAGE_LIST_FIELDS.contains(normalizedName) || QUESTION_FIELDS.contains(normalizedName) || ANSWER_FIELDS.contains(normalizedName);
+        return MESSAGE_LIST_FIELDS.contains(normalizedName)
+                || QUESTION_FIELDS.contains(normalizedName)
+                || ANSWER_FIELDS.contains(normalizedName);
     }
 
     private void system(NormalizedKeys record) {

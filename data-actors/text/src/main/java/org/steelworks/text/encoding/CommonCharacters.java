@@ -141,7 +141,10 @@ final class CommonCharacters {
     }
 
     private static boolean isAsciiLetter(String text, int index) {
-        return index >= 0 && index < text.length() && text.charAt(index) < 0x80 && Character.isLetter(text.charAt(index));
+        return index >= 0
+                && index < text.length()
+                && text.charAt(index) < 0x80
+                && Character.isLetter(text.charAt(index));
     }
 
     private static boolean isNonAscii(String text, int index) {

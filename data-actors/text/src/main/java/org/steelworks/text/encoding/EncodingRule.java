@@ -69,7 +69,9 @@ public final class EncodingRule {
         List<Scored> scored = new ArrayList<>();
         for (Encoding encoding : Encoding.values()) {
             // Only UTF-16 text can contain zero bytes.
-            if (encoding != Encoding.UTF_8 && encoding.isDetectable() && (!hasNulBytes || UTF16_ENCODINGS.contains(encoding))) {
+            if (encoding != Encoding.UTF_8
+                    && encoding.isDetectable()
+                    && (!hasNulBytes || UTF16_ENCODINGS.contains(encoding))) {
                 scored.add(new Scored(encoding, CommonCharacters.commonFraction(encoding, sample)));
             }
         }

@@ -55,15 +55,19 @@ final class Dictionary {
         int labels = cursor.int32();
         cursor.int64(); // tokens of the training text
         long prunedIndexSize = cursor.int64();
-        if (wordCount < 0 || labels < 1 || size != (long) wordCount + labels || size > cursor.remaining() / MIN_ENTRY_BYTES) {
+        if (wordCount < 0
+                || labels < 1
+                || size != (long) wordCount + labels
+                || size > cursor.remaining() / MIN_ENTRY_BYTES) {
             throw InvalidFastTextModel.damaged(size + " entries, " + wordCount + " words and " + labels + " labels in "
                     + cursor.remaining() + " bytes");
         }
         if (prunedIndexSize < -1 || prunedIndexSize > cursor.remaining() / (2 * Integer.BYTES)) {
             throw InvalidFastTextModel.damaged(prunedIndexSize + " n-grams in " + cursor.remaining() + " bytes");
         }
-        long memory =
-                (long) WORD_HEAP_BYTES * size + (long) LABEL_HEAP_BYTES * labels + PRUNED_ENTRY_HEAP_BYTES * Math.max(0, prunedIndexSize);
+        long memory = (long) WORD_HEAP_BYTES * size
+                + (long) LABEL_HEAP_BYTES * labels
+                + PRUNED_ENTRY_HEAP_BYTES * Math.max(0, prunedIndexSize);
         if (memory > maxMemory) {
             throw new InvalidFastTextModel("its dictionary takes " + (memory >> 20) + " MiB, and " + (maxMemory >> 20)
                     + " MiB of heap are free for it; give more with -Xmx");

@@ -33,7 +33,7 @@ final class FlatOutputLayer implements OutputLayer {
     }
 
     @Override
-    public Best predict(float[] hidden) {
+    public Prediction predict(float[] hidden) {
         float[] probabilities = new float[labelCount];
         for (int i = 0; i < labelCount; i++) {
             probabilities[i] = OutputLayer.requireNotNaN(weights.dot(hidden, i));
@@ -45,11 +45,11 @@ final class FlatOutputLayer implements OutputLayer {
                 probabilities[i] = sigmoid(probabilities[i]);
             }
         }
-        Best best = Best.NONE;
+        Prediction best = Prediction.NONE;
         for (int i = 0; i < labelCount; i++) {
             float logProbability = OutputLayer.logarithm(probabilities[i]);
             if (logProbability >= best.logarithm()) {
-                best = new Best(i, logProbability);
+                best = new Prediction(i, logProbability);
             }
         }
         return best;

@@ -41,9 +41,9 @@ final class HierarchicalSoftmax implements OutputLayer {
     }
 
     @Override
-    public Best predict(float[] hidden) {
+    public Prediction predict(float[] hidden) {
         float minScore = OutputLayer.logarithm(0);
-        Best best = Best.NONE;
+        Prediction best = Prediction.NONE;
         int[] nodes = new int[32];
         float[] scores = new float[32];
         int stackSize = 1;
@@ -56,7 +56,7 @@ final class HierarchicalSoftmax implements OutputLayer {
                 continue;
             }
             if (node < labelCount) {
-                best = new Best(node, score);
+                best = new Prediction(node, score);
                 continue;
             }
             float logit = OutputLayer.requireNotNaN(weights.dot(hidden, node - labelCount));

@@ -14,12 +14,12 @@ interface OutputLayer {
      * @param label the label index, or -1 if there is none
      * @param logarithm the natural logarithm of its probability
      */
-    record Best(int label, float logarithm) {
-        static final Best NONE = new Best(-1, LOG_ZERO);
+    record Prediction(int label, float logarithm) {
+        static final Prediction NONE = new Prediction(-1, LOG_ZERO);
     }
 
     /** Returns the most likely label. The last one wins on ties. */
-    Best predict(float[] meanEmbedding);
+    Prediction predict(float[] meanEmbedding);
 
     /** Adds the same epsilon as fastText, to avoid the logarithm of zero. */
     static float logarithm(float probability) {

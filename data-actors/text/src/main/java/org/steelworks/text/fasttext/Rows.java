@@ -18,6 +18,6 @@ interface Rows {
 
     /** Reads the matrix at the cursor. */
     static Rows read(FileCursor file, boolean quantized) throws IOException {
-        return quantized ? QuantizedRows.read(file) : DenseRows.read(file);
+        return quantized ? QuantizedRows.read(file) : DenseMatrix.read(file);
     }
 }

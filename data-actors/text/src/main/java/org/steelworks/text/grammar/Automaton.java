@@ -122,7 +122,11 @@ public final class Automaton {
             from.transitions = new State[Position.BYTE_VALUES];
             cachedBytes += Position.BYTE_VALUES * Integer.BYTES;
         }
-        Arrays.fill(from.transitions, from.byteClassBoundaries.previousSetBit(byteValue), from.byteClassBoundaries.nextSetBit(byteValue + 1), to);
+        Arrays.fill(
+                from.transitions,
+                from.byteClassBoundaries.previousSetBit(byteValue),
+                from.byteClassBoundaries.nextSetBit(byteValue + 1),
+                to);
         return to;
     }
 

@@ -34,7 +34,7 @@ public final class Grammar {
 
     final int max;
     /** The initial state of a {@code COMPUTED} grammar. */
-    final Progress initialState;
+    final DynamicState initialState;
 
     private final long minLength;
 
@@ -42,7 +42,8 @@ public final class Grammar {
         this(kind, parts, bytes, min, max, minLength, null);
     }
 
-    private Grammar(Kind kind, List<Grammar> parts, byte[] bytes, int min, int max, long minLength, Progress initialState) {
+    private Grammar(
+            Kind kind, List<Grammar> parts, byte[] bytes, int min, int max, long minLength, DynamicState initialState) {
         this.initialState = initialState;
         this.kind = kind;
         this.parts = parts;
@@ -114,7 +115,7 @@ public final class Grammar {
     }
 
     /** Creates a grammar whose states are computed lazily during matching. */
-    static Grammar computed(Progress initialState, long minLength) {
+    static Grammar computed(DynamicState initialState, long minLength) {
         return new Grammar(Kind.COMPUTED, List.of(), null, 0, 0, minLength, initialState);
     }
 

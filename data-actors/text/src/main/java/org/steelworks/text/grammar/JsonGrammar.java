@@ -23,7 +23,8 @@ public final class JsonGrammar {
 
     private static final int MAX_INDENT = 20;
     private static final Grammar SPACE = optional(literal(" "));
-    private static final Grammar WHITESPACE = choice(SPACE, sequence(literal("\n"), repeat(oneOf(" \t"), 0, MAX_INDENT)));
+    private static final Grammar WHITESPACE =
+            choice(SPACE, sequence(literal("\n"), repeat(oneOf(" \t"), 0, MAX_INDENT)));
     static final Grammar COMMA = sequence(literal(","), WHITESPACE);
     static final Grammar COLON = sequence(literal(":"), SPACE);
     private static final Grammar QUOTE = literal("\"");
@@ -100,7 +101,9 @@ public final class JsonGrammar {
         }
         List<Grammar> head = prefixItems.isEmpty() ? List.of(additionalItem) : prefixItems;
         Grammar rest = repeat(
-                sequence(COMMA, additionalItem), Math.max(0, min - head.size()), max == UNBOUNDED ? max : max - head.size());
+                sequence(COMMA, additionalItem),
+                Math.max(0, min - head.size()),
+                max == UNBOUNDED ? max : max - head.size());
         for (int i = head.size() - 1; i > 0; i--) {
             rest = sequence(COMMA, head.get(i), rest);
             rest = i < min ? rest : optional(rest);

@@ -84,7 +84,8 @@ final class Keywords {
                     || (name.equals("uniqueItems") && field.getValue().equals(BooleanNode.FALSE))) {
                 continue;
             }
-            if (Stream.of(GENERAL, OBJECT_KEYWORDS, ARRAY_KEYWORDS, STRING_KEYWORDS, NUMBER_KEYWORDS).anyMatch(group -> group.contains(name))) {
+            if (Stream.of(GENERAL, OBJECT_KEYWORDS, ARRAY_KEYWORDS, STRING_KEYWORDS, NUMBER_KEYWORDS)
+                    .anyMatch(group -> group.contains(name))) {
                 kept.set(name, field.getValue());
             } else if (!ANNOTATIONS.contains(name) && !name.startsWith("x-")) {
                 throw RefusedSchema.unsupported(path, name, ": remove it, and check the answer in the client");

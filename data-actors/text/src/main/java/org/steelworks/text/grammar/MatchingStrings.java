@@ -24,7 +24,7 @@ final class MatchingStrings {
 
     private record Edge(Grammar character, int target) {}
 
-    private record At(MatchingStrings strings, int state, int length) implements Progress {
+    private record MatchState(MatchingStrings strings, int state, int length) implements DynamicState {
         @Override
         public void expand(Position continuation, Deque<Position> successors) {
             if (strings.remaining(state, length) == 0) {
@@ -36,7 +36,9 @@ final class MatchingStrings {
             for (Edge edge : strings.edges.get(state)) {
                 if (strings.canFinish(edge.target, nextLength)) {
                     successors.push(new Position(
-                            edge.character, 0, new Position(new At(strings, edge.target, nextLength), continuation)));
+                            edge.character,
+                            0,
+                            new Position(new MatchState(strings, edge.target, nextLength), continuation)));
                 }
             }
         }
@@ -51,14 +53,14 @@ final class MatchingStrings {
      */
     private final int[][] minSuffixLength;
 
-    private MatchingStrings(Automaton automaton, int minLength, int maxLength, Languages ops) {
+    private MatchingStrings(Automaton automaton, int minLength, int maxLength, AutomatonOps ops) {
         this.minLength = minLength;
         this.maxLength = maxLength;
         ops.charge(automaton.getNumTransitions());
         Map<UnicodeSet, Grammar> characters = new HashMap<>();
         for (int state = 0; state < automaton.getNumStates(); state++) {
             Map<Integer, UnicodeSet> targets = new TreeMap<>();
-            for (Transition step : Languages.transitions(automaton, state)) {
+            for (Transition step : AutomatonOps.transitions(automaton, state)) {
                 targets.computeIfAbsent(step.dest, target -> new UnicodeSet()).add(step.min, step.max);
             }
             List<Edge> outgoing = new ArrayList<>();
@@ -83,13 +85,14 @@ final class MatchingStrings {
     }
 
     /** Builds the grammar, or returns empty if no string satisfies the constraints. */
-    static Optional<Grammar> grammar(Automaton automaton, int minLength, int maxLength, Languages ops) {
+    static Optional<Grammar> grammar(Automaton automaton, int minLength, int maxLength, AutomatonOps ops) {
         if (automaton.getNumStates() == 0) {
             return Optional.empty();
         }
         MatchingStrings strings = new MatchingStrings(automaton, minLength, maxLength, ops);
         return strings.canFinish(0, 0)
-                ? Optional.of(JsonGrammar.quoted(Grammar.computed(new At(strings, 0, 0), strings.remaining(0, 0))))
+                ? Optional.of(
+                        JsonGrammar.quoted(Grammar.computed(new MatchState(strings, 0, 0), strings.remaining(0, 0))))
                 : Optional.empty();
     }
 
@@ -108,7 +111,8 @@ final class MatchingStrings {
         Deque<Integer> queue = new ArrayDeque<>();
         for (int state = 0; state < distances.length; state++) {
             for (Edge edge : edges.get(state)) {
-                predecessors.computeIfAbsent(edge.target, target -> new ArrayList<>())
+                predecessors
+                        .computeIfAbsent(edge.target, target -> new ArrayList<>())
                         .add(state);
             }
             if (automaton.isAccept(state)) {
@@ -169,7 +173,10 @@ final class MatchingStrings {
                 options.add(
                         continuationBytes == 0
                                 ? lead
-                                : Grammar.sequence(lead, Grammar.repeat(Grammar.range(0x80, 0xBF), continuationBytes, continuationBytes)));
+                                : Grammar.sequence(
+                                        lead,
+                                        Grammar.repeat(
+                                                Grammar.range(0x80, 0xBF), continuationBytes, continuationBytes)));
             } else if (set.containsSome(low, Math.min(low + block - 1, Character.MAX_CODE_POINT))) {
                 options.add(Grammar.sequence(
                         Grammar.range(first + value, first + value),

@@ -23,7 +23,7 @@ final class Multiples {
     private static final int NO_POINT = -1;
 
     /** The digits so far as one integer, and how many of them are before and after the point. */
-    private record Prefix(Multiples of, BigInteger value, int whole, int fraction) implements Progress {
+    private record Prefix(Multiples of, BigInteger value, int whole, int fraction) implements DynamicState {
         @Override
         public void expand(Position continuation, Deque<Position> successors) {
             BigInteger units = value.multiply(POWERS_OF_TEN.get(of.decimals - Math.max(0, fraction)));

@@ -66,7 +66,9 @@ final class ObjectSchema {
         boolean allowsUnnamedKeys = properties.isMissingNode()
                 || Keywords.hasAny(
                         schema, List.of("additionalProperties", "patternProperties", "propertyNames", "minProperties"));
-        return properties.isEmpty() && required.isEmpty() && allowsUnnamedKeys ? mapGrammar() : namedPropertiesGrammar(required);
+        return properties.isEmpty() && required.isEmpty() && allowsUnnamedKeys
+                ? mapGrammar()
+                : namedPropertiesGrammar(required);
     }
 
     private Grammar namedPropertiesGrammar(Set<String> required) {
@@ -131,7 +133,7 @@ final class ObjectSchema {
                     .map(JsonGrammar::map)
                     .orElseGet(() -> JsonGrammar.object(List.of()));
         }
-        List<Distinct.Entry> entries = new ArrayList<>();
+        List<UniqueKeysGrammar.Entry> entries = new ArrayList<>();
         for (Map.Entry<String, JsonNode> pattern : patterns.properties()) {
             entry(pattern.getKey(), pattern.getValue(), path + "/patternProperties/" + pattern.getKey())
                     .ifPresent(entries::add);
@@ -153,18 +155,18 @@ final class ObjectSchema {
         }
         return JsonGrammar.enclosed(
                 "{",
-                Distinct.of(entries, minProperties, maxProperties, compiler.budget, path),
+                UniqueKeysGrammar.of(entries, minProperties, maxProperties, compiler.budget, path),
                 minProperties == 0,
                 "}");
     }
 
     /** The entry for keys that match this pattern and no other. If the pattern is null, the keys must match none. */
-    private Optional<Distinct.Entry> entry(String pattern, JsonNode value, String childPath) {
+    private Optional<UniqueKeysGrammar.Entry> entry(String pattern, JsonNode value, String childPath) {
         List<Condition> conditions = patterns.properties().stream()
                 .map(other -> new Condition(other.getKey(), other.getKey().equals(pattern)))
                 .toList();
         return compiler.ifSatisfiable(value, childPath).flatMap(grammar -> key(conditions)
-                .map(key -> new Distinct.Entry(key, Grammar.sequence(JsonGrammar.COLON, grammar))));
+                .map(key -> new UniqueKeysGrammar.Entry(key, Grammar.sequence(JsonGrammar.COLON, grammar))));
     }
 
     private boolean allowsAnyKey() {
@@ -178,7 +180,7 @@ final class ObjectSchema {
         }
         String keyword = conditions.isEmpty() ? "propertyNames" : "patternProperties";
         String childPath = path + "/" + keyword;
-        return RefusedSchema.ifSatisfiable(() ->
-                compiler.value(Keywords.merged(string, compiler.budget.countEntries(keySchema), keyword, childPath), childPath));
+        return RefusedSchema.ifSatisfiable(() -> compiler.value(
+                Keywords.merged(string, compiler.budget.countEntries(keySchema), keyword, childPath), childPath));
     }
 }

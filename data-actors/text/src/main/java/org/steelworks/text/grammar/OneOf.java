@@ -15,19 +15,20 @@ final class OneOf {
     private static final int MAX_CASES = 1024;
 
     /** A schema within a branch, after nested unions are flattened. Empty sets mean no restriction. */
-    private record Case(int branch, Set<String> types, Set<Object> values, Map<String, Set<Object>> constantsByProperty) {
+    private record Case(
+            int branch, Set<String> types, Set<Object> values, Map<String, Set<Object>> constantsByProperty) {
         boolean isObject() {
             return types.equals(Set.of("object"));
         }
     }
 
     private final List<Case> cases = new ArrayList<>();
-    private final References references;
-    private final Budget budget;
+    private final SchemaRefResolver references;
+    private final CompileBudget budget;
     private final String path;
     private int visited;
 
-    private OneOf(References references, Budget budget, String path) {
+    private OneOf(SchemaRefResolver references, CompileBudget budget, String path) {
         this.references = references;
         this.budget = budget;
         this.path = path;
@@ -39,7 +40,8 @@ final class OneOf {
      *
      * @throws RefusedSchema if the branches cannot be proved mutually exclusive
      */
-    static List<Set<String>> discriminators(JsonNode branches, References references, Budget budget, String path) {
+    static List<Set<String>> discriminators(
+            JsonNode branches, SchemaRefResolver references, CompileBudget budget, String path) {
         OneOf union = new OneOf(references, budget, path);
         List<Set<String>> required = new ArrayList<>();
         for (int i = 0; i < branches.size(); i++) {
@@ -60,8 +62,10 @@ final class OneOf {
 
     private String discriminator(Case left, Case right) {
         return left.constantsByProperty.keySet().stream()
-                .filter(name ->
-                        left.isObject() && areDisjoint(left.constantsByProperty.get(name), right.constantsByProperty.getOrDefault(name, Set.of())))
+                .filter(name -> left.isObject()
+                        && areDisjoint(
+                                left.constantsByProperty.get(name),
+                                right.constantsByProperty.getOrDefault(name, Set.of())))
                 .findFirst()
                 .orElseThrow(() -> RefusedSchema.unsupported(
                         path,
@@ -107,7 +111,8 @@ final class OneOf {
     /** Returns a schema's {@code const} or {@code enum} values, or an empty set if any is not a scalar. */
     private Set<Object> values(JsonNode schema) {
         Set<Object> values = new HashSet<>();
-        for (JsonNode value : schema.has("const") ? List.of(schema.get("const")) : budget.countEntries(schema.path("enum"))) {
+        for (JsonNode value :
+                schema.has("const") ? List.of(schema.get("const")) : budget.countEntries(schema.path("enum"))) {
             if (value.isContainerNode()) {
                 return Set.of();
             }

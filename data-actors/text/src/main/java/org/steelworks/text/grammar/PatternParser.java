@@ -42,13 +42,13 @@ final class PatternParser {
 
     private final String source;
     private final boolean matchInAnyValidator;
-    private final Languages ops;
+    private final AutomatonOps ops;
     private final String path;
     private String flags = "";
     private Matcher lastMatch;
     private int position;
 
-    private PatternParser(String source, boolean matchInAnyValidator, Languages ops, String path) {
+    private PatternParser(String source, boolean matchInAnyValidator, AutomatonOps ops, String path) {
         this.source = source;
         this.matchInAnyValidator = matchInAnyValidator;
         this.ops = ops;
@@ -60,7 +60,7 @@ final class PatternParser {
      *
      * @param matchInAnyValidator whether a match in one validator is enough; see {@link CharacterClass}
      */
-    static Automaton parse(String source, boolean matchInAnyValidator, Languages ops, String path) {
+    static Automaton parse(String source, boolean matchInAnyValidator, AutomatonOps ops, String path) {
         PatternParser parser = new PatternParser(source, matchInAnyValidator, ops, path);
         if (parser.consumeIf(FLAGS)) {
             parser.flags = parser.lastMatch.group();
@@ -82,12 +82,16 @@ final class PatternParser {
         for (int state = 0; state <= withAnchors.getNumStates(); state++) {
             result.createState();
         }
-        result.setAccept(0, anchorClosure(withAnchors, 0, START_ANCHOR, END_ANCHOR).stream().anyMatch(withAnchors::isAccept));
+        result.setAccept(
+                0,
+                anchorClosure(withAnchors, 0, START_ANCHOR, END_ANCHOR).stream().anyMatch(withAnchors::isAccept));
         Set<Integer> first = anchorClosure(withAnchors, 0, START_ANCHOR, START_ANCHOR);
         for (int state = 0; state < withAnchors.getNumStates(); state++) {
             result.setAccept(
-                    state + 1, anchorClosure(withAnchors, state, END_ANCHOR, END_ANCHOR).stream().anyMatch(withAnchors::isAccept));
-            for (Transition step : Languages.transitions(withAnchors, state)) {
+                    state + 1,
+                    anchorClosure(withAnchors, state, END_ANCHOR, END_ANCHOR).stream()
+                            .anyMatch(withAnchors::isAccept));
+            for (Transition step : AutomatonOps.transitions(withAnchors, state)) {
                 if (step.min != START_ANCHOR && step.min != END_ANCHOR) {
                     result.addTransition(state + 1, step.dest + 1, step.min, step.max);
                     if (first.contains(state)) {
@@ -104,7 +108,7 @@ final class PatternParser {
         Deque<Integer> worklist = new ArrayDeque<>(anchorClosure);
         while (!worklist.isEmpty()) {
             ops.charge(withAnchors.getNumTransitions(worklist.peek()));
-            for (Transition step : Languages.transitions(withAnchors, worklist.pop())) {
+            for (Transition step : AutomatonOps.transitions(withAnchors, worklist.pop())) {
                 if ((step.min == anchor || step.min == otherAnchor) && anchorClosure.add(step.dest)) {
                     worklist.push(step.dest);
                 }

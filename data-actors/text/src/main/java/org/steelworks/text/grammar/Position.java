@@ -19,7 +19,7 @@ final class Position {
 
     /**
      * A dead state that accepts neither a byte nor the end of input. It is reachable only from positions returned by
-     * {@link #withoutKeyTracking}; see {@link Distinct.InKey}.
+     * {@link #withoutKeyTracking}; see {@link UniqueKeysGrammar.InKey}.
      */
     static final Position DEAD = new Position((continuation, into) -> {}, END);
 
@@ -33,7 +33,7 @@ final class Position {
     private final int consumed;
 
     /** The state of a dynamically computed grammar, used instead of {@link #part}. Null for ordinary positions. */
-    private final Progress dynamicState;
+    private final DynamicState dynamicState;
 
     private final Position continuation;
     private final int hash;
@@ -47,16 +47,18 @@ final class Position {
         this(part, consumed, null, continuation);
     }
 
-    Position(Progress dynamicState, Position continuation) {
+    Position(DynamicState dynamicState, Position continuation) {
         this(Grammar.EMPTY, 0, dynamicState, continuation);
     }
 
-    private Position(Grammar part, int consumed, Progress dynamicState, Position continuation) {
+    private Position(Grammar part, int consumed, DynamicState dynamicState, Position continuation) {
         this.dynamicState = dynamicState;
         this.part = part;
         this.consumed = consumed;
         this.continuation = continuation;
-        this.usedKeys = dynamicState == null && continuation != null ? continuation.usedKeys : Distinct.usedKeyCount(dynamicState);
+        this.usedKeys = dynamicState == null && continuation != null
+                ? continuation.usedKeys
+                : UniqueKeysGrammar.usedKeyCount(dynamicState);
         int mixed = (System.identityHashCode(part)
                         + 31 * consumed
                         + Objects.hashCode(dynamicState)
@@ -109,17 +111,19 @@ final class Position {
         BitSet byteRangeBoundaries = new BitSet(BYTE_VALUES + 1);
         byteRangeBoundaries.set(0);
         byteRangeBoundaries.set(BYTE_VALUES);
-        positions.stream().filter(position -> !position.isEnd()).forEach(position -> position.markByteRangeBoundaries(byteRangeBoundaries));
+        positions.stream()
+                .filter(position -> !position.isEnd())
+                .forEach(position -> position.markByteRangeBoundaries(byteRangeBoundaries));
         return byteRangeBoundaries;
     }
 
     /**
      * Drops the tracked text of keys that are already unique. The result allows the same comma-free continuations, and
-     * a subset of those with a comma. See {@link Distinct.InKey}.
+     * a subset of those with a comma. See {@link UniqueKeysGrammar.InKey}.
      */
     static Set<Position> withoutKeyTracking(Set<Position> positions) {
         return positions.stream()
-                .map(position -> position.dynamicState instanceof Distinct.InKey key
+                .map(position -> position.dynamicState instanceof UniqueKeysGrammar.InKey key
                         ? new Position(key.withoutKeyText(), position.continuation)
                         : position)
                 .collect(Collectors.toSet());
@@ -130,7 +134,7 @@ final class Position {
         long estimatedBytes = (long) POSITION_BYTES * (positions.size() + 2);
         int keys = 0;
         for (Position position : positions) {
-            estimatedBytes += position.dynamicState instanceof Distinct.InKey key ? key.bytes() : 0;
+            estimatedBytes += position.dynamicState instanceof UniqueKeysGrammar.InKey key ? key.bytes() : 0;
             keys = Math.max(keys, position.usedKeys);
         }
         return estimatedBytes + (long) KEY_BYTES * keys;
@@ -144,7 +148,7 @@ final class Position {
     private boolean expand(Deque<Position> into, Map<Grammar, List<Position>> shared) {
         if (dynamicState != null) {
             dynamicState.expand(continuation, into);
-            return dynamicState instanceof Distinct.InKey key && key.acceptsMoreBytes();
+            return dynamicState instanceof UniqueKeysGrammar.InKey key && key.acceptsMoreBytes();
         }
         switch (part.kind) {
             case COMPUTED -> into.push(new Position(part.initialState, continuation));
@@ -156,7 +160,10 @@ final class Position {
                 into.push(
                         left == 0
                                 ? continuation
-                                : new Position(part.parts.get(consumed), 0, left == 1 ? continuation : advanced(consumed + 1)));
+                                : new Position(
+                                        part.parts.get(consumed),
+                                        0,
+                                        left == 1 ? continuation : advanced(consumed + 1)));
             }
             case CHOICE -> part.parts.forEach(option -> into.push(new Position(option, 0, continuation)));
             case REPEAT -> {
@@ -190,8 +197,8 @@ final class Position {
 
     /** Returns the position after consuming a byte, or null if the byte is rejected. */
     private Position read(int byteValue) {
-        if (dynamicState instanceof Distinct.InKey key) {
-            Progress next = key.read(byteValue);
+        if (dynamicState instanceof UniqueKeysGrammar.InKey key) {
+            DynamicState next = key.read(byteValue);
             return next == null ? null : new Position(next, continuation);
         }
         if (part.kind == Grammar.Kind.BYTE) {
@@ -204,12 +211,14 @@ final class Position {
         if (!matches) {
             return advanced((part.bytes[0] & 0xFF) == byteValue ? 1 : 0);
         }
-        return consumed + 1 < part.bytes.length ? advanced(consumed + 1) : new Position(part.parts.get(0), 0, continuation);
+        return consumed + 1 < part.bytes.length
+                ? advanced(consumed + 1)
+                : new Position(part.parts.get(0), 0, continuation);
     }
 
     /** Marks the byte values at which the result of {@link #read} may differ from that of the value before. */
     private void markByteRangeBoundaries(BitSet byteRangeBoundaries) {
-        if (dynamicState instanceof Distinct.InKey key) {
+        if (dynamicState instanceof UniqueKeysGrammar.InKey key) {
             key.markEdges(byteRangeBoundaries);
             return;
         }

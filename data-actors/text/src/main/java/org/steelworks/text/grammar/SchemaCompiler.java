@@ -37,14 +37,14 @@ public final class SchemaCompiler {
 
     private record NumberKey(List<JsonNode> keywords, boolean integers, boolean inUniqueItems) {}
 
-    final Budget budget = new Budget();
+    final CompileBudget budget = new CompileBudget();
     final StringSchemas strings = new StringSchemas(budget);
 
     private final Map<NumberKey, Grammar> numbers = new HashMap<>();
     /** The canonical order of property names within the current {@code uniqueItems} array. */
     private final Map<String, Integer> propertyOrder = new HashMap<>();
 
-    private References references;
+    private SchemaRefResolver references;
     private int uniqueItemsDepth;
     private int depth;
 
@@ -70,10 +70,10 @@ public final class SchemaCompiler {
     }
 
     private Grammar compile(JsonNode schema, ObjectNode extraKeywords) {
-        references = new References(schema, budget, this::value);
+        references = new SchemaRefResolver(schema, budget, this::value);
         Grammar grammar = references.unrolled(() -> value(Keywords.merged(extraKeywords, schema, "type", "#"), "#"));
-        if (grammar.minLength() > Budget.MAX_CHARACTERS) {
-            throw RefusedSchema.tooLarge("its shortest value has more than " + Budget.MAX_CHARACTERS + " bytes");
+        if (grammar.minLength() > CompileBudget.MAX_CHARACTERS) {
+            throw RefusedSchema.tooLarge("its shortest value has more than " + CompileBudget.MAX_CHARACTERS + " bytes");
         }
         return grammar;
     }
@@ -108,7 +108,7 @@ public final class SchemaCompiler {
 
     /**
      * Returns whether the current value is inside a {@code uniqueItems} array. Equal values must then have the same
-     * {@link NormalText}.
+     * {@link CanonicalJsonPrefix}.
      */
     boolean inUniqueItems() {
         return uniqueItemsDepth > 0;
@@ -289,7 +289,9 @@ public final class SchemaCompiler {
         }
         if (schema.has("prefixItems") || uniqueItemsDepth == MAX_UNIQUE_ITEMS_DEPTH) {
             throw RefusedSchema.unsupported(
-                    path, "uniqueItems", " for a tuple, or within " + MAX_UNIQUE_ITEMS_DEPTH + " other sets: remove it");
+                    path,
+                    "uniqueItems",
+                    " for a tuple, or within " + MAX_UNIQUE_ITEMS_DEPTH + " other sets: remove it");
         }
         if (uniqueItemsDepth++ == 0) {
             propertyOrder.clear();
@@ -303,8 +305,8 @@ public final class SchemaCompiler {
         if (item.isEmpty() && minItems > 0) {
             throw RefusedSchema.unsatisfiable(path, "minItems is " + minItems + ", but no item is allowed");
         }
-        return item.map(key ->
-                        Distinct.of(List.of(new Distinct.Entry(key, Grammar.EMPTY)), minItems, maxItems, budget, path))
+        return item.map(key -> UniqueKeysGrammar.of(
+                        List.of(new UniqueKeysGrammar.Entry(key, Grammar.EMPTY)), minItems, maxItems, budget, path))
                 .map(items -> JsonGrammar.enclosed("[", items, minItems == 0, "]"))
                 .orElse(Grammar.literal("[]"));
     }
@@ -314,7 +316,8 @@ public final class SchemaCompiler {
             return integers ? JsonGrammar.INTEGER : JsonGrammar.NUMBER;
         }
         return numbers.computeIfAbsent(
-                new NumberKey(Keywords.NUMBER_KEYWORDS.stream().map(schema::path).toList(), integers, inUniqueItems()),
+                new NumberKey(
+                        Keywords.NUMBER_KEYWORDS.stream().map(schema::path).toList(), integers, inUniqueItems()),
                 key -> NumberRange.compile(schema, integers, inUniqueItems(), path));
     }
 }

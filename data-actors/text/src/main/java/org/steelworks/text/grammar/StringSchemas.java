@@ -22,9 +22,9 @@ final class StringSchemas {
 
     private final Map<Key, Optional<Grammar>> grammars = new HashMap<>();
     private final Map<Condition, Automaton> automata = new HashMap<>();
-    private final Budget budget;
+    private final CompileBudget budget;
 
-    StringSchemas(Budget budget) {
+    StringSchemas(CompileBudget budget) {
         this.budget = budget;
     }
 
@@ -53,8 +53,8 @@ final class StringSchemas {
 
     private Optional<Grammar> grammar(Key key, String path) {
         boolean formatOnly = key.conditions.isEmpty();
-        Languages languages = formatOnly
-                ? new Languages(
+        AutomatonOps languages = formatOnly
+                ? new AutomatonOps(
                         budget,
                         () -> RefusedSchema.tooLarge("the format and length at " + path + " need too many states"))
                 : languages(key.conditions.get(0).pattern, path);
@@ -80,7 +80,7 @@ final class StringSchemas {
 
     private static Automaton format(String pattern) {
         return FORMATS.computeIfAbsent(
-                pattern, key -> new StringSchemas(new Budget()).automaton(new Condition(key, true), "#"));
+                pattern, key -> new StringSchemas(new CompileBudget()).automaton(new Condition(key, true), "#"));
     }
 
     private Automaton automaton(Condition condition, String path) {
@@ -90,7 +90,7 @@ final class StringSchemas {
         }
         return automata.computeIfAbsent(condition, key -> {
             budget.countCharacters(key.pattern);
-            Languages languages = languages(key.pattern, path);
+            AutomatonOps languages = languages(key.pattern, path);
             if (!key.matches) {
                 return languages.complement(PatternParser.parse(key.pattern, true, languages, path));
             }
@@ -101,8 +101,8 @@ final class StringSchemas {
         });
     }
 
-    private Languages languages(String pattern, String path) {
-        return new Languages(
+    private AutomatonOps languages(String pattern, String path) {
+        return new AutomatonOps(
                 budget,
                 () -> RefusedSchema.pattern(
                         path,

@@ -139,7 +139,10 @@ final class HtmlTokenizer {
 
     /** Reads a tag, starting at its name. */
     private String tag(boolean closing) {
-        while (cursor < html.length && !AsciiBytes.isSpace(html[cursor]) && html[cursor] != '/' && html[cursor] != '>') {
+        while (cursor < html.length
+                && !AsciiBytes.isSpace(html[cursor])
+                && html[cursor] != '/'
+                && html[cursor] != '>') {
             cursor++;
         }
         if (cursor == html.length) {

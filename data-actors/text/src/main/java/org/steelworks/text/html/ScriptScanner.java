@@ -111,7 +111,8 @@ final class ScriptScanner {
         while (position < html.length && AsciiBytes.isLetter(html[position])) {
             position++;
         }
-        if (position == html.length || (!AsciiBytes.isSpace(html[position]) && html[position] != '/' && html[position] != '>')) {
+        if (position == html.length
+                || (!AsciiBytes.isSpace(html[position]) && html[position] != '/' && html[position] != '>')) {
             return false;
         }
         if (position - from == SCRIPT.length() && AsciiBytes.matchesIgnoringCase(html, from, position, SCRIPT)) {

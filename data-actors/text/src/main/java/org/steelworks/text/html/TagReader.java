@@ -121,7 +121,8 @@ final class TagReader {
             attributes.add("");
         } else if (state == State.UNQUOTED || state == State.DOUBLE_QUOTED || state == State.SINGLE_QUOTED) {
             attributes.set(
-                    attributes.size() - 1, new String(html, tokenStart, position - tokenStart, StandardCharsets.ISO_8859_1));
+                    attributes.size() - 1,
+                    new String(html, tokenStart, position - tokenStart, StandardCharsets.ISO_8859_1));
         }
     }
 

@@ -17,7 +17,7 @@ final class Tree {
 
     final OpenElements open = new OpenElements();
     final FormattingElements formatting = new FormattingElements();
-    final Adoption adoption = new Adoption(open, formatting);
+    final AdoptionAgency adoption = new AdoptionAgency(open, formatting);
     final Deque<Mode> templateModes = new ArrayDeque<>();
 
     Mode mode = Mode.INITIAL;

@@ -86,8 +86,8 @@ final class ArpaLoader {
         tables.bytes.putInt(tables.start + 4, wordCount);
         for (String boundaryToken : List.of("<s>", "</s>")) {
             if (tables.word(WordHash.of(boundaryToken)) == 0) {
-                throw file.error("the model has no word " + boundaryToken + ", so sentences have no probability; write it with"
-                        + " sentence marks");
+                throw file.error("the model has no word " + boundaryToken
+                        + ", so sentences have no probability; write it with" + " sentence marks");
             }
         }
         if (!sawUnknown) {
@@ -200,8 +200,9 @@ final class ArpaLoader {
         markLeftExtension(offset);
         long[] contexts = keys(reversedWords, 1, reversedWords.length);
         for (int length = existingLength + 1; length < reversedWords.length; length++) {
-            long context =
-                    length == 2 ? tables.unigram(reversedWords[1]) : tables.tables[length - 3].find(contexts[length - 3]);
+            long context = length == 2
+                    ? tables.unigram(reversedWords[1])
+                    : tables.tables[length - 3].find(contexts[length - 3]);
             if (context != HashTable.ABSENT) {
                 logProb += markRightExtension(context + Float.BYTES);
             }

@@ -35,7 +35,10 @@ final class ProbingTables implements NGramTables {
         this.weightBytes = layout.weightBytes;
         this.wordCount = layout.counts[0];
         vocabulary = new HashTable(
-                bytes, start + VOCABULARY_HEADER_BYTES, HashTable.buckets(wordCount, layout.multiplier), VOCABULARY_STRIDE);
+                bytes,
+                start + VOCABULARY_HEADER_BYTES,
+                HashTable.buckets(wordCount, layout.multiplier),
+                VOCABULARY_STRIDE);
         unigrams = layout.unigrams();
         tables = new HashTable[layout.counts.length - 1];
         long offset = unigrams + (wordCount + 1) * weightBytes;

@@ -32,7 +32,7 @@ final class BpeEncoder implements PieceEncoder {
 
     @Override
     public Segmentation encode(byte[] text, int length) {
-        return new Merging(text, length).run();
+        return new MergeState(text, length).run();
     }
 
     /** Two adjacent symbols that form a piece of {@code length} bytes. It is stale once either has been merged. */
@@ -44,7 +44,7 @@ final class BpeEncoder implements PieceEncoder {
     }
 
     /** The merge state of one text. Its symbols form a doubly linked list, stored in index arrays. */
-    private final class Merging {
+    private final class MergeState {
         private final byte[] text;
         private int[] starts;
         private int[] lengths;
@@ -56,7 +56,7 @@ final class BpeEncoder implements PieceEncoder {
         /** The length of the left part of each UNUSED piece, which is needed to split it again at the end. */
         private final Map<Integer, Integer> leftLengths = new HashMap<>();
 
-        Merging(byte[] text, int length) {
+        MergeState(byte[] text, int length) {
             this.text = text;
             starts = new int[Math.max(16, length / 2)];
             lengths = new int[starts.length];

@@ -66,9 +66,9 @@ record PieceModel(Algorithm algorithm, List<Piece> pieces, boolean byteFallback,
     /** @throws InvalidPieceModel if the bytes are not a model, or the model cannot be reproduced exactly */
     static PieceModel parse(byte[] file) {
         List<Piece> pieces = new ArrayList<>();
-        Trainer trainer = new Trainer(1, false, false);
-        Normalizer normalizer = new Normalizer(new byte[0], true, true, true);
-        WireFields fields = new WireFields(file);
+        TrainerSpec trainer = new TrainerSpec(1, false, false);
+        NormalizerSpec normalizer = new NormalizerSpec(new byte[0], true, true, true);
+        ProtobufReader fields = new ProtobufReader(file);
         while (fields.advance()) {
             switch (fields.fieldNumber()) {
                 case 1 -> pieces.add(piece(fields.message()));
@@ -95,7 +95,7 @@ record PieceModel(Algorithm algorithm, List<Piece> pieces, boolean byteFallback,
                         normalizer.escapeSpaces()));
     }
 
-    private static Piece piece(WireFields fields) {
+    private static Piece piece(ProtobufReader fields) {
         byte[] text = new byte[0];
         float score = 0;
         Kind kind = Kind.NORMAL;
@@ -122,7 +122,7 @@ record PieceModel(Algorithm algorithm, List<Piece> pieces, boolean byteFallback,
         return Kind.values()[number - 1];
     }
 
-    private record Trainer(int type, boolean addSuffixSpace, boolean byteFallback) {
+    private record TrainerSpec(int type, boolean addSuffixSpace, boolean byteFallback) {
         Algorithm algorithm() {
             return switch (type) {
                 case 1 -> Algorithm.UNIGRAM;
@@ -135,7 +135,7 @@ record PieceModel(Algorithm algorithm, List<Piece> pieces, boolean byteFallback,
         }
     }
 
-    private static Trainer trainer(WireFields fields) {
+    private static TrainerSpec trainer(ProtobufReader fields) {
         int type = 1;
         boolean addSuffixSpace = false;
         boolean byteFallback = false;
@@ -149,12 +149,13 @@ record PieceModel(Algorithm algorithm, List<Piece> pieces, boolean byteFallback,
                 }
             }
         }
-        return new Trainer(type, addSuffixSpace, byteFallback);
+        return new TrainerSpec(type, addSuffixSpace, byteFallback);
     }
 
-    private record Normalizer(byte[] charsMap, boolean addDummySpace, boolean collapseSpaces, boolean escapeSpaces) {}
+    private record NormalizerSpec(
+            byte[] charsMap, boolean addDummySpace, boolean collapseSpaces, boolean escapeSpaces) {}
 
-    private static Normalizer normalizer(WireFields fields) {
+    private static NormalizerSpec normalizer(ProtobufReader fields) {
         byte[] charsMap = new byte[0];
         boolean addDummySpace = true;
         boolean collapseSpaces = true;
@@ -170,7 +171,7 @@ record PieceModel(Algorithm algorithm, List<Piece> pieces, boolean byteFallback,
                 }
             }
         }
-        return new Normalizer(charsMap, addDummySpace, collapseSpaces, escapeSpaces);
+        return new NormalizerSpec(charsMap, addDummySpace, collapseSpaces, escapeSpaces);
     }
 
     private static void checkUnknown(List<Piece> pieces) {

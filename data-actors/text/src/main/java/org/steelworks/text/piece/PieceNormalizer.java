@@ -102,7 +102,9 @@ final class PieceNormalizer {
             } else {
                 bytes = text;
                 start = position;
-                position += userDefinedLength > 0 ? userDefinedLength : PieceBytes.sequenceLength(text, position, text.length);
+                position += userDefinedLength > 0
+                        ? userDefinedLength
+                        : PieceBytes.sequenceLength(text, position, text.length);
                 end = position;
             }
             return true;

@@ -49,7 +49,7 @@ final class UnigramEncoder implements PieceEncoder {
 
     @Override
     public Segmentation encode(byte[] text, int length) {
-        Paths lattice = new Paths(length, maxPieceBytes);
+        Lattice lattice = new Lattice(length, maxPieceBytes);
         for (int start = 0; start < length; ) {
             int charBytes = PieceBytes.sequenceLength(text, start, length);
             float pathScore = lattice.pathScore(start);
@@ -65,7 +65,7 @@ final class UnigramEncoder implements PieceEncoder {
      * Extends the path with every piece that starts at {@code start}. Returns whether one of them is exactly the
      * character there.
      */
-    private boolean offerPieces(Paths lattice, byte[] text, int length, int start, int charBytes, float pathScore) {
+    private boolean offerPieces(Lattice lattice, byte[] text, int length, int start, int charBytes, float pathScore) {
         boolean covered = false;
         int node = PieceTrie.ROOT;
         for (int end = start; end < length; ) {
@@ -88,7 +88,7 @@ final class UnigramEncoder implements PieceEncoder {
     }
 
     /** The best path to each byte offset of the text. */
-    private static final class Paths {
+    private static final class Lattice {
         /**
          * The byte length of the last piece on the path to each offset. It is negative for an unknown piece, and 0 if
          * the offset is unreached.
@@ -97,7 +97,7 @@ final class UnigramEncoder implements PieceEncoder {
         /** A ring buffer of path scores, for the offsets that a piece can still reach. */
         private final float[] pathScores;
 
-        Paths(int length, int maxPieceBytes) {
+        Lattice(int length, int maxPieceBytes) {
             lastPiece = new short[length + 1];
             pathScores = new float[Integer.highestOneBit(maxPieceBytes) * 2];
         }

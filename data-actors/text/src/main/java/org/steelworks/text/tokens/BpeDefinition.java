@@ -109,7 +109,9 @@ public final class BpeDefinition {
         Map<Integer, ObjectNode> byId = new TreeMap<>();
         for (Map.Entry<String, JsonNode> entry :
                 config.path("added_tokens_decoder").properties()) {
-            byId.put(Integer.parseInt(entry.getKey()), addedTokenJson(Integer.parseInt(entry.getKey()), entry.getValue()));
+            byId.put(
+                    Integer.parseInt(entry.getKey()),
+                    addedTokenJson(Integer.parseInt(entry.getKey()), entry.getValue()));
         }
         if (byId.isEmpty() && folder.has("added_tokens.json")) {
             for (Map.Entry<String, JsonNode> entry :
@@ -118,7 +120,9 @@ public final class BpeDefinition {
                         .createObjectNode()
                         .put("content", entry.getKey())
                         .put("special", true);
-                byId.put(entry.getValue().intValue(), addedTokenJson(entry.getValue().intValue(), token));
+                byId.put(
+                        entry.getValue().intValue(),
+                        addedTokenJson(entry.getValue().intValue(), token));
             }
         }
         return TokenizerFolder.JSON.createArrayNode().addAll(byId.values());

@@ -13,7 +13,8 @@ import java.util.TreeMap;
  * @param byText the ID of each special token by its text. These are matched before any other tokenization
  * @param nonSpecialAdded the added tokens that are not special, such as {@code <tool_call>}
  */
-public record SpecialTokens(OptionalInt pad, OptionalInt eos, Map<String, Integer> byText, Set<String> nonSpecialAdded) {
+public record SpecialTokens(
+        OptionalInt pad, OptionalInt eos, Map<String, Integer> byText, Set<String> nonSpecialAdded) {
 
     public SpecialTokens {
         byText = java.util.Collections.unmodifiableMap(new TreeMap<>(byText));

@@ -34,7 +34,11 @@ public final class Tokenizer implements AutoCloseable {
     private final int[] promptPrefix;
 
     private Tokenizer(
-            TokenizerFolder folder, TokenizerIdentity identity, TokenEngine engine, String engineReason, int[] promptPrefix) {
+            TokenizerFolder folder,
+            TokenizerIdentity identity,
+            TokenEngine engine,
+            String engineReason,
+            int[] promptPrefix) {
         this.promptPrefix = promptPrefix;
         this.folder = folder;
         this.identity = identity;
@@ -54,7 +58,7 @@ public final class Tokenizer implements AutoCloseable {
         TokenizerIdentity identity = TokenizerIdentity.of(folder, definition);
         EngineRule.Decision decision =
                 EngineRule.decide(definition.frame(), definition.vocabulary(), definition.merges());
-        int[] promptPrefix = PromptStart.of(folder, definition);
+        int[] promptPrefix = PromptPrefix.of(folder, definition);
         return new Tokenizer(folder, identity, engine(folder, definition, decision), decision.reason(), promptPrefix);
     }
 
@@ -70,13 +74,13 @@ public final class Tokenizer implements AutoCloseable {
                         "tokenizer " + folder + ": " + e.getMessage() + "; copy the files again from their source", e);
             }
         }
-        LibraryEngine.Definition normal = () -> json(folder, definition);
-        LibraryEngine.Definition literal = () -> {
+        HuggingFaceEngine.Definition normal = () -> json(folder, definition);
+        HuggingFaceEngine.Definition literal = () -> {
             ObjectNode changed = (ObjectNode) TokenizerFolder.JSON.readTree(normal.json());
             AddedTokensAsText.apply(changed, definition.vocabulary());
             return changed.toString();
         };
-        return LibraryEngine.load(normal, literal, folder.toString());
+        return HuggingFaceEngine.load(normal, literal, folder.toString());
     }
 
     private static String json(TokenizerFolder folder, TokenizerDefinition definition) throws IOException {
@@ -107,7 +111,8 @@ public final class Tokenizer implements AutoCloseable {
         int[] ids = encode(text);
         return promptPrefixLength(ids) == promptPrefix.length
                 ? ids
-                : IntStream.concat(IntStream.of(promptPrefix), IntStream.of(ids)).toArray();
+                : IntStream.concat(IntStream.of(promptPrefix), IntStream.of(ids))
+                        .toArray();
     }
 
     /** The IDs that transformers prepends to a text: the BOS token, if this tokenizer adds one. */
@@ -155,7 +160,8 @@ public final class Tokenizer implements AutoCloseable {
 
     /** Creates a renderer for a chat template, using this tokenizer's special and added tokens. */
     public ChatRenderer renderer(ModelTemplate template) {
-        return new ChatRenderer(template, specialTokens().byText().keySet(), specialTokens().nonSpecialAdded());
+        return new ChatRenderer(
+                template, specialTokens().byText().keySet(), specialTokens().nonSpecialAdded());
     }
 
     /** Encodes a rendered conversation. Special-token strings inside messages are encoded as plain text. */

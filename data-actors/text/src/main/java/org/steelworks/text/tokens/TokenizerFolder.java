@@ -48,7 +48,7 @@ public final class TokenizerFolder {
     }
 
     /** Reads a value from a parser that is at the start of an object, and leaves the parser at the object's end. */
-    interface Reading<T> {
+    interface ObjectParser<T> {
         T read(JsonParser json) throws IOException;
     }
 
@@ -71,7 +71,7 @@ public final class TokenizerFolder {
     }
 
     /** Parses a JSON file that must contain exactly one object. */
-    <T> T parse(String name, Reading<T> reader) throws IOException {
+    <T> T parse(String name, ObjectParser<T> reader) throws IOException {
         try (Reader text = new InputStreamReader(
                         Files.newInputStream(folder.resolve(name)), StandardCharsets.UTF_8.newDecoder());
                 JsonParser json = JSON.createParser(text)) {

@@ -60,11 +60,13 @@ final class TokenizerIdentity {
         OptionalInt eos = configuredToken(folder, "eos_token", vocabulary, addedTokenIds);
         Set<String> nonSpecialAddedTokens = new HashSet<>(addedTokenIds.keySet());
         nonSpecialAddedTokens.removeAll(specialTokenIds.keySet());
-        return new TokenizerIdentity(definition, new SpecialTokens(pad, eos, specialTokenIds, nonSpecialAddedTokens), size, largest);
+        return new TokenizerIdentity(
+                definition, new SpecialTokens(pad, eos, specialTokenIds, nonSpecialAddedTokens), size, largest);
     }
 
     private static OptionalInt configuredToken(
-            TokenizerFolder folder, String key, Vocabulary vocabulary, Map<String, Integer> addedTokenIds) throws IOException {
+            TokenizerFolder folder, String key, Vocabulary vocabulary, Map<String, Integer> addedTokenIds)
+            throws IOException {
         String file = "tokenizer_config.json";
         String text = TokenizerFolder.tokenText(folder.config().path(key));
         if (text.isEmpty()) {

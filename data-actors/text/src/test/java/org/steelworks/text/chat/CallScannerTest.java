@@ -85,7 +85,8 @@ class CallScannerTest {
 
         assertThat(scan(BARE.withPythonTagPrefix(), 9, "Wait.<|python_tag|>" + call + "; " + call))
                 .isEqualTo("Wait." + FOUND + FOUND);
-        assertThat(scan(BARE.withPythonTagPrefix(), 9, "<|python_tag|>print(1)")).isEqualTo("print(1)");
+        assertThat(scan(BARE.withPythonTagPrefix(), 9, "<|python_tag|>print(1)"))
+                .isEqualTo("print(1)");
     }
 
     @Test

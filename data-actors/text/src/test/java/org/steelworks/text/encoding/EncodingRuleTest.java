@@ -58,7 +58,7 @@ class EncodingRuleTest {
         assertThat(EncodingRule.decide(Arrays.copyOf(bytes, bytes.length - 1)).encoding())
                 .as("the sample ends within a character")
                 .isEqualTo(expected);
-        try (InputStream read = Transcoded.of(new ByteArrayInputStream(bytes), expected)) {
+        try (InputStream read = TranscodingInputStream.of(new ByteArrayInputStream(bytes), expected)) {
             assertThat(new String(read.readAllBytes(), UTF_8)).isEqualTo(text(text));
         }
     }
@@ -128,7 +128,7 @@ class EncodingRuleTest {
         byte[] bytes = "一二三".getBytes(Charset.forName("GB18030"));
         bytes[3] = (byte) 0xFF;
 
-        try (InputStream read = Transcoded.of(new ByteArrayInputStream(bytes), Encoding.GB18030)) {
+        try (InputStream read = TranscodingInputStream.of(new ByteArrayInputStream(bytes), Encoding.GB18030)) {
             byte[] text = read.readAllBytes();
             assertThat(new String(text, 0, 3, UTF_8)).isEqualTo("一");
             assertThat(text).contains(0xFF);

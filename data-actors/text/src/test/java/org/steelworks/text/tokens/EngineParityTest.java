@@ -149,7 +149,7 @@ class EngineParityTest {
         for (ObjectNode definition : List.of(Definitions.tiny(), Definitions.pythia(), Definitions.quickstart())) {
             Random random = new Random(SEED);
             try (Tokenizer ours = openBuiltIn(definition);
-                    LibraryEngine library = library(definition)) {
+                    HuggingFaceEngine library = library(definition)) {
                 for (int i = 0; i < TEXTS; i++) {
                     int[] ids = new int[random.nextInt(30)];
                     for (int k = 0; k < ids.length; k++) {
@@ -202,7 +202,7 @@ class EngineParityTest {
         HostileTexts texts = new HostileTexts(SEED, extraSnippets);
         List<String> batch = new ArrayList<>();
         try (Tokenizer ours = openBuiltIn(definition);
-                LibraryEngine library = library(definition)) {
+                HuggingFaceEngine library = library(definition)) {
             for (int i = 0; i < count; i++) {
                 String text = texts.next();
                 check(ours, library, text);
@@ -217,14 +217,14 @@ class EngineParityTest {
 
     private void check(ObjectNode definition, List<String> texts) throws IOException {
         try (Tokenizer ours = openBuiltIn(definition);
-                LibraryEngine library = library(definition)) {
+                HuggingFaceEngine library = library(definition)) {
             for (String text : texts) {
                 check(ours, library, text);
             }
         }
     }
 
-    private static void check(Tokenizer ours, LibraryEngine library, String text) {
+    private static void check(Tokenizer ours, HuggingFaceEngine library, String text) {
         int[] ids = ours.encode(text);
         assertThat(ids).as(() -> "ids of " + escaped(text)).isEqualTo(library.encode(text));
         assertThat(ours.decode(ids, false)).isEqualTo(library.decode(ids, false));
@@ -243,8 +243,8 @@ class EngineParityTest {
         return tokenizer;
     }
 
-    private static LibraryEngine library(ObjectNode definition) throws IOException {
-        LibraryEngine.Definition json = () -> Goldens.JSON.writeValueAsString(definition);
-        return LibraryEngine.load(json, json, "reference");
+    private static HuggingFaceEngine library(ObjectNode definition) throws IOException {
+        HuggingFaceEngine.Definition json = () -> Goldens.JSON.writeValueAsString(definition);
+        return HuggingFaceEngine.load(json, json, "reference");
     }
 }

@@ -22,9 +22,9 @@ public interface RewardRule {
     /** Returns the rule for a recipe's {@code grpo.reward.name}. */
     static RewardRule named(String name) {
         return switch (name) {
-            case "gsm8k" -> new MarkedNumber();
-            case "choice_zh" -> new ChosenLetter(ChosenLetter.Language.CHINESE);
-            case "choice_en" -> new ChosenLetter(ChosenLetter.Language.ENGLISH);
+            case "gsm8k" -> new Gsm8kReward();
+            case "choice_zh" -> new MultipleChoiceReward(MultipleChoiceReward.Language.CHINESE);
+            case "choice_en" -> new MultipleChoiceReward(MultipleChoiceReward.Language.ENGLISH);
             default ->
                 throw new IllegalArgumentException(
                         "reward '" + name + "' is not one of gsm8k, choice_zh and choice_en");

@@ -23,7 +23,8 @@ import org.steelworks.ops.remote.hub.PackageIndex;
  * Downloads wheels and unpacks their libraries. A partial installation is never used, and installing again resumes it.
  */
 public final class CudaInstaller {
-    private static final String OTHER_DISK_HINT = "or set " + CudaInstallation.VARIABLE + " to a folder on another disk";
+    private static final String OTHER_DISK_HINT =
+            "or set " + CudaInstallation.VARIABLE + " to a folder on another disk";
 
     /** Receives the progress of an installation. */
     public interface Progress extends HubProgress {

@@ -68,7 +68,8 @@ public final class IndexSettings {
         addresses.addAll(extra);
         List<PackageIndex> indexes = new ArrayList<>();
         for (Address address : addresses) {
-            indexes.add(new PackageIndex(new HubSettings(environment, initialBackoff), address.url(), address.setting()));
+            indexes.add(
+                    new PackageIndex(new HubSettings(environment, initialBackoff), address.url(), address.setting()));
         }
         return indexes;
     }
@@ -155,7 +156,8 @@ public final class IndexSettings {
         return variables
                 .firstEnvValue("PIP_" + key.toUpperCase(Locale.ROOT).replace('-', '_'))
                 .or(() -> Stream.of("[install]", "[global]")
-                        .map(section -> pipOptions.getOrDefault(section + key, "").strip())
+                        .map(section ->
+                                pipOptions.getOrDefault(section + key, "").strip())
                         .filter(value -> !value.isEmpty())
                         .findFirst());
     }

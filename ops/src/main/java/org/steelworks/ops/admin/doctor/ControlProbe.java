@@ -20,7 +20,7 @@ import java.time.Duration;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
-import org.steelworks.ops.admin.doctor.ControlProbeResult.Reach;
+import org.steelworks.ops.admin.doctor.ControlProbeResult.Outcome;
 
 /**
  * Tests the connection to a control node: connects and completes the TLS handshake as a node would, but sends no
@@ -51,20 +51,21 @@ final class ControlProbe {
         try {
             address = new InetSocketAddress(InetAddress.getByName(host), port);
         } catch (UnknownHostException e) {
-            return new ControlProbeResult("", host, port, Reach.NO_ADDRESS, "");
+            return new ControlProbeResult("", host, port, Outcome.NO_ADDRESS, "");
         }
         String localAddress = localAddress(address);
         try (Socket socket = new WriteErrorIgnoringSocket()) {
             socket.connect(address, (int) timeout.toMillis());
-            return handshake(socket, new ControlProbeResult(localAddress, host, port, Reach.LET_IN, ""));
+            return handshake(socket, new ControlProbeResult(localAddress, host, port, Outcome.LET_IN, ""));
         } catch (SocketTimeoutException e) {
-            return new ControlProbeResult(localAddress, host, port, Reach.SILENT, "waited " + timeout.toSeconds() + " s");
+            return new ControlProbeResult(
+                    localAddress, host, port, Outcome.SILENT, "waited " + timeout.toSeconds() + " s");
         } catch (ConnectException e) {
             boolean refused = String.valueOf(e.getMessage()).contains("refused");
             return new ControlProbeResult(
-                    localAddress, host, port, refused ? Reach.NOTHING_LISTENS : Reach.NO_WAY, e.getMessage());
+                    localAddress, host, port, refused ? Outcome.NOTHING_LISTENS : Outcome.NO_WAY, e.getMessage());
         } catch (IOException e) {
-            return new ControlProbeResult(localAddress, host, port, Reach.NO_WAY, e.getMessage());
+            return new ControlProbeResult(localAddress, host, port, Outcome.NO_WAY, e.getMessage());
         }
     }
 
@@ -113,7 +114,7 @@ final class ControlProbe {
             }
             return awaitAcceptance(tlsSocket, success);
         } catch (IOException e) {
-            return withOutcome(success, Reach.NO_TLS, errorMessage(e));
+            return withOutcome(success, Outcome.NO_TLS, errorMessage(e));
         }
     }
 
@@ -125,32 +126,32 @@ final class ControlProbe {
         tlsSocket.setSoTimeout((int) rejectionTimeout.toMillis());
         try {
             return tlsSocket.getInputStream().read() < 0
-                    ? withOutcome(success, Reach.NOT_LET_IN, "it closed the connection")
+                    ? withOutcome(success, Outcome.NOT_LET_IN, "it closed the connection")
                     : success;
         } catch (SocketTimeoutException e) {
             return success;
         } catch (IOException e) {
-            return withOutcome(success, Reach.NOT_LET_IN, errorMessage(e));
+            return withOutcome(success, Outcome.NOT_LET_IN, errorMessage(e));
         }
     }
 
-    private static ControlProbeResult withOutcome(ControlProbeResult result, Reach outcome, String detail) {
+    private static ControlProbeResult withOutcome(ControlProbeResult result, Outcome outcome, String detail) {
         return new ControlProbeResult(result.localAddress(), result.host(), result.port(), outcome, detail);
     }
 
-    private static Reach classifyFailure(IOException failure) {
+    private static Outcome classifyFailure(IOException failure) {
         if (errorMessage(failure).matches(CERTIFICATE_REJECTED)) {
-            return Reach.NOT_LET_IN;
+            return Outcome.NOT_LET_IN;
         }
-        Reach outcome = Reach.NO_TLS;
+        Outcome outcome = Outcome.NO_TLS;
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof CertificateExpiredException || cause instanceof CertificateNotYetValidException) {
-                return Reach.OUT_OF_TIME;
+                return Outcome.OUT_OF_TIME;
             }
             if (cause instanceof CertPathValidatorException || cause instanceof CertPathBuilderException) {
-                outcome = Reach.OTHER_AUTHORITY;
-            } else if (cause instanceof CertificateException && outcome == Reach.NO_TLS) {
-                outcome = Reach.OTHER_HOST;
+                outcome = Outcome.OTHER_AUTHORITY;
+            } else if (cause instanceof CertificateException && outcome == Outcome.NO_TLS) {
+                outcome = Outcome.OTHER_HOST;
             }
         }
         return outcome;

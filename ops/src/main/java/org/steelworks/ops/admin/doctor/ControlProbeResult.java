@@ -8,9 +8,9 @@ package org.steelworks.ops.admin.doctor;
  * @param port the port of its control link
  * @param detail the network or TLS error message, possibly empty
  */
-record ControlProbeResult(String localAddress, String host, int port, Reach outcome, String detail) {
+record ControlProbeResult(String localAddress, String host, int port, Outcome outcome, String detail) {
     /** How far the connection attempt got. */
-    enum Reach {
+    enum Outcome {
         /** Both ends accepted each other's certificate. */
         LET_IN,
         /** The host name cannot be resolved. */

@@ -13,7 +13,7 @@ import java.util.function.Consumer;
 import org.steelworks.core.model.FlopCount;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.TrainSpec;
-import org.steelworks.gpu.kernel.DeviceFacts;
+import org.steelworks.gpu.kernel.DeviceFingerprint;
 import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.kernel.GemmRate;
@@ -77,7 +77,7 @@ public final class GpuCheck {
 
     private void runAllChecks(KernelLibrary cpu, KernelLibrary gpu) {
         ObjectNode device = report.putObject("device");
-        DeviceFacts.items(gpu).forEach(device::put);
+        DeviceFingerprint.items(gpu).forEach(device::put);
         device.put("cuda.driver", CudaDriver.driverVersion()).put("memory_bytes", CudaDriver.memoryBytes());
         addFinding(Finding.ok(
                 "gpu",
@@ -151,10 +151,16 @@ public final class GpuCheck {
         FlatVectors weights = TrainingRate.weights(ParameterTable.of(TrainingRate.STEEL_LLM), precision);
         for (int batchSize = MICRO_BATCH; batchSize >= 1; batchSize /= 2) {
             try {
-                double tokensPerSecond = TrainingRate.measure(gpu, weights, precision, batchSize, SEQUENCE_LENGTH, System::nanoTime);
-                double mfu =
-                        tokensPerSecond / SEQUENCE_LENGTH * FlopCount.ofSequence(TrainingRate.STEEL_LLM, SEQUENCE_LENGTH) / peakFlops;
-                speedReport.put("micro_batch", batchSize).put("tokens_per_second", tokensPerSecond).put("mfu", mfu);
+                double tokensPerSecond =
+                        TrainingRate.measure(gpu, weights, precision, batchSize, SEQUENCE_LENGTH, System::nanoTime);
+                double mfu = tokensPerSecond
+                        / SEQUENCE_LENGTH
+                        * FlopCount.ofSequence(TrainingRate.STEEL_LLM, SEQUENCE_LENGTH)
+                        / peakFlops;
+                speedReport
+                        .put("micro_batch", batchSize)
+                        .put("tokens_per_second", tokensPerSecond)
+                        .put("mfu", mfu);
                 addFinding(Finding.ok(
                         "speed",
                         String.format(

@@ -18,8 +18,8 @@ import java.util.List;
 import java.util.Optional;
 import org.steelworks.core.aeron.AeronSettings;
 import org.steelworks.core.aeron.StreamPlan;
-import org.steelworks.ops.admin.join.Applicant;
 import org.steelworks.ops.admin.join.Enrolment;
+import org.steelworks.ops.admin.join.EnrolmentOptions;
 import org.steelworks.ops.admin.join.HostLocation;
 import org.steelworks.ops.admin.join.Invitation;
 import org.steelworks.ops.admin.join.JoinBundle;
@@ -54,8 +54,8 @@ public final class JoinCheck {
         // The registry can only be queried if a control node of this cluster is running.
         if (!bundle.roles().contains("control")
                 && facts.controlProbes().stream()
-                        .anyMatch(control -> control.outcome() == ControlProbeResult.Reach.LET_IN
-                                || control.outcome() == ControlProbeResult.Reach.NOT_LET_IN)) {
+                        .anyMatch(control -> control.outcome() == ControlProbeResult.Outcome.LET_IN
+                                || control.outcome() == ControlProbeResult.Outcome.NOT_LET_IN)) {
             findings.add(checkRevocation(bundle));
         }
         return findings;
@@ -63,7 +63,7 @@ public final class JoinCheck {
 
     /** Runs the checks for an invitation. Does not consume a use of the invitation, and writes no file. */
     public static List<Finding> of(
-            Invitation invitation, Applicant applicant, int workers, LocalSettings local, Clock clock)
+            Invitation invitation, EnrolmentOptions applicant, int workers, LocalSettings local, Clock clock)
             throws IOException {
         Enrolment enrolment;
         try {

@@ -192,7 +192,8 @@ final class JoinRule {
                         item,
                         "no answer " + route + ": " + control.detail(),
                         "check that the machine is running, and allow TCP port " + control.port()
-                                + " through every firewall between " + control.localAddress() + " and " + control.host());
+                                + " through every firewall between " + control.localAddress() + " and "
+                                + control.host());
             case NOTHING_LISTENS ->
                 Finding.missing(
                         item,
@@ -267,11 +268,12 @@ final class JoinRule {
         return facts.freeSharedMemoryBytes() < requirements.sharedBytes()
                 ? Finding.missing(
                         "stream memory",
-                        requirements.sharedFolder() + " has " + ByteSize.format(facts.freeSharedMemoryBytes()) + " free, and "
-                                + requirementText,
+                        requirements.sharedFolder() + " has " + ByteSize.format(facts.freeSharedMemoryBytes())
+                                + " free, and " + requirementText,
                         "mount it larger, for example  mount -o remount,size=2g " + requirements.sharedFolder()
                                 + ",  or use fewer --workers")
-                : Finding.ok("stream memory", ByteSize.format(facts.freeSharedMemoryBytes()) + " free; " + requirementText);
+                : Finding.ok(
+                        "stream memory", ByteSize.format(facts.freeSharedMemoryBytes()) + " free; " + requirementText);
     }
 
     private static Finding socketBuffer(JoinFacts facts) {
@@ -279,7 +281,8 @@ final class JoinRule {
         return facts.socketBufferBytes() < requestedBytes
                 ? Finding.warning(
                         "UDP buffers",
-                        "the kernel grants " + (facts.socketBufferBytes() >> 10) + " KiB of the " + (requestedBytes >> 10)
+                        "the kernel grants " + (facts.socketBufferBytes() >> 10) + " KiB of the "
+                                + (requestedBytes >> 10)
                                 + " KiB that steel.aeron.socket-buffer asks for: transfers between machines will be slower",
                         "sysctl -w net.core.rmem_max=" + requestedBytes + " net.core.wmem_max=" + requestedBytes)
                 : Finding.ok("UDP buffers", (requestedBytes >> 10) + " KiB");

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.steelworks.eval.sandbox.PythonSandbox;
-import org.steelworks.gpu.kernel.DeviceFacts;
+import org.steelworks.gpu.kernel.DeviceFingerprint;
 import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.kernel.KernelLibrary;
@@ -84,11 +84,15 @@ public final class MachineCheck {
     }
 
     private static Finding memory(MachineFacts machine) {
-        String description = ByteSize.format(machine.memoryBytes()) + ", available " + ByteSize.format(machine.availableBytes());
+        String description =
+                ByteSize.format(machine.memoryBytes()) + ", available " + ByteSize.format(machine.availableBytes());
         return machine.availableBytes() >= MIN_MEMORY_BYTES
                 ? new Finding("memory", Finding.State.OK, description, "")
                 : new Finding(
-                        "memory", Finding.State.WARNING, description, "steel plan RECIPE shows what a training run needs");
+                        "memory",
+                        Finding.State.WARNING,
+                        description,
+                        "steel plan RECIPE shows what a training run needs");
     }
 
     private static Finding checkFreeSpace(String item, Path path, long minBytes, String advice) throws IOException {
@@ -96,10 +100,14 @@ public final class MachineCheck {
             return new Finding(item, Finding.State.MISSING, path + " does not exist", advice);
         }
         FileStore store = Files.getFileStore(path);
-        String description = ByteSize.format(store.getUsableSpace()) + " free of " + ByteSize.format(store.getTotalSpace());
+        String description =
+                ByteSize.format(store.getUsableSpace()) + " free of " + ByteSize.format(store.getTotalSpace());
         if (!Files.isWritable(path)) {
             return new Finding(
-                    item, Finding.State.MISSING, description + ", not writable", "make " + path + " writable for this user");
+                    item,
+                    Finding.State.MISSING,
+                    description + ", not writable",
+                    "make " + path + " writable for this user");
         }
         return store.getUsableSpace() >= minBytes
                 ? new Finding(item, Finding.State.OK, description, "")
@@ -109,14 +117,15 @@ public final class MachineCheck {
     /** Checks the space in the user's folder into which native libraries are unpacked on first use. */
     private static Finding nativeCacheSpace() throws IOException {
         String home = System.getenv().getOrDefault("DJL_CACHE_DIR", System.getProperty("user.home"));
-        return checkFreeSpace("disk home", Path.of(home), GIB, "libtorch is unpacked there: free 1 GiB, or set DJL_CACHE_DIR");
+        return checkFreeSpace(
+                "disk home", Path.of(home), GIB, "libtorch is unpacked there: free 1 GiB, or set DJL_CACHE_DIR");
     }
 
     private static Finding libtorch() {
         try (DeviceThread device = DeviceThread.start(Placement.CUDA, DeviceSettings.DEFAULT)) {
             Map<String, String> facts = device.call("facts", () -> {
                 try (KernelLibrary library = KernelLibrary.open()) {
-                    return DeviceFacts.items(library);
+                    return DeviceFingerprint.items(library);
                 }
             });
             boolean cuda = facts.get("libtorch.features").contains("CUDA");
@@ -147,7 +156,7 @@ public final class MachineCheck {
         try (DeviceThread device = DeviceThread.start(Placement.CUDA, DeviceSettings.DEFAULT)) {
             Map<String, String> facts = device.call("facts", () -> {
                 try (KernelLibrary library = KernelLibrary.open(Placement.CUDA)) {
-                    return DeviceFacts.items(library);
+                    return DeviceFingerprint.items(library);
                 }
             });
             return new Finding(
@@ -157,7 +166,8 @@ public final class MachineCheck {
                             + "; steel doctor --gpu tests it",
                     "");
         } catch (RuntimeException | LinkageError e) {
-            return new Finding("gpu", Finding.State.WARNING, description + ", not usable: " + rootCause(e), CUDA_ADVICE);
+            return new Finding(
+                    "gpu", Finding.State.WARNING, description + ", not usable: " + rootCause(e), CUDA_ADVICE);
         }
     }
 

@@ -171,7 +171,7 @@ final class Certificates {
     /** A key store that trusts one authority. */
     static KeyStore trustStore(X509Certificate authority) throws GeneralSecurityException, IOException {
         KeyStore store = emptyStore();
-        store.setCertificateEntry(Authority.CA_ALIAS, authority);
+        store.setCertificateEntry(CertificateAuthority.CA_ALIAS, authority);
         return store;
     }
 

@@ -56,7 +56,7 @@ public final class Enrolment {
      *
      * @throws IOException if they cannot be used
      */
-    public Enrolment(Invitation invitation, Applicant applicant) throws IOException {
+    public Enrolment(Invitation invitation, EnrolmentOptions applicant) throws IOException {
         this.invitation = invitation;
         try {
             this.root = invitation.root();
@@ -75,7 +75,7 @@ public final class Enrolment {
                 && applicant.addressError(stored.host(), invitation.control()).isEmpty()) {
             this.host = stored.host();
         } else {
-            this.host = Applicant.localAddressFor(invitation.control());
+            this.host = EnrolmentOptions.localAddressFor(invitation.control());
         }
         this.port = Objects.requireNonNullElse(applicant.port(), stored == null ? DEFAULT_PORT : stored.port());
         this.dataPort = Objects.requireNonNullElse(
@@ -86,7 +86,7 @@ public final class Enrolment {
         }
     }
 
-    private JoinBundle stored(Applicant applicant) throws IOException {
+    private JoinBundle stored(EnrolmentOptions applicant) throws IOException {
         if (!Files.exists(folder.resolve(FILE))) {
             return null;
         }
@@ -197,7 +197,7 @@ public final class Enrolment {
         } catch (IOException e) {
             throw new IOException(e.getMessage() + ". Repeat the command: that does not count as another use", e);
         }
-        Authority.Identity identity = Authority.Identity.of(
+        CertificateAuthority.Credentials identity = CertificateAuthority.Credentials.of(
                 pair.getPrivate(),
                 response.dataKey(),
                 Certificates.parse(response.certificate()),

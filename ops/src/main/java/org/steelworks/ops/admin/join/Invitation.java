@@ -45,7 +45,7 @@ public record Invitation(int format, List<String> control, byte[] authority, Str
 
     /** Creates an invitation signed by the CA stored in {@code folder}. */
     public static Invitation issue(Path folder, int uses, Duration lifetime, List<String> roles) throws IOException {
-        Authority authority = Authority.open(folder);
+        CertificateAuthority authority = CertificateAuthority.open(folder);
         List<String> reserved = new ArrayList<>();
         for (Path file : Renewal.joinFiles(folder)) {
             JoinBundle bundle = JoinBundle.read(file);
@@ -61,7 +61,7 @@ public record Invitation(int format, List<String> control, byte[] authority, Str
         try {
             return new Invitation(
                     FORMAT,
-                    Files.readAllLines(folder.resolve(Authority.CONTROL_FILE)),
+                    Files.readAllLines(folder.resolve(CertificateAuthority.CONTROL_FILE)),
                     authority.certificate().getEncoded(),
                     terms,
                     authority.sign(terms.getBytes(UTF_8)));
@@ -77,7 +77,8 @@ public record Invitation(int format, List<String> control, byte[] authority, Str
                 || !new String(Files.readAllBytes(file), UTF_8).matches("(?s).*\"invitation\"\\s*:.*")) {
             return Optional.empty();
         }
-        String corruptFileMessage = file + " is a damaged invitation: copy it again, or make a new one with steel cert invite";
+        String corruptFileMessage =
+                file + " is a damaged invitation: copy it again, or make a new one with steel cert invite";
         try {
             Invitation parsed = JSON.readValue(file.toFile(), Invitation.class);
             if (parsed == null

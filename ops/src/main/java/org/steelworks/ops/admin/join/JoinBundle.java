@@ -75,7 +75,7 @@ public record JoinBundle(
      * @param jobs the storage shared by the control nodes, or null
      */
     public static JoinBundle issue(
-            Authority authority,
+            CertificateAuthority authority,
             String node,
             String host,
             int port,
@@ -84,7 +84,7 @@ public record JoinBundle(
             List<String> control,
             JobStorage jobs)
             throws IOException {
-        Authority.Identity identity = authority.issue(node, host);
+        CertificateAuthority.Credentials identity = authority.issue(node, host);
         return new JoinBundle(
                 FORMAT,
                 node,
@@ -104,7 +104,11 @@ public record JoinBundle(
 
     /** Creates the join file of an enrolled machine. Both ports are 0, which selects free ports. */
     static JoinBundle enrolled(
-            Authority.Identity identity, String node, String host, List<String> roles, List<String> control) {
+            CertificateAuthority.Credentials identity,
+            String node,
+            String host,
+            List<String> roles,
+            List<String> control) {
         return new JoinBundle(
                 FORMAT,
                 node,

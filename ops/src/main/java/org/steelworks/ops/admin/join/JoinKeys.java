@@ -39,11 +39,11 @@ public final class JoinKeys {
             KeyStore keyStore = Certificates.load(bundle.keyStore(), bundle.password());
             KeyManagerFactory keys = KeyManagerFactory.getInstance(ALGORITHM);
             keys.init(keyStore, password);
-            X509Certificate authority = (X509Certificate)
-                    Certificates.load(bundle.trustStore(), bundle.password()).getCertificate(Authority.CA_ALIAS);
+            X509Certificate authority = (X509Certificate) Certificates.load(bundle.trustStore(), bundle.password())
+                    .getCertificate(CertificateAuthority.CA_ALIAS);
             return new JoinKeys(
-                    (X509Certificate) keyStore.getCertificate(Authority.NODE_ALIAS),
-                    (PrivateKey) keyStore.getKey(Authority.NODE_ALIAS, password),
+                    (X509Certificate) keyStore.getCertificate(CertificateAuthority.NODE_ALIAS),
+                    (PrivateKey) keyStore.getKey(CertificateAuthority.NODE_ALIAS, password),
                     authority,
                     context(keys.getKeyManagers(), authority));
         } catch (GeneralSecurityException e) {

@@ -147,9 +147,9 @@ final class Registrar {
         });
         Registry.Machine machine = after.enrolled().get(name);
         KeyStore store = Certificates.load(bundle.enrolmentKey(), bundle.password());
-        X509Certificate issuer = (X509Certificate) store.getCertificate(Authority.CA_ALIAS);
-        PrivateKey signingKey =
-                (PrivateKey) store.getKey(Authority.CA_ALIAS, bundle.password().toCharArray());
+        X509Certificate issuer = (X509Certificate) store.getCertificate(CertificateAuthority.CA_ALIAS);
+        PrivateKey signingKey = (PrivateKey)
+                store.getKey(CertificateAuthority.CA_ALIAS, bundle.password().toCharArray());
         X509Certificate certificate = Certificates.machine(
                 Certificates.Issuer.of(issuer, signingKey),
                 Certificates.name(name, machine.roles()),
@@ -228,7 +228,8 @@ final class Registrar {
             LOG.info("Invitation {} is revoked", revoke.id());
         } else if (request instanceof SetKeys set) {
             after = change(before -> {
-                if (!dataKeys(before).equals(set.expected()) && !dataKeys(before).equals(set.keys())) {
+                if (!dataKeys(before).equals(set.expected())
+                        && !dataKeys(before).equals(set.keys())) {
                     throw new Refusal("another steel cert rotate has changed the data key: wait for it to end");
                 }
                 return before.withDataKeys(set.keys());
@@ -270,7 +271,9 @@ final class Registrar {
     }
 
     private Current current(Registry snapshot) {
-        long pollIntervalMs = Math.max(MIN_POLL_INTERVAL_MS, POLL_INTERVAL_PER_MEMBER_MS * members.get().size());
+        long pollIntervalMs = Math.max(
+                MIN_POLL_INTERVAL_MS,
+                POLL_INTERVAL_PER_MEMBER_MS * members.get().size());
         return new Current(snapshot.version(), snapshot.revoked(), dataKeys(snapshot), pollIntervalMs);
     }
 

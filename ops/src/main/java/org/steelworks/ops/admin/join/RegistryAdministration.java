@@ -50,8 +50,8 @@ public final class RegistryAdministration {
 
     /** @param folder the authority's folder */
     public RegistryAdministration(Path folder) throws IOException {
-        Authority authority = Authority.open(folder);
-        List<String> control = Files.readAllLines(folder.resolve(Authority.CONTROL_FILE));
+        CertificateAuthority authority = CertificateAuthority.open(folder);
+        List<String> control = Files.readAllLines(folder.resolve(CertificateAuthority.CONTROL_FILE));
         JoinBundle adminBundle = JoinBundle.issue(
                 authority, RegistryProtocol.ADMINISTRATOR, "localhost", 0, 0, List.of(), control, null);
         this.folder = folder;
@@ -111,7 +111,7 @@ public final class RegistryAdministration {
         console.accept("All members accept the new data key.");
         List<String> keysWithNewFirst = List.of(key, oldKeys.get(0));
         setKeysAndWait(keysWithNewLast, keysWithNewFirst);
-        Authority.storeDataKey(folder, key);
+        CertificateAuthority.storeDataKey(folder, key);
         console.accept("All members encrypt with the new data key.");
         setKeysAndWait(keysWithNewFirst, List.of(key));
     }
@@ -163,7 +163,8 @@ public final class RegistryAdministration {
         List<Progress> progressReports = new ArrayList<>();
         for (String control : client.control()) {
             try {
-                progressReports.add(new RegistryClient(client.context(), List.of(control)).send(new Survey(), Progress.class));
+                progressReports.add(
+                        new RegistryClient(client.context(), List.of(control)).send(new Survey(), Progress.class));
             } catch (IOException e) {
                 LOG.debug("The control node at {} does not report", control, e);
             }

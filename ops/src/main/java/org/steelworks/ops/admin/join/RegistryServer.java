@@ -82,7 +82,8 @@ final class RegistryServer implements AutoCloseable {
                     RegistryProtocol.read(socket.getInputStream(), RegistryProtocol.Request.class, MAX_REQUEST_BYTES);
             RegistryProtocol.write(
                     socket.getOutputStream(),
-                    registrar.handle(request, MachineCertificate.ofPeer(socket.getSession()), tcpSocket.getInetAddress()));
+                    registrar.handle(
+                            request, MachineCertificate.ofPeer(socket.getSession()), tcpSocket.getInetAddress()));
         } catch (IOException e) {
             LOG.debug("A connection from {} to the registry port failed", tcpSocket.getInetAddress(), e);
         } finally {

@@ -156,7 +156,9 @@ public final class RegistryService implements AutoCloseable {
 
     private void store(Current current) throws IOException {
         Path revocations = folder.resolve(Revocations.FILE);
-        writeIfChanged(revocations, Revocations.read(revocations).merge(current.revoked()).text());
+        writeIfChanged(
+                revocations,
+                Revocations.read(revocations).merge(current.revoked()).text());
         writeIfChanged(folder.resolve(JoinBundle.DATA_KEY_FILE), String.join("\n", current.dataKeys()));
         storedVersion = current.version();
         pollIntervalMs = current.pauseMs();

@@ -17,7 +17,7 @@ public final class Renewal {
      * @return the files that were rewritten
      */
     public static List<Path> renew(Path folder) throws IOException {
-        Authority authority = Authority.open(folder);
+        CertificateAuthority authority = CertificateAuthority.open(folder);
         Map<Path, JoinBundle> bundles = new LinkedHashMap<>();
         for (Path file : joinFiles(folder)) {
             JoinBundle bundle = JoinBundle.read(file);
@@ -31,7 +31,7 @@ public final class Renewal {
             throw new IOException(folder + " has no join file to renew: copy the machines' *" + JoinBundle.EXTENSION
                     + " files there");
         }
-        Authority renewed = authority.renew(folder);
+        CertificateAuthority renewed = authority.renew(folder);
         for (Map.Entry<Path, JoinBundle> entry : bundles.entrySet()) {
             JoinBundle old = entry.getValue();
             JoinBundle.issue(

@@ -190,7 +190,7 @@ public final class ApiClient {
      * Streams a request body, with no time limit while it makes progress. If the control node does not respond, the
      * call fails and the next call uses the next node.
      */
-    JsonNode stream(String method, String path, WatchedBody body) {
+    JsonNode stream(String method, String path, CountingRequestBody body) {
         try {
             return json(sendToCurrentNode(request(path).method(method, body.publisher()), body::bytesSent));
         } catch (CommandFailure failure) {
@@ -210,8 +210,9 @@ public final class ApiClient {
     HttpURLConnection download(String id, String query) {
         try {
             // unlike HttpClient, this class has a timeout for reads
-            HttpURLConnection connection = (HttpURLConnection)
-                    URI.create(currentNode + path(id, "/download?" + query)).toURL().openConnection();
+            HttpURLConnection connection = (HttpURLConnection) URI.create(currentNode + path(id, "/download?" + query))
+                    .toURL()
+                    .openConnection();
             if (connection instanceof HttpsURLConnection secure) {
                 secure.setSSLSocketFactory(http.sslContext().getSocketFactory());
             }
@@ -275,7 +276,8 @@ public final class ApiClient {
     }
 
     private HttpRequest.Builder request(String path) {
-        return HttpRequest.newBuilder(URI.create(currentNode + path)).header("Authorization", "Bearer " + token.token());
+        return HttpRequest.newBuilder(URI.create(currentNode + path))
+                .header("Authorization", "Bearer " + token.token());
     }
 
     private static HttpRequest.Builder post(HttpRequest.Builder request, ObjectNode body) {

@@ -35,7 +35,7 @@ final class ArchiveStream extends InputStream {
 
     private final Function<String, HttpURLConnection> openConnection;
     private final PrintWriter err;
-    private final Outage outage;
+    private final OutageRetry outage;
     private final List<String> notes = new ArrayList<>();
     private final byte[] buffer = new byte[DownloadProtocol.BLOCK_BYTES + CHECKSUM_BYTES];
     private final ByteBuffer block = ByteBuffer.wrap(buffer).limit(0);
@@ -49,7 +49,7 @@ final class ArchiveStream extends InputStream {
     ArchiveStream(Function<String, HttpURLConnection> openConnection, PrintWriter err) throws IOException {
         this.openConnection = openConnection;
         this.err = err;
-        this.outage = new Outage(err, "then the download resumes");
+        this.outage = new OutageRetry(err, "then the download resumes");
         try {
             connect();
         } catch (InterruptedException e) {

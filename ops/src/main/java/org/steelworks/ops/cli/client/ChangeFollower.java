@@ -27,7 +27,7 @@ public record ChangeFollower(ApiClient client, StatusLine status, PrintWriter er
             return change;
         }
         String statusPath = change.path("place").asText();
-        Outage outage = new Outage(err, "the cluster continues to apply the change");
+        OutageRetry outage = new OutageRetry(err, "the cluster continues to apply the change");
         while (change.path("state").asText().equals("working")) {
             long seconds = change.path("seconds").asLong();
             status.show(() -> new FittedLine()

@@ -93,7 +93,9 @@ public final class DownloadCommand implements Callable<Integer> {
                 files = folder.unpack(
                         archive,
                         () -> line.show(
-                                archive.received(), archive.size(), Hub.formatSize(archive.received()) + " of " + total));
+                                archive.received(),
+                                archive.size(),
+                                Hub.formatSize(archive.received()) + " of " + total));
             }
             err().println("Downloaded and verified " + files + (files == 1 ? " file, " : " files, ") + total + ".");
         }
@@ -101,7 +103,7 @@ public final class DownloadCommand implements Callable<Integer> {
 
     private JsonNode awaitSuccess(ApiClient client) throws InterruptedException {
         JsonNode job = client.job(id);
-        Outage outage = new Outage(err(), "then the wait continues");
+        OutageRetry outage = new OutageRetry(err(), "then the wait continues");
         if (!LogFollower.hasEnded(job)) {
             err().println("Waiting for job " + id + " to end.");
         }

@@ -36,7 +36,7 @@ final class LogFollower {
     /** Prints the log until the job has ended, and returns the job's final status. */
     JsonNode follow() throws InterruptedException {
         JsonNode job = client.job(id);
-        Outage outage = new Outage(err, "then the log continues where it stopped");
+        OutageRetry outage = new OutageRetry(err, "then the log continues where it stopped");
         while (true) {
             try {
                 // Fetch the state before the log, so that the log of an ended job is complete.

@@ -9,8 +9,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.steelworks.core.recipe.Recipe;
-import org.steelworks.core.recipe.RecipeUse;
-import org.steelworks.core.recipe.RecipeUses;
+import org.steelworks.core.recipe.RecipeResource;
+import org.steelworks.core.recipe.RecipeResources;
 import org.steelworks.core.recipe.Setting;
 
 /** Finds the input paths of a recipe. Excludes outputs, hub models and the arguments of a reward command. */
@@ -18,23 +18,24 @@ final class RecipeInputs {
     private RecipeInputs() {}
 
     static List<Path> of(Recipe recipe) {
-        return uses(recipe).map(RecipeUse.File::path).toList();
+        return uses(recipe).map(RecipeResource.File::path).toList();
     }
 
-    private static Stream<RecipeUse.File> uses(Recipe recipe) {
-        RecipeUses.StageFiles noStageFiles = (key, file, parser) -> {
+    private static Stream<RecipeResource.File> uses(Recipe recipe) {
+        RecipeResources.StageFileReader noStageFiles = (key, file, parser) -> {
             throw new IllegalStateException("a resolved recipe names the file of " + key);
         };
-        return RecipeUses.of(recipe.resolvedYaml(), "recipe", Path.of("/"), noStageFiles).stream()
-                .filter(RecipeUse.File.class::isInstance)
-                .map(RecipeUse.File.class::cast)
-                .filter(file ->
-                        file.purpose() != RecipeUse.Purpose.OUTPUT && file.hub().isEmpty());
+        return RecipeResources.of(recipe.resolvedYaml(), "recipe", Path.of("/"), noStageFiles).stream()
+                .filter(RecipeResource.File.class::isInstance)
+                .map(RecipeResource.File.class::cast)
+                .filter(file -> file.purpose() != RecipeResource.Purpose.OUTPUT
+                        && file.hub().isEmpty());
     }
 
     /** Replaces input paths in the recipe's text according to the map. {@link Recipe#spec} keeps the local paths. */
     static Recipe remapPaths(Recipe recipe, Map<String, String> remotePaths) {
-        return remapPaths(recipe, "", uses(recipe).map(RecipeUse.File::key).collect(Collectors.toSet()), remotePaths);
+        return remapPaths(
+                recipe, "", uses(recipe).map(RecipeResource.File::key).collect(Collectors.toSet()), remotePaths);
     }
 
     private static Recipe remapPaths(Recipe recipe, String prefix, Set<String> keys, Map<String, String> remotePaths) {

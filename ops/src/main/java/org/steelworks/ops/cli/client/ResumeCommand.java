@@ -2,7 +2,7 @@ package org.steelworks.ops.cli.client;
 
 import java.io.IOException;
 import java.util.concurrent.Callable;
-import org.steelworks.ops.cli.recipe.NewChapter;
+import org.steelworks.ops.cli.recipe.NewChapterOption;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -16,7 +16,7 @@ public final class ResumeCommand implements Callable<Integer> {
     private JobOptions job;
 
     @Mixin
-    private NewChapter chapter;
+    private NewChapterOption chapter;
 
     @Override
     public Integer call() throws IOException {

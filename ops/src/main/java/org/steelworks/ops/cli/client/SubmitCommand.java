@@ -11,14 +11,14 @@ import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.steelworks.core.job.JobAnswer;
+import org.steelworks.core.recipe.MixtureWeightDefault;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.TemplateDefault;
-import org.steelworks.core.recipe.WeightDefault;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.recipe.HubRecipes;
+import org.steelworks.ops.cli.recipe.RecipeEpochs;
 import org.steelworks.ops.cli.recipe.RecipeOptions;
-import org.steelworks.ops.cli.recipe.RecipePasses;
 import org.steelworks.ops.cli.recipe.RecipeWarnings;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -104,8 +104,8 @@ public final class SubmitCommand implements Callable<Integer> {
         // legacy default mixture weights.
         if (key == null
                 || job.has("examples")
-                || WeightDefault.withLegacyDefaults(resolved).equals(resolved)) {
-            RecipePasses.ofJob(resolved).forEach(spec.commandLine().getErr()::println);
+                || MixtureWeightDefault.withLegacyDefaults(resolved).equals(resolved)) {
+            RecipeEpochs.ofJob(resolved).forEach(spec.commandLine().getErr()::println);
         }
         return follow ? follow(client, id) : 0;
     }
@@ -130,7 +130,7 @@ public final class SubmitCommand implements Callable<Integer> {
     private JsonNode submitWithFallbacks(
             ApiClient client, ObjectNode body, Recipe resolved, Map<String, String> uploaded) {
         Recipe remapped = RecipeInputs.remapPaths(resolved, uploaded);
-        Recipe withLegacyWeights = WeightDefault.withLegacyDefaults(resolved);
+        Recipe withLegacyWeights = MixtureWeightDefault.withLegacyDefaults(resolved);
         List<Recipe> variants = List.of(
                 remapped,
                 resolved,
@@ -138,7 +138,8 @@ public final class SubmitCommand implements Callable<Integer> {
                 withLegacyWeights,
                 TemplateDefault.applyLegacyDefault(withLegacyWeights));
         CommandFailure firstFailure = null;
-        for (String yaml : variants.stream().map(Recipe::resolvedYaml).distinct().toList()) {
+        for (String yaml :
+                variants.stream().map(Recipe::resolvedYaml).distinct().toList()) {
             try {
                 return client.submit(body.put("recipe", yaml), key);
             } catch (CommandFailure failure) {
@@ -164,7 +165,9 @@ public final class SubmitCommand implements Callable<Integer> {
             return Matcher.quoteReplacement(
                     origin < 0
                             ? match.group()
-                            : lines[line].substring(origin + ORIGIN_SEPARATOR.length()).replaceFirst("^file ", ""));
+                            : lines[line]
+                                    .substring(origin + ORIGIN_SEPARATOR.length())
+                                    .replaceFirst("^file ", ""));
         });
     }
 

@@ -94,7 +94,9 @@ public final class UploadOptions {
             if (local.files().isEmpty()) {
                 throw new UploadRefused(UploadRefused.Reason.INVALID, path + " has no files", "Correct the path");
             }
-            return local.listingDigest().equals(remoteInfo.path("listing").asText()) ? Optional.empty() : Optional.of(local);
+            return local.listingDigest().equals(remoteInfo.path("listing").asText())
+                    ? Optional.empty()
+                    : Optional.of(local);
         } catch (UploadRefused e) {
             if (remoteInfo.path("readable").asBoolean()) {
                 return Optional.empty();

@@ -87,7 +87,9 @@ record Uploader(CommandSpec command, ApiClient client) {
     private JsonNode postManifest(Upload upload) throws IOException {
         byte[] json = upload.manifest().json();
         return client.stream(
-                "POST", ApiClient.UPLOADS, new WatchedBody(new ByteArrayInputStream(json), json.length, sent -> {}));
+                "POST",
+                ApiClient.UPLOADS,
+                new CountingRequestBody(new ByteArrayInputStream(json), json.length, sent -> {}));
     }
 
     private void discard(Upload upload, CommandFailure cause) {
@@ -122,7 +124,9 @@ record Uploader(CommandSpec command, ApiClient client) {
                     }
                     if (state.path("busy").asBoolean()) {
                         line.show(
-                                completedBytes, total, completedBytes < total ? "waiting for another transfer" : "copying to other nodes");
+                                completedBytes,
+                                total,
+                                completedBytes < total ? "waiting for another transfer" : "copying to other nodes");
                         TimeUnit.MILLISECONDS.sleep(BUSY_POLL_INTERVAL.toMillis());
                     } else {
                         sendMissing(upload, state, line);
@@ -149,7 +153,8 @@ record Uploader(CommandSpec command, ApiClient client) {
         if (state.path("missing").isEmpty()) {
             return "Already uploaded: " + description;
         }
-        return "Uploading " + description + (completedBytes == 0 ? "" : "; the cluster already has " + ByteSize.format(completedBytes));
+        return "Uploading " + description
+                + (completedBytes == 0 ? "" : "; the cluster already has " + ByteSize.format(completedBytes));
     }
 
     private void sendMissing(Upload upload, JsonNode state, ProgressLine line) throws IOException {
@@ -171,7 +176,7 @@ record Uploader(CommandSpec command, ApiClient client) {
                         "PUT",
                         ApiClient.UPLOADS + "/" + upload.manifest().id() + "/files/" + file.sha256() + "?offset="
                                 + offset,
-                        new WatchedBody(
+                        new CountingRequestBody(
                                 Channels.newInputStream(content.position(offset)),
                                 file.bytes() - offset,
                                 sent -> line.show(

@@ -65,7 +65,7 @@ public record VerifyFollower(ApiClient client, String jobId, PrintWriter out, Pr
     }
 
     private JsonNode follow(String id, ProgressLine progress, ShutdownSignals signals) throws InterruptedException {
-        Outage outage = new Outage(err, "the job keeps running");
+        OutageRetry outage = new OutageRetry(err, "the job keeps running");
         while (true) {
             signals.throwIfSignalled();
             try {
@@ -100,7 +100,8 @@ public record VerifyFollower(ApiClient client, String jobId, PrintWriter out, Pr
             part.path("notes").forEach(note -> err.println(note.asText()));
             if (!part.path("difference").isNull()) {
                 throw new CommandFailure(
-                        CommandFailure.FAILED, jobId + ": " + part.path("verdict").asText());
+                        CommandFailure.FAILED,
+                        jobId + ": " + part.path("verdict").asText());
             }
             if (!part.path("base").isNull()) {
                 out.println(part.path("verdict").asText());
@@ -109,8 +110,8 @@ public record VerifyFollower(ApiClient client, String jobId, PrintWriter out, Pr
         if (!job.path("state").asText().equals("succeeded")) {
             throw new CommandFailure(
                     CommandFailure.FAILED,
-                    "job " + id + " " + job.path("state").asText() + " before all steps of " + jobId + " were verified: "
-                            + job.path("reason").asText());
+                    "job " + id + " " + job.path("state").asText() + " before all steps of " + jobId
+                            + " were verified: " + job.path("reason").asText());
         }
         return 0;
     }

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import org.steelworks.core.node.CertificateRule;
-import org.steelworks.ops.admin.join.Authority;
+import org.steelworks.ops.admin.join.CertificateAuthority;
 import org.steelworks.ops.admin.join.EnrolmentRule;
 import org.steelworks.ops.admin.join.HostRule;
 import org.steelworks.ops.admin.join.Invitation;
@@ -56,11 +56,11 @@ import picocli.CommandLine.Spec;
         })
 public final class CertCommand implements Runnable {
     private static final String NAME_PATTERN = EnrolmentRule.NAME;
-    private static final String CONTROL_FILE = Authority.CONTROL_FILE;
+    private static final String CONTROL_FILE = CertificateAuthority.CONTROL_FILE;
     private static final int MAX_USES = 100_000;
 
     /** The option for the certificate authority's folder. */
-    static final class Folder {
+    static final class CaFolderOption {
         @Option(
                 names = "--dir",
                 paramLabel = "D",
@@ -70,7 +70,7 @@ public final class CertCommand implements Runnable {
     }
 
     /** The options for a node's ports. */
-    static final class Ports {
+    static final class PortOptions {
         @Option(
                 names = "--port",
                 paramLabel = "P",
@@ -95,7 +95,7 @@ public final class CertCommand implements Runnable {
     }
 
     /** The options for the storage that several control nodes share. */
-    static final class Shared {
+    static final class SharedStorageOptions {
         @Option(
                 names = "--database",
                 paramLabel = "URL",
@@ -160,14 +160,14 @@ public final class CertCommand implements Runnable {
                                     "Address or host name at which other machines reach the control node. With three, separated"
                                             + " by commas, jobs and runs survive the loss of any one.")
                     List<String> hosts,
-            @Mixin Ports ports,
+            @Mixin PortOptions ports,
             @Option(
                             names = "--name",
                             split = ",",
                             paramLabel = "NAME",
                             description = "Name of each control node (default: node-1, node-2 and so on).")
                     List<String> names,
-            @Mixin Shared storageOptions,
+            @Mixin SharedStorageOptions storageOptions,
             @Option(
                             names = "--dir",
                             paramLabel = "D",
@@ -195,7 +195,7 @@ public final class CertCommand implements Runnable {
         JobStorage storage = storageOptions.storage(hosts.size());
         List<String> controlAddresses =
                 hosts.stream().map(host -> host + ":" + ports.port).toList();
-        Authority authority = Authority.create(dir);
+        CertificateAuthority authority = CertificateAuthority.create(dir);
         Files.write(dir.resolve(CONTROL_FILE), controlAddresses);
         for (int i = 0; i < hosts.size(); i++) {
             JoinBundle bundle = JoinBundle.issue(
@@ -227,7 +227,7 @@ public final class CertCommand implements Runnable {
                             paramLabel = "ADDRESS",
                             description = "Address or host name at which other machines reach this machine.")
                     String host,
-            @Mixin Ports ports,
+            @Mixin PortOptions ports,
             @Option(
                             names = "--roles",
                             paramLabel = "R",
@@ -237,7 +237,7 @@ public final class CertCommand implements Runnable {
                                     "gpu: runs CPU or GPU workers. data: preprocesses data, which needs the same paths as the"
                                             + " other nodes, and streams its shards to runs (default: ${DEFAULT-VALUE}).")
                     List<String> roles,
-            @Mixin Folder folder)
+            @Mixin CaFolderOption folder)
             throws IOException {
         Path dir = folder.dir;
         requireName(name);
@@ -249,7 +249,7 @@ public final class CertCommand implements Runnable {
                     dir.resolve(name + JoinBundle.EXTENSION)
                             + " already exists: delete it to create a new one for the same machine, or choose another name");
         }
-        Authority authority = Authority.open(dir);
+        CertificateAuthority authority = CertificateAuthority.open(dir);
         List<String> controlAddresses = Files.readAllLines(dir.resolve(CONTROL_FILE));
         write(
                 dir,
@@ -263,7 +263,7 @@ public final class CertCommand implements Runnable {
             description = "Renew the certificates of the CA and of every join file in its folder. Old and new files"
                     + " work together.",
             mixinStandardHelpOptions = true)
-    int renew(@Mixin Folder folder) throws IOException {
+    int renew(@Mixin CaFolderOption folder) throws IOException {
         PrintWriter out = spec.commandLine().getOut();
         Renewal.renew(folder.dir).forEach(out::println);
         out.flush();
@@ -304,7 +304,7 @@ public final class CertCommand implements Runnable {
                             paramLabel = "F",
                             description = "File to write (default: ID.invite in the CA's folder).")
                     Path out,
-            @Mixin Folder folder)
+            @Mixin CaFolderOption folder)
             throws IOException {
         CommandFailure.checkRange("--uses", uses, 1, MAX_USES);
         requireWorkerRoles(roles);
@@ -341,7 +341,7 @@ public final class CertCommand implements Runnable {
                     String invitation,
             @Option(names = "--force", description = "Revoke NAME even if the cluster has never seen it.")
                     boolean force,
-            @Mixin Folder folder)
+            @Mixin CaFolderOption folder)
             throws IOException, InterruptedException {
         if ((name == null) == (invitation == null)) {
             throw new CommandFailure(CommandFailure.USAGE, "give either the NAME of a machine or --invitation");
@@ -382,7 +382,7 @@ public final class CertCommand implements Runnable {
             description =
                     "Replace the key that encrypts data between the machines of the running cluster. Jobs keep running.",
             mixinStandardHelpOptions = true)
-    int rotate(@Mixin Folder folder) throws IOException, InterruptedException {
+    int rotate(@Mixin CaFolderOption folder) throws IOException, InterruptedException {
         new RegistryAdministration(folder.dir).rotate(this::printNote);
         printNote("No member accepts the old data key. Nodes that are stopped fetch the new one when they start.");
         return 0;

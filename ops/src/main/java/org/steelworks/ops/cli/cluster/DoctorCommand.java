@@ -17,7 +17,7 @@ import org.steelworks.ops.admin.doctor.Finding;
 import org.steelworks.ops.admin.doctor.GpuCheck;
 import org.steelworks.ops.admin.doctor.JoinCheck;
 import org.steelworks.ops.admin.doctor.MachineCheck;
-import org.steelworks.ops.admin.join.Applicant;
+import org.steelworks.ops.admin.join.EnrolmentOptions;
 import org.steelworks.ops.admin.join.Invitation;
 import org.steelworks.ops.admin.join.JoinBundle;
 import org.steelworks.ops.admin.join.LocalSettings;
@@ -155,7 +155,7 @@ public final class DoctorCommand implements Callable<Integer> {
 
     private List<Finding> checkInvitation(Invitation invitation) throws IOException {
         LocalSettings local = NodeCommand.localSettings(configFile, bind);
-        Applicant applicant = invitationOptions.applicant(dir, local.bind());
+        EnrolmentOptions applicant = invitationOptions.applicant(dir, local.bind());
         int workerCount = invitation.terms().roles().contains("gpu") ? NodeCommand.workerCount(workers) : 0;
         List<Finding> findings = new ArrayList<>(MachineCheck.worker());
         findings.addAll(JoinCheck.of(invitation, applicant, workerCount, local, Clock.systemUTC()));

@@ -1,7 +1,7 @@
 package org.steelworks.ops.cli.cluster;
 
 import java.nio.file.Path;
-import org.steelworks.ops.admin.join.Applicant;
+import org.steelworks.ops.admin.join.EnrolmentOptions;
 import org.steelworks.ops.cli.console.CommandFailure;
 import picocli.CommandLine.Option;
 
@@ -37,7 +37,7 @@ final class InvitationOptions {
     private Integer dataPort;
 
     /** @param dir the node's folder, or null */
-    Applicant applicant(Path dir, String bind) {
+    EnrolmentOptions applicant(Path dir, String bind) {
         if (name != null) {
             CertCommand.requireName(name);
         }
@@ -50,7 +50,7 @@ final class InvitationOptions {
         if (dataPort != null) {
             CommandFailure.checkRange("--data-port", dataPort, 0, MAX_PORT);
         }
-        return new Applicant(name, host, port, dataPort, dir, bind);
+        return new EnrolmentOptions(name, host, port, dataPort, dir, bind);
     }
 
     /** Fails if any of these options was given. Called when the command has no invitation. */

@@ -224,7 +224,8 @@ public final class NodeCommand implements Callable<Integer> {
             throw new CommandFailure(CommandFailure.FAILED, joinFile + ": " + refusal);
         }
         if (local.bind().isEmpty()) {
-            bundle.loopbackProblem().ifPresent(problem -> spec.commandLine().getErr().println("Warning: " + problem.text()));
+            bundle.loopbackProblem()
+                    .ifPresent(problem -> spec.commandLine().getErr().println("Warning: " + problem.text()));
         }
         if (https && !bundle.roles().contains("control")) {
             throw new CommandFailure(

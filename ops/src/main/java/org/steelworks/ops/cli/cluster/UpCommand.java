@@ -88,8 +88,9 @@ public final class UpCommand implements Callable<Integer> {
             }
             out.flush();
             Invocation.of(spec)
-                    .note(workerCount + (workerCount == 1 ? " worker" : " workers") + ". Submit with: steel submit RECIPE"
-                            + (port == 7600 ? "" : " --cluster " + node.url()) + ". Ctrl-C ends the cluster.");
+                    .note(workerCount + (workerCount == 1 ? " worker" : " workers")
+                            + ". Submit with: steel submit RECIPE" + (port == 7600 ? "" : " --cluster " + node.url())
+                            + ". Ctrl-C ends the cluster.");
             int exitCode = shutdown.get();
             err.println("Shutting down; running jobs resume when the cluster is started again.");
             node.suspend(err::println);

@@ -9,7 +9,7 @@ import org.steelworks.checkpoint.huggingface.PeftConfig;
 import org.steelworks.core.hub.HubException;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubPart;
-import org.steelworks.core.hub.HubUse;
+import org.steelworks.core.hub.HubReference;
 import org.steelworks.core.hub.StepName;
 import org.steelworks.ops.remote.hub.Hub;
 import org.steelworks.ops.remote.hub.HubProgress;
@@ -77,7 +77,8 @@ public final class HubArguments {
         for (ITypeConverter<?> converter : argument.converters()) {
             if (converter instanceof Model || converter instanceof Tokenizer) {
                 Path path = argument.getValue();
-                argument.setValue(resolveToLocal(command, path, converter instanceof Model ? HubPart.MODEL : HubPart.TOKENIZER));
+                argument.setValue(
+                        resolveToLocal(command, path, converter instanceof Model ? HubPart.MODEL : HubPart.TOKENIZER));
             }
         }
     }
@@ -105,7 +106,8 @@ public final class HubArguments {
             } catch (CommandFailure e) {
                 throw new CommandFailure(
                         e.exitCode(),
-                        AdaptedModel.unusableBaseMessage(path.toString(), e.getMessage(), PeftConfig.BASE_OVERRIDE_HINT),
+                        AdaptedModel.unusableBaseMessage(
+                                path.toString(), e.getMessage(), PeftConfig.BASE_OVERRIDE_HINT),
                         e);
             } catch (IOException e) {
                 throw new UncheckedIOException(e.getMessage(), e);
@@ -118,7 +120,8 @@ public final class HubArguments {
     public static Optional<HubName> asHubName(Path path) {
         return HubName.parseUnlessLocal(path.toString(), Path.of("")).filter(name -> {
             try {
-                new Hub(HubSettings.ofProcess(), HubProgress.NONE).pin(new HubUse("--model", name, HubPart.CONFIG));
+                new Hub(HubSettings.ofProcess(), HubProgress.NONE)
+                        .pin(new HubReference("--model", name, HubPart.CONFIG));
                 return true;
             } catch (HubException e) {
                 return !e.mayBePath(name);

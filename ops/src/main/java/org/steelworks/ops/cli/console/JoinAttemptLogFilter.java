@@ -22,7 +22,8 @@ final class JoinAttemptLogFilter extends TurboFilter {
     @Override
     public FilterReply decide(
             Marker marker, Logger logger, Level level, String format, Object[] parameters, Throwable failure) {
-        if (logger.getName().startsWith(SERIALIZATION_LOGGER) && messageContains(JOIN_GATE_MESSAGE, format, parameters)) {
+        if (logger.getName().startsWith(SERIALIZATION_LOGGER)
+                && messageContains(JOIN_GATE_MESSAGE, format, parameters)) {
             return FilterReply.DENY;
         }
         if (!logger.getName().equals(CLUSTER_LOGGER)) {

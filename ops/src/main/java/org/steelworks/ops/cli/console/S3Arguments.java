@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.steelworks.core.recipe.KeptInputs;
+import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.s3.S3Cache;
 import org.steelworks.core.s3.S3Url;
 import org.steelworks.core.spec.RunSpec;
@@ -44,7 +44,9 @@ public final class S3Arguments {
     /** Downloads the inputs that are in S3, and returns local paths for all. */
     public static List<Path> local(CommandSpec command, List<Path> inputs) throws IOException {
         List<Path> local = inputs.stream()
-                .map(path -> S3Url.fromPath(path).map(S3Cache.fromEnvironment()::path).orElse(path))
+                .map(path -> S3Url.fromPath(path)
+                        .map(S3Cache.fromEnvironment()::path)
+                        .orElse(path))
                 .toList();
         fetch(command, S3Input.fromPaths(local.stream().map(Path::toString), S3Input.Part.ALL));
         return local;
@@ -54,7 +56,7 @@ public final class S3Arguments {
     public static void fetchForRun(CommandSpec command, RunSpec.Training run, Path dir) throws IOException {
         List<S3Input> inputs = new ArrayList<>(S3Input.neededAtStart(run, TuningRun.isPrepared(dir)));
         List<S3Input> shards = S3Input.shards(run, S3Input.Part.ALL);
-        if ((run.fork() == null && !KeptInputs.hasStarted(dir)) || !S3Copies.areComplete(shards)) {
+        if ((run.fork() == null && !RunInputCopies.hasStarted(dir)) || !S3Copies.areComplete(shards)) {
             inputs.addAll(shards);
         }
         fetch(command, inputs);

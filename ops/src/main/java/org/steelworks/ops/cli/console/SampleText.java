@@ -19,7 +19,8 @@ public final class SampleText {
 
     /** Escapes the control characters in multi-line text. The escapes are valid in JSON strings. */
     public static String escaped(String text) {
-        return CONTROL.matcher(text).replaceAll(match -> Matcher.quoteReplacement(InputReport.escapeControlCharacters(match.group())));
+        return CONTROL.matcher(text)
+                .replaceAll(match -> Matcher.quoteReplacement(InputReport.escapeControlCharacters(match.group())));
     }
 
     /** @param statistics statistics to print after the sample's number; may be empty */

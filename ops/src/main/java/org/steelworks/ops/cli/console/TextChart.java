@@ -26,7 +26,8 @@ public final class TextChart {
 
     /** Returns the lines of the chart, or an empty list if no value is finite. */
     public static List<String> lines(List<LineChart.Curve> curves) {
-        List<LineChart.Point> points = curves.stream().flatMap(TextChart::finitePoints).toList();
+        List<LineChart.Point> points =
+                curves.stream().flatMap(TextChart::finitePoints).toList();
         if (points.isEmpty()) {
             return List.of();
         }

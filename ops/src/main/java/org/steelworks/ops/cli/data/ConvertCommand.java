@@ -8,8 +8,8 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.steelworks.data.clean.flow.InputSet;
 import org.steelworks.data.clean.flow.PrepareSpec;
-import org.steelworks.data.finetune.convert.TuningConversion;
-import org.steelworks.data.finetune.convert.TuningSet;
+import org.steelworks.data.finetune.convert.DatasetConverter;
+import org.steelworks.data.finetune.convert.FineTuningDataset;
 import org.steelworks.data.read.format.RawFormat;
 import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.record.TextField;
@@ -44,7 +44,7 @@ public final class ConvertCommand implements Callable<Integer> {
             paramLabel = "FORMAT",
             description = "Input format: ${COMPLETION-CANDIDATES}. auto detects the format of each file from its"
                     + " content.",
-            completionCandidates = SetNameCandidates.class)
+            completionCandidates = ConvertFormatNames.class)
     private String format;
 
     @Option(
@@ -90,19 +90,19 @@ public final class ConvertCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         ReadingRules rules = compat ? ReadingRules.COMPAT : ReadingRules.CORRECTED;
-        Optional<TuningSet> tuningDataset = TuningSet.of(format);
+        Optional<FineTuningDataset> tuningDataset = FineTuningDataset.of(format);
         if (tuningDataset.isPresent()) {
             Encoding requestedEncoding = textOptions.read().encoding();
             Encoding encoding = requestedEncoding == null ? Encoding.UTF_8 : requestedEncoding;
-            var request = new TuningConversion.Request(tuningDataset.get(), in, out, rules, encoding);
-            TuningOutcome.print(spec, TuningOutcome.run(spec, request, tokenizer), out, json);
+            var request = new DatasetConverter.Request(tuningDataset.get(), in, out, rules, encoding);
+            TuningConversionRunner.print(spec, TuningConversionRunner.run(spec, request, tokenizer), out, json);
             return 0;
         }
-        PrepareSpec prepareSpec = PrepareSpec.of(inputSets(SetNameCandidates.parseRawFormat(format)), out, threads)
+        PrepareSpec prepareSpec = PrepareSpec.of(inputSets(ConvertFormatNames.parseRawFormat(format)), out, threads)
                 .withRules(rules);
         try (LocalPrepare local = Invocation.of(spec).preprocessing()) {
             int exitCode =
-                    PrepareOutcome.print(spec, PrepareOutcome.run(spec, local, prepareSpec, "converting"), out, json);
+                    PrepareRunner.print(spec, PrepareRunner.run(spec, local, prepareSpec, "converting"), out, json);
             // Steel-LLM's rules may drop every record, which is not an error here
             return compat ? 0 : exitCode;
         }
@@ -110,8 +110,9 @@ public final class ConvertCommand implements Callable<Integer> {
 
     /** Returns one input set, except for WanJuan, which gets one per language folder. */
     private List<InputSet> inputSets(RawFormat rawFormat) throws IOException {
-        Map<String, List<Path>> paths =
-                rawFormat == RawFormat.WANJUAN ? WanjuanLanguages.of(outputName(rawFormat), in) : Map.of(outputName(rawFormat), in);
+        Map<String, List<Path>> paths = rawFormat == RawFormat.WANJUAN
+                ? WanjuanLanguages.of(outputName(rawFormat), in)
+                : Map.of(outputName(rawFormat), in);
         CleaningRecipe emptyRecipe = CleaningRecipe.none();
         return paths.entrySet().stream()
                 .map(set -> new InputSet(

@@ -20,7 +20,7 @@ import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.s3.S3Url;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.finetune.example.ExampleCounts;
-import org.steelworks.data.finetune.example.ExampleView;
+import org.steelworks.data.finetune.example.ExamplePreview;
 import org.steelworks.data.finetune.example.RowsRequest;
 import org.steelworks.data.finetune.row.InputReport;
 import org.steelworks.data.growth.Addition;
@@ -119,7 +119,7 @@ public final class DataCommand implements Runnable {
         HubRecipes.downloadTokenizer(spec, resolved);
         S3Arguments.fetchForPreview(spec, run);
         RowsRequest request = TuningExamples.request(run);
-        ExampleView view = new ExampleView(request);
+        ExamplePreview view = new ExamplePreview(request);
         PrintWriter out = spec.commandLine().getOut();
         try (Tokenizer tokenizer = Tokenizer.open(request.tokenizer())) {
             ExamplePrinter printer = new ExamplePrinter(tokenizer, out);
@@ -135,7 +135,8 @@ public final class DataCommand implements Runnable {
             counts.input().lines().forEach(summaryOut::println);
             counts.lines().forEach(summaryOut::println);
             if (!view.firstInvalidRow().isEmpty()) {
-                summaryOut.println("first invalid record: " + InputReport.escapeControlCharacters(view.firstInvalidRow()));
+                summaryOut.println(
+                        "first invalid record: " + InputReport.escapeControlCharacters(view.firstInvalidRow()));
             }
         }
         if (!view.rejectionReason().isEmpty()) {
@@ -260,7 +261,8 @@ public final class DataCommand implements Runnable {
         if (!task.equals("chat")) {
             throw new CommandFailure(CommandFailure.USAGE, "--task " + task + " is unknown: give orders or chat");
         }
-        Optional<HubName> name = model.equals(Path.of(QUICKSTART_RUN)) ? Optional.empty() : HubArguments.asHubName(model);
+        Optional<HubName> name =
+                model.equals(Path.of(QUICKSTART_RUN)) ? Optional.empty() : HubArguments.asHubName(model);
         List<Path> written = name.isPresent() ? ExampleFolder.write(dir, name.get()) : ExampleFolder.write(dir, model);
         written.forEach(spec.commandLine().getOut()::println);
         return 0;
@@ -310,7 +312,8 @@ public final class DataCommand implements Runnable {
                         spec.commandLine(),
                         "'" + argument + "' is not of the form SET=WEIGHT; write for example 0=2.5");
             }
-            if (weights.put(resolveSet(argument.substring(0, equalsIndex)), parseWeight(argument, equalsIndex + 1)) != null) {
+            if (weights.put(resolveSet(argument.substring(0, equalsIndex)), parseWeight(argument, equalsIndex + 1))
+                    != null) {
                 throw new ParameterException(
                         spec.commandLine(), "'" + argument + "' gives a set a second weight: give it one");
             }
@@ -346,7 +349,9 @@ public final class DataCommand implements Runnable {
         ObjectNode weightsJson = body.putObject("weights");
         weights.forEach(weightsJson::put);
         List<Double> newWeights = new ArrayList<>();
-        submitChange(cluster, id, "mixture", body).path("weights").forEach(weight -> newWeights.add(weight.doubleValue()));
+        submitChange(cluster, id, "mixture", body)
+                .path("weights")
+                .forEach(weight -> newWeights.add(weight.doubleValue()));
         printWeights("Job " + id, newWeights);
     }
 

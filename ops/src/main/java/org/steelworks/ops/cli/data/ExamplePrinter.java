@@ -7,7 +7,7 @@ import java.io.PrintWriter;
 import java.util.Arrays;
 import java.util.List;
 import org.steelworks.core.example.MarkedToken;
-import org.steelworks.data.finetune.example.ExampleView;
+import org.steelworks.data.finetune.example.ExamplePreview;
 import org.steelworks.data.finetune.row.InputReport;
 import org.steelworks.ops.cli.console.SampleText;
 import org.steelworks.text.tokens.Tokenizer;
@@ -19,15 +19,16 @@ record ExamplePrinter(Tokenizer tokenizer, PrintWriter out) {
 
     private static final List<String> PAIR_LABELS = List.of("chosen", "rejected");
 
-    void printText(ExampleView.Sample example) {
+    void printText(ExamplePreview.Sample example) {
         boolean isPair = example.rows().size() > 1;
         for (int i = 0; i < example.rows().size(); i++) {
             int[] row = example.rows().get(i);
             long targetTokens = Arrays.stream(row).filter(MarkedToken::isTarget).count();
-            out.println("── " + InputReport.escapeControlCharacters(example.file().toString()) + ", line " + example.line()
-                    + (isPair ? ", " + PAIR_LABELS.get(i) : "")
-                    + (example.isTrain() ? "" : ", held out") + ": " + row.length + " tokens, " + targetTokens
-                    + " in the loss");
+            out.println(
+                    "── " + InputReport.escapeControlCharacters(example.file().toString()) + ", line " + example.line()
+                            + (isPair ? ", " + PAIR_LABELS.get(i) : "")
+                            + (example.isTrain() ? "" : ", held out") + ": " + row.length + " tokens, " + targetTokens
+                            + " in the loss");
             out.println(SampleText.escaped(decodeWithLossMarkers(row)));
         }
         if (example.fields() != null) {
@@ -52,7 +53,7 @@ record ExamplePrinter(Tokenizer tokenizer, PrintWriter out) {
         return decoded.toString();
     }
 
-    void printJson(ExampleView.Sample example) {
+    void printJson(ExamplePreview.Sample example) {
         ObjectNode line = JsonNodeFactory.instance.objectNode();
         addIdsAndLabels(line, "", example.rows().get(0));
         if (example.rows().size() > 1) {

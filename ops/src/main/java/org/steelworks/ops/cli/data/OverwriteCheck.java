@@ -56,7 +56,8 @@ final class OverwriteCheck {
         List<String> overwritten = new ArrayList<>();
         for (JsonNode path : input.path("paths")) {
             Path previousInput = Path.of(path.asText());
-            Path relocatedInput = currentOut.resolve(previousOut.relativize(previousInput)).normalize();
+            Path relocatedInput =
+                    currentOut.resolve(previousOut.relativize(previousInput)).normalize();
             if (current.stream().noneMatch(root -> previousInput.startsWith(root) || relocatedInput.startsWith(root))) {
                 overwritten.add(previousInput.toString());
             }

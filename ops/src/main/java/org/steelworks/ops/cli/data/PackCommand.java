@@ -250,8 +250,8 @@ public final class PackCommand implements Callable<Integer> {
         int blockLength = blockLengthOverride == null ? ShardInspect.blockLengthBeside(file) : blockLengthOverride;
         Path tokenizerFolder = tokenizerOverride == null ? ShardInspect.tokenizerBeside(file) : tokenizerOverride;
         if (!Files.isDirectory(tokenizerFolder)) {
-            throw new NoSuchFileException(
-                    tokenizerFolder + ": there is no such folder; give the tokenizer that made the ids with --tokenizer");
+            throw new NoSuchFileException(tokenizerFolder
+                    + ": there is no such folder; give the tokenizer that made the ids with --tokenizer");
         }
         try (Tokenizer loadedTokenizer = Tokenizer.open(tokenizerFolder)) {
             show(ShardInspect.inspect(file, blockLength, loadedTokenizer, first, count), asJson);

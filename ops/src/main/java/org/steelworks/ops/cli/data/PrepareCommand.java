@@ -13,7 +13,7 @@ import org.steelworks.data.clean.flow.PrepareSpec;
 import org.steelworks.data.read.format.RawFormat;
 import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.record.TextField;
-import org.steelworks.data.read.unit.TextFiles;
+import org.steelworks.data.read.unit.TextFileOptions;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.cli.console.S3Arguments;
@@ -122,7 +122,7 @@ public final class PrepareCommand implements Callable<Integer> {
         List<String> skipped = new ArrayList<>(skippedOperators);
         int tracedDocuments = 0;
         Path folder = out;
-        TextFiles recipeTextFiles = TextFiles.DEFAULT;
+        TextFileOptions recipeTextFiles = TextFileOptions.DEFAULT;
         if (recipe != null) {
             if (!in.isEmpty() || operators != null) {
                 throw new CommandFailure(
@@ -182,7 +182,7 @@ public final class PrepareCommand implements Callable<Integer> {
             List<String> skipped,
             Path folder,
             int tracedDocuments,
-            TextFiles files)
+            TextFileOptions files)
             throws IOException {
         CleaningRecipe cleaningRecipe = CleaningRecipe.of(operatorRecipe).without(skipped);
         if (!cleaningRecipe.unusedKeys().isEmpty()) {
@@ -202,7 +202,7 @@ public final class PrepareCommand implements Callable<Integer> {
                         threads)
                 .withTraceSample(tracedDocuments);
         PrepareReport report =
-                PrepareOutcome.run(spec, local, prepareSpec.withRules(ReadingRules.CORRECTED), "cleaning");
-        return PrepareOutcome.print(spec, report, folder, json);
+                PrepareRunner.run(spec, local, prepareSpec.withRules(ReadingRules.CORRECTED), "cleaning");
+        return PrepareRunner.print(spec, report, folder, json);
     }
 }

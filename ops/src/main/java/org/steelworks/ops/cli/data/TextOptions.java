@@ -1,6 +1,6 @@
 package org.steelworks.ops.cli.data;
 
-import org.steelworks.data.read.unit.TextFiles;
+import org.steelworks.data.read.unit.TextFileOptions;
 import org.steelworks.text.encoding.Encoding;
 import picocli.CommandLine.Option;
 
@@ -20,14 +20,14 @@ public final class TextOptions {
                     + " file's content).")
     private String encoding;
 
-    public TextFiles read() {
-        return withDefaults(TextFiles.DEFAULT);
+    public TextFileOptions read() {
+        return withDefaults(TextFileOptions.DEFAULT);
     }
 
     /** Applies the given options on top of the recipe's settings. */
-    TextFiles withDefaults(TextFiles recipe) {
-        return new TextFiles(
-                document == null ? recipe.document() : TextFiles.Document.of(document),
+    TextFileOptions withDefaults(TextFileOptions recipe) {
+        return new TextFileOptions(
+                document == null ? recipe.document() : TextFileOptions.Document.of(document),
                 encoding == null ? recipe.encoding() : Encoding.of(encoding));
     }
 }

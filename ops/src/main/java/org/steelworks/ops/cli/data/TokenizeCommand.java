@@ -57,7 +57,7 @@ public final class TokenizeCommand implements Callable<Integer> {
         }
         Streams streams = Invocation.of(spec).streams();
         try (Tokenizer loadedTokenizer = Tokenizer.open(tokenizer);
-                TokenLines lines = new TokenLines(loadedTokenizer, decode, threads)) {
+                JsonlTokenizer lines = new JsonlTokenizer(loadedTokenizer, decode, threads)) {
             Invocation.of(spec).note(loadedTokenizer.engine());
             lines.run(streams.in(), streams.out());
         }

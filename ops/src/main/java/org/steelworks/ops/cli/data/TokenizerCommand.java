@@ -173,7 +173,9 @@ public final class TokenizerCommand implements Runnable {
                     : TokenRates.of(loadedTokenizers, in, (bytes, total) -> progress.show(bytes, total, ""));
             progress.close();
             if (json) {
-                spec.commandLine().getOut().println(node(folders, loadedTokenizers, rates).toPrettyString());
+                spec.commandLine()
+                        .getOut()
+                        .println(node(folders, loadedTokenizers, rates).toPrettyString());
             } else {
                 print(folders, loadedTokenizers, rates);
             }

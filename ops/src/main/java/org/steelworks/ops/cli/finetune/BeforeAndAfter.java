@@ -41,7 +41,8 @@ record BeforeAndAfter(
             HeldOutAnswers before,
             HeldOutAnswers after)
             throws IOException {
-        String beforeKey = usesReward ? StepMetricsJson.VALIDATION_REWARD_BEFORE : StepMetricsJson.VALIDATION_LOSS_BEFORE;
+        String beforeKey =
+                usesReward ? StepMetricsJson.VALIDATION_REWARD_BEFORE : StepMetricsJson.VALIDATION_LOSS_BEFORE;
         String afterKey = usesReward ? StepMetricsJson.VALIDATION_REWARD : StepMetricsJson.VALIDATION_LOSS;
         double scoreBefore = Double.NaN;
         double scoreAfter = Double.NaN;
@@ -62,7 +63,9 @@ record BeforeAndAfter(
 
     List<String> lines() {
         List<String> lines = new ArrayList<>();
-        for (int i = 0; i < Math.min(HeldOutAnswers.DISPLAY_COUNT, before.answers().size()); i++) {
+        for (int i = 0;
+                i < Math.min(HeldOutAnswers.DISPLAY_COUNT, before.answers().size());
+                i++) {
             ExampleSplit.Question question =
                     questions.get(before.answers().get(i).question());
             lines.add("Prompt:     " + truncateForDisplay(prompt(question)));

@@ -63,7 +63,8 @@ final class ClusterHardware {
             return new Hardware(
                     false, cudaRequested ? List.of(ASSUMED_GPU.forWorkers(1)) : List.of(), 1, 1, Long.MAX_VALUE, false);
         }
-        List<Node> withGpus = workerNodes.stream().filter(node -> node.gpus() > 0).toList();
+        List<Node> withGpus =
+                workerNodes.stream().filter(node -> node.gpus() > 0).toList();
         if (withGpus.size() == workerNodes.size()) {
             return weakest(workerNodes, cudaRequested || requestedDevice.isEmpty());
         }

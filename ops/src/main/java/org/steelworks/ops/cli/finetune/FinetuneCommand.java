@@ -208,7 +208,9 @@ public final class FinetuneCommand implements Callable<Integer> {
                 ? new String[] {reward}
                 : reward.strip().split("\\s+", -1)) {
             commandArgs.add(
-                    Files.isRegularFile(Path.of(argument)) ? absolute(Path.of(argument)).toString() : argument);
+                    Files.isRegularFile(Path.of(argument))
+                            ? absolute(Path.of(argument)).toString()
+                            : argument);
         }
         if (commandArgs.size() == 1 && !Files.isRegularFile(Path.of(commandArgs.get(0)))) {
             throw new IllegalArgumentException(
@@ -364,7 +366,9 @@ public final class FinetuneCommand implements Callable<Integer> {
         StringWriter output = new StringWriter();
         CommandLine commandLine = new CommandLine(command);
         spec.addSubcommand(name, commandLine);
-        commandLine.setOut(new PrintWriter(output, true)).setErr(spec.commandLine().getErr());
+        commandLine
+                .setOut(new PrintWriter(output, true))
+                .setErr(spec.commandLine().getErr());
         commandLine.parseArgs(arguments.toArray(String[]::new));
         command.call();
         return output.toString().strip();

@@ -95,21 +95,22 @@ record FinetuneRule(Model model, Data data, Method method) {
      *
      * @param rows sequences per step
      */
-    record Shape(boolean lora, int length, int rows, int microBatch, boolean packed, boolean recomputes) {}
+    record StepConfig(boolean lora, int length, int rows, int microBatch, boolean packed, boolean recomputes) {}
 
     /** Speed and memory estimates for the training hardware. */
     interface Machine {
-        double stepSeconds(Shape shape);
+        double stepSeconds(StepConfig shape);
 
         /** Empty if the shape fits into memory. */
-        Optional<Shortage> shortage(Shape shape);
+        Optional<MemoryShortage> shortage(StepConfig shape);
 
         /** Returns the number of GPUs available for data parallelism, or 0 for CPU training. */
         int gpus();
     }
 
     /** @param reasons explanations for the user, one line each */
-    record Choice(Shape shape, long steps, double rate, long warmup, int validationBatches, List<String> reasons) {}
+    record Choice(
+            StepConfig shape, long steps, double rate, long warmup, int validationBatches, List<String> reasons) {}
 
     private record MethodChoice(boolean lora, String reason) {}
 
@@ -126,7 +127,7 @@ record FinetuneRule(Model model, Data data, Method method) {
         double seconds = Math.max(budgetSeconds / 2, budgetSeconds * (1 - 2 * EVAL_TIME_FRACTION) - overheadSeconds);
         int batchSize = batchSize(maxEpochs() * (double) data.examples());
         MethodChoice methodChoice = method(machine);
-        Shape shape = fitShape(machine, methodChoice.lora(), Math.min(batchSize, batchSize(MIN_STEPS * 4)));
+        StepConfig shape = fitShape(machine, methodChoice.lora(), Math.min(batchSize, batchSize(MIN_STEPS * 4)));
         double totalExamples = Math.min(
                 maxEpochs() * (double) data.examples(), seconds / machine.stepSeconds(shape) * examples(shape));
         if (method == Method.AUTO
@@ -150,7 +151,12 @@ record FinetuneRule(Model model, Data data, Method method) {
         double validationBatchSeconds = validationCostRatio * secondsPerStep * shape.microBatch() / shape.rows();
         int batches = (int) Math.max(2, Math.min(200, EVAL_TIME_FRACTION * budgetSeconds / validationBatchSeconds));
         return new Choice(
-                shape, steps, learningRate, steps / 20, batches, reasons(methodChoice, shape, steps, steps == maxSteps, secondsPerStep));
+                shape,
+                steps,
+                learningRate,
+                steps / 20,
+                batches,
+                reasons(methodChoice, shape, steps, steps == maxSteps, secondsPerStep));
     }
 
     /**
@@ -230,7 +236,7 @@ record FinetuneRule(Model model, Data data, Method method) {
         return Math.max(minBatch, Integer.highestOneBit((int) Math.min(MAX_BATCH, totalExamples / TARGET_STEPS)));
     }
 
-    private Shape shape(boolean lora, int batchSize, int microBatchTokens, boolean activationCheckpointing) {
+    private StepConfig shape(boolean lora, int batchSize, int microBatchTokens, boolean activationCheckpointing) {
         boolean packed = data.kind() == RunKind.SFT && model.dense();
         int length = maxLength();
         int rows = batchSize;
@@ -241,7 +247,7 @@ record FinetuneRule(Model model, Data data, Method method) {
             rows = Integer.highestOneBit((int) Math.max(1, Math.round(tokens / length)));
         }
         int microBatch = Math.min(rows, Integer.highestOneBit(Math.max(1, microBatchTokens / length)));
-        return new Shape(
+        return new StepConfig(
                 lora,
                 length,
                 rows,
@@ -250,13 +256,13 @@ record FinetuneRule(Model model, Data data, Method method) {
                 activationCheckpointing);
     }
 
-    private Shape minMemoryShape(boolean lora) {
+    private StepConfig minMemoryShape(boolean lora) {
         return shape(lora, 1, 1, true);
     }
 
-    private Shape fitShape(Machine machine, boolean lora, int batchSize) {
-        Shape singleRow = shape(lora, batchSize, 1, false);
-        Stream<Shape> preferredShapes = machine.gpus() == 0
+    private StepConfig fitShape(Machine machine, boolean lora, int batchSize) {
+        StepConfig singleRow = shape(lora, batchSize, 1, false);
+        Stream<StepConfig> preferredShapes = machine.gpus() == 0
                 ? Stream.of(shape(lora, batchSize, MICRO_BATCH_TOKENS, false), singleRow)
                 : gpuShapes(singleRow, machine.gpus());
         return Stream.concat(preferredShapes, Stream.of(shape(lora, batchSize, 1, true), minMemoryShape(lora)))
@@ -266,11 +272,11 @@ record FinetuneRule(Model model, Data data, Method method) {
     }
 
     /** Returns candidate shapes, from the largest micro-batch that keeps all GPUs busy down to one row. */
-    private static Stream<Shape> gpuShapes(Shape singleRow, int gpus) {
+    private static Stream<StepConfig> gpuShapes(StepConfig singleRow, int gpus) {
         int maxMicroBatch =
                 Math.min(singleRow.rows() / Integer.highestOneBit(gpus), GPU_MICRO_BATCH_TOKENS / singleRow.length());
         return Stream.iterate(Integer.highestOneBit(Math.max(1, maxMicroBatch)), rows -> rows > 0, rows -> rows / 2)
-                .map(rows -> new Shape(
+                .map(rows -> new StepConfig(
                         singleRow.lora(), singleRow.length(), singleRow.rows(), rows, singleRow.packed(), false));
     }
 
@@ -286,7 +292,7 @@ record FinetuneRule(Model model, Data data, Method method) {
     }
 
     private IllegalArgumentException outOfMemoryError(Machine machine, boolean lora, boolean anyLength) {
-        Shortage shortage = machine.shortage(minMemoryShape(lora)).orElseThrow();
+        MemoryShortage shortage = machine.shortage(minMemoryShape(lora)).orElseThrow();
         return new IllegalArgumentException(format(
                 "%s of this model needs %s: use %sa smaller model%s%s",
                 lora ? "LoRA training" : "full training",
@@ -296,12 +302,12 @@ record FinetuneRule(Model model, Data data, Method method) {
                 shortage.otherRemedies()));
     }
 
-    private static boolean fits(Machine machine, Shape shape) {
+    private static boolean fits(Machine machine, StepConfig shape) {
         return machine.shortage(shape).isEmpty();
     }
 
     /** Returns the examples per step. On average, a packed row wastes half an example's length. */
-    private double examples(Shape shape) {
+    private double examples(StepConfig shape) {
         return shape.rows() * (shape.packed() ? Math.max(1, shape.length() / meanLength() - 0.5) : 1);
     }
 
@@ -322,7 +328,8 @@ record FinetuneRule(Model model, Data data, Method method) {
         return new BigDecimal(learningRate).round(new MathContext(2)).doubleValue();
     }
 
-    private List<String> reasons(MethodChoice methodChoice, Shape shape, long steps, boolean endsEarly, double secondsPerStep) {
+    private List<String> reasons(
+            MethodChoice methodChoice, StepConfig shape, long steps, boolean endsEarly, double secondsPerStep) {
         double epochs = steps * examples(shape) / data.examples();
         List<String> lines = new ArrayList<>();
         lines.add("Method: " + (methodChoice.lora() ? "LoRA of rank " + RANK : "full training") + ", because "
@@ -332,7 +339,8 @@ record FinetuneRule(Model model, Data data, Method method) {
                 examples(shape),
                 shape.length(),
                 shape.recomputes() ? ", with activation checkpointing to fit into memory" : ""));
-        lines.add(format("Rate:   %.1e, for this method and a model of width %,d", learningRate(shape.lora()), model.width()));
+        lines.add(format(
+                "Rate:   %.1e, for this method and a model of width %,d", learningRate(shape.lora()), model.width()));
         lines.add(format(
                 "Steps:  %,d of about %s s, or %.2f epochs; %s",
                 steps,

@@ -3,7 +3,7 @@ package org.steelworks.ops.cli.finetune;
 import java.util.List;
 import java.util.Optional;
 import org.steelworks.core.spec.RunSpec;
-import org.steelworks.gpu.kernel.DeviceFacts;
+import org.steelworks.gpu.kernel.DeviceFingerprint;
 import org.steelworks.gpu.plan.GpuBudget;
 import org.steelworks.gpu.plan.MemoryPlan;
 import org.steelworks.gpu.tensor.Placement;
@@ -32,7 +32,7 @@ record Hardware(boolean local, List<GpuBudget> gpus, int workers, int perMachine
                 workers,
                 workers,
                 MachineFacts.read().memoryBytes(),
-                DeviceFacts.hasNativeBf16(Placement.HOST));
+                DeviceFingerprint.hasNativeBf16(Placement.HOST));
     }
 
     boolean hasGpus() {
@@ -56,14 +56,14 @@ record Hardware(boolean local, List<GpuBudget> gpus, int workers, int perMachine
     }
 
     /** Returns the memory shortage of a run with {@code workerCount} workers, or empty if it fits. */
-    Optional<Shortage> shortage(RunSpec.Training run, int workerCount) {
+    Optional<MemoryShortage> shortage(RunSpec.Training run, int workerCount) {
         for (GpuBudget gpu : gpus.subList(0, Math.min(workerCount, gpus.size()))) {
             long needed = WorkerNeeds.onGpu(run, run.data().sequenceLength()).bytesWithMargin();
             if (needed > gpu.usableBytes()) {
-                return Optional.of(Shortage.onGpu(needed, gpu));
+                return Optional.of(MemoryShortage.onGpu(needed, gpu));
             }
         }
-        return Shortage.onHost(
+        return MemoryShortage.onHost(
                 hostBytes(run, workerCount), memoryBytes, local ? "this machine" : "the cluster's smallest machine");
     }
 }

@@ -73,15 +73,17 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
             boolean scored =
                     kind == RunKind.SFT && !lengths.isEmpty() && lengths.get(lengths.size() / 2) <= SHORT_ANSWER_TOKENS;
             int defaultMaxTokens = kind == RunKind.GRPO ? GRPO_MAX_TOKENS : SHORT_ANSWER_TOKENS;
-            int maxTokens =
-                    scored ? Math.min(4 * SHORT_ANSWER_TOKENS, lengths.get(lengths.size() - 1)) + SPARE_TOKENS : defaultMaxTokens;
+            int maxTokens = scored
+                    ? Math.min(4 * SHORT_ANSWER_TOKENS, lengths.get(lengths.size() - 1)) + SPARE_TOKENS
+                    : defaultMaxTokens;
             List<Integer> usable = new ArrayList<>();
             for (int i = 0; i < questions.size(); i++) {
                 if (fitsContext(model, kind, questions.get(i))) {
                     usable.add(i);
                 }
             }
-            int count = Math.min(usable.size(), scored ? Integer.MAX_VALUE : kind == RunKind.GRPO ? BATCH_SIZE : DISPLAY_COUNT);
+            int count = Math.min(
+                    usable.size(), scored ? Integer.MAX_VALUE : kind == RunKind.GRPO ? BATCH_SIZE : DISPLAY_COUNT);
             return new HeldOutAnswers(
                     scored, maxTokens, generate(model, kind, questions, usable.subList(0, count), maxTokens, seconds));
         }
@@ -128,7 +130,8 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
         return LanguageModel.load(new ModelChoice(path, null, null, thinking), device);
     }
 
-    private static boolean fitsContext(LanguageModel model, RunKind kind, ExampleSplit.Question question) throws IOException {
+    private static boolean fitsContext(LanguageModel model, RunKind kind, ExampleSplit.Question question)
+            throws IOException {
         try {
             // Leave a margin, because the chat template used for training may add a few tokens.
             return prompt(model, kind, question).length + SPARE_TOKENS
@@ -153,19 +156,23 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
             double seconds)
             throws IOException, InterruptedException {
         TextGenerator textGenerator = new TextGenerator(model);
-        Set<Integer> stopTokenIds = kind == RunKind.PRETRAIN ? textGenerator.defaultStopIds() : textGenerator.chatStopIds();
+        Set<Integer> stopTokenIds =
+                kind == RunKind.PRETRAIN ? textGenerator.defaultStopIds() : textGenerator.chatStopIds();
         IntSummaryStatistics reasoningStats = reasoningLengths(model, questions);
-        int reasoningTokens = (int)
-                Math.min(AnswerBudget.MAX_REASONING_TOKENS, Math.max(MIN_REASONING_TOKENS, 2L * reasoningStats.getMax()));
-        Generator.Request request = new Generator.Request(reasoningTokens + maxTokens, Sampling.GREEDY, stopTokenIds, 0, -1);
+        int reasoningTokens = (int) Math.min(
+                AnswerBudget.MAX_REASONING_TOKENS, Math.max(MIN_REASONING_TOKENS, 2L * reasoningStats.getMax()));
+        Generator.Request request =
+                new Generator.Request(reasoningTokens + maxTokens, Sampling.GREEDY, stopTokenIds, 0, -1);
         List<Answer> answers = new ArrayList<>();
         long startNs = 0;
-        try (SharedGenerator generator =
-                model.newSharedGenerator(new SharedGenerator.Limits(BATCH_SIZE, BATCH_SIZE, model.cacheBudget(BATCH_SIZE), 0))) {
+        try (SharedGenerator generator = model.newSharedGenerator(
+                new SharedGenerator.Limits(BATCH_SIZE, BATCH_SIZE, model.cacheBudget(BATCH_SIZE), 0))) {
             while (answers.size() < questionIndexes.size()
                     && (answers.isEmpty()
-                            || (System.nanoTime() - startNs) / 1e9 * expectedSlowdown(answers, reasoningStats) < seconds)) {
-                int end = Math.min(questionIndexes.size(), answers.size() + (answers.isEmpty() ? DISPLAY_COUNT : BATCH_SIZE));
+                            || (System.nanoTime() - startNs) / 1e9 * expectedSlowdown(answers, reasoningStats)
+                                    < seconds)) {
+                int end = Math.min(
+                        questionIndexes.size(), answers.size() + (answers.isEmpty() ? DISPLAY_COUNT : BATCH_SIZE));
                 List<TokenCollector> batch = new ArrayList<>();
                 for (int question : questionIndexes.subList(answers.size(), end)) {
                     boolean startsInReasoning = kind != RunKind.PRETRAIN

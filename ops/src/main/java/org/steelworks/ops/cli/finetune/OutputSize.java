@@ -27,9 +27,10 @@ record OutputSize(RunSpec.Training run) {
         long needed = table().elements() * CHECKPOINT_BYTES_PER_PARAMETER
                 + table().base().elements() * (exportsBf16() ? Short.BYTES : Float.BYTES);
         if (needed > freeBytes) {
-            throw new IllegalArgumentException("a checkpoint and the exported model need " + GpuBudget.formatSize(needed)
-                    + ", and the disk of --out has " + GpuBudget.formatSize(freeBytes)
-                    + " free: make room, or name a folder on another disk");
+            throw new IllegalArgumentException(
+                    "a checkpoint and the exported model need " + GpuBudget.formatSize(needed)
+                            + ", and the disk of --out has " + GpuBudget.formatSize(freeBytes)
+                            + " free: make room, or name a folder on another disk");
         }
     }
 

@@ -33,7 +33,7 @@ import org.steelworks.data.finetune.example.DataLayout;
 import org.steelworks.data.finetune.example.ExampleSplit;
 import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.eval.inference.ModelDevice;
-import org.steelworks.gpu.kernel.DeviceFacts;
+import org.steelworks.gpu.kernel.DeviceFingerprint;
 import org.steelworks.gpu.model.CudaSupportRule;
 import org.steelworks.gpu.plan.OverheadPlan;
 import org.steelworks.gpu.tensor.DeviceMissingException;
@@ -45,10 +45,10 @@ import org.steelworks.ops.cli.recipe.RecipeOptions;
 import org.steelworks.ops.cli.train.DeviceChoice;
 import org.steelworks.ops.platform.machine.MachineFacts;
 import org.steelworks.ops.run.files.StartingModel;
-import org.steelworks.ops.run.finetune.UntrainedEnd;
+import org.steelworks.ops.run.finetune.UntrainedEos;
 import org.steelworks.ops.run.finetune.Workload;
-import org.steelworks.ops.run.plan.Layout;
-import org.steelworks.ops.run.plan.PaceProbe;
+import org.steelworks.ops.run.plan.ThroughputProbe;
+import org.steelworks.ops.run.plan.WorkerLayout;
 import picocli.CommandLine.Model.CommandSpec;
 
 /**
@@ -87,7 +87,7 @@ final class Planner implements FinetuneRule.Machine {
     private final List<String> overrides;
     private final Consumer<String> log;
     private final long startNs = System.nanoTime();
-    private final Map<FinetuneRule.Shape, Double> stepSecondsCache = new HashMap<>();
+    private final Map<FinetuneRule.StepConfig, Double> stepSecondsCache = new HashMap<>();
     private RecipeDraft draft = new RecipeDraft();
     private Hardware hardware;
     private RunKind kind;
@@ -137,7 +137,11 @@ final class Planner implements FinetuneRule.Machine {
             double answersStart = elapsedSeconds();
             Invocation.of(command).note("Answering held-out questions with the starting model");
             FinetuneCommand.baselineAnswers(
-                    command, folder, initialRecipe.training(), DeviceChoice.forInference(initialRecipe.training()), request.seconds());
+                    command,
+                    folder,
+                    initialRecipe.training(),
+                    DeviceChoice.forInference(initialRecipe.training()),
+                    request.seconds());
             choice = rule.choose(this, request.seconds(), startupSeconds + 2 * elapsedSeconds() - answersStart);
         }
         requireDisk(read(draftForShape(choice.shape())).training());
@@ -182,7 +186,7 @@ final class Planner implements FinetuneRule.Machine {
         }
     }
 
-    private void describeGpus(FinetuneRule.Shape shape) {
+    private void describeGpus(FinetuneRule.StepConfig shape) {
         if (hardware.hasGpus()) {
             RunSpec.Training run = read(draftForShape(shape)).training();
             int used = workers(run);
@@ -219,13 +223,15 @@ final class Planner implements FinetuneRule.Machine {
         DocumentSplit split = DocumentSplit.write(layout, folder.split());
         Path modelDir = HubArguments.resolveToLocal(command, Path.of(request.model()), HubPart.TOKENIZER);
         if (!Files.exists(modelDir.resolve("config.json"))) {
-            throw new IllegalArgumentException("training on documents starts from a Hugging Face folder, and " + modelDir
-                    + " has no config.json: if it is a run, export it with steel export first");
+            throw new IllegalArgumentException("training on documents starts from a Hugging Face folder, and "
+                    + modelDir + " has no config.json: if it is a run, export it with steel export first");
         }
         boolean onHub = !Path.of(request.model()).isAbsolute();
         draft = draft.withText(
                         "model.config",
-                        onHub ? request.model() : modelDir.resolve("config.json").toString())
+                        onHub
+                                ? request.model()
+                                : modelDir.resolve("config.json").toString())
                 .withText("model.tokenizer", request.model())
                 .withPath("data.train", OutputFolder.SPLIT + "/" + DocumentSplit.TRAIN_SHARDS)
                 .withPath("data.validation", OutputFolder.SPLIT + "/" + DocumentSplit.HELD_OUT_SHARDS);
@@ -265,18 +271,18 @@ final class Planner implements FinetuneRule.Machine {
         Recipe recipe = sampleRecipe();
         HubRecipes.downloadTokenizer(command, recipe);
         draft = draft.with("data.template", recipe.training().examples().template());
-        Lengths lengths = Lengths.of(recipe.training());
+        ExampleLengths lengths = ExampleLengths.of(recipe.training());
         ModelSpec model = recipe.training().model().spec();
         chooseDevice(model);
         requireMemory(model);
         HubRecipes.download(command, recipe);
-        Optional<UntrainedEnd> untrainedEos = UntrainedEnd.of(recipe.training());
+        Optional<UntrainedEos> untrainedEos = UntrainedEos.of(recipe.training());
         if (untrainedEos.isPresent() && untrainedEos.get().plainEosTrained() && mayUsePlain(recipe)) {
             log.accept("Format: plain, because the model was not trained on the end token "
                     + untrainedEos.get().token() + " of its chat format");
             draft = draft.with("data.template", ExamplesSpec.PLAIN);
             recipe = sampleRecipe();
-            lengths = Lengths.of(recipe.training());
+            lengths = ExampleLengths.of(recipe.training());
             untrainedEos = Optional.empty();
         }
         if (kind == RunKind.SFT && split.train() >= MIN_EXAMPLES_FOR_EMPTY_SYSTEM) {
@@ -287,8 +293,10 @@ final class Planner implements FinetuneRule.Machine {
                         || StartingModel.of(recipe.training().model())
                                 .template()
                                 .isPresent());
-        FinetuneRule rule =
-                rule(model, trainedOnChatTokens, new FinetuneRule.Data(kind, split.train(), lengths.all(), lengths.answer()));
+        FinetuneRule rule = rule(
+                model,
+                trainedOnChatTokens,
+                new FinetuneRule.Data(kind, split.train(), lengths.all(), lengths.answer()));
         if (kind == RunKind.GRPO) {
             chooseSampling(rule.maxLength(), lengths);
         }
@@ -355,12 +363,13 @@ final class Planner implements FinetuneRule.Machine {
      * Empties the default system prompt if that saves enough tokens. It teaches nothing, and can be half of a short
      * example. The export keeps the empty prompt.
      */
-    private Lengths withEmptySystem(Lengths original) throws IOException {
+    private ExampleLengths withEmptySystem(ExampleLengths original) throws IOException {
         RecipeDraft emptySystemDraft = draft.withText("data.system", "");
-        Lengths shorter;
+        ExampleLengths shorter;
         try {
-            shorter = Lengths.of(read(emptySystemDraft.withAll(probeOverrides).with("data.sequence_length", 1))
-                    .training());
+            shorter = ExampleLengths.of(
+                    read(emptySystemDraft.withAll(probeOverrides).with("data.sequence_length", 1))
+                            .training());
         } catch (IllegalArgumentException e) {
             // the template has no system role
             return original;
@@ -381,7 +390,7 @@ final class Planner implements FinetuneRule.Machine {
      * Chooses GRPO's temperature and completion length from the initial model's own completions. The reference answers
      * may be bare numbers, so their length is no guide.
      */
-    private void chooseSampling(int promptTokens, Lengths prompts) throws IOException, InterruptedException {
+    private void chooseSampling(int promptTokens, ExampleLengths prompts) throws IOException, InterruptedException {
         RunSpec.Training run = read(draft.with("grpo.prompt_tokens", 1).with("grpo.new_tokens", 1))
                 .training();
         int availableTokens = Math.max(1, run.model().spec().maxPositions() - promptTokens);
@@ -396,7 +405,8 @@ final class Planner implements FinetuneRule.Machine {
         ModelDevice device = local
                 ? DeviceChoice.forInference(run)
                 : ModelDevice.cpu(Runtime.getRuntime().availableProcessors());
-        HeldOutAnswers initialAnswers = FinetuneCommand.baselineAnswers(command, folder, run, device, request.seconds());
+        HeldOutAnswers initialAnswers =
+                FinetuneCommand.baselineAnswers(command, folder, run, device, request.seconds());
         double temperature = FinetuneRule.temperature(initialAnswers.confidence());
         if (temperature > 1) {
             log.accept(String.format(
@@ -472,7 +482,7 @@ final class Planner implements FinetuneRule.Machine {
     }
 
     /** Applies the shape to the draft, with as many workers as the batch and the memory allow. */
-    private RecipeDraft draftForShape(FinetuneRule.Shape shape) {
+    private RecipeDraft draftForShape(FinetuneRule.StepConfig shape) {
         int microBatches = shape.rows() / shape.microBatch();
         // a cluster may get more workers later
         int workers = local ? Math.min(microBatches, Integer.highestOneBit(hardware.workers())) : microBatches;
@@ -482,7 +492,7 @@ final class Planner implements FinetuneRule.Machine {
         return draftForShape(shape, workers);
     }
 
-    private RecipeDraft draftForShape(FinetuneRule.Shape shape, int workers) {
+    private RecipeDraft draftForShape(FinetuneRule.StepConfig shape, int workers) {
         RecipeDraft draftForShape = draft;
         if (kind == RunKind.GRPO) {
             draftForShape = draftForShape.with("grpo.prompt_tokens", shape.length());
@@ -493,12 +503,14 @@ final class Planner implements FinetuneRule.Machine {
             draftForShape = draftForShape.with("data.packing", shape.packed() ? "apart" : "none");
         }
         if (shape.lora()) {
-            draftForShape = draftForShape.with("lora.rank", FinetuneRule.RANK)
+            draftForShape = draftForShape
+                    .with("lora.rank", FinetuneRule.RANK)
                     .with("lora.alpha", FinetuneRule.ALPHA)
                     .with("lora.targets", "all-linear");
         }
         int microBatches = shape.rows() / shape.microBatch();
-        return draftForShape.with("train.global_batch", shape.rows())
+        return draftForShape
+                .with("train.global_batch", shape.rows())
                 .with("train.micro_batch", shape.microBatch())
                 .with("train.accumulate", microBatches / workers)
                 .with("train.recompute_layers", shape.recomputes() ? layers : 0)
@@ -506,18 +518,21 @@ final class Planner implements FinetuneRule.Machine {
     }
 
     @Override
-    public double stepSeconds(FinetuneRule.Shape shape) {
+    public double stepSeconds(FinetuneRule.StepConfig shape) {
         return stepSecondsCache.computeIfAbsent(shape, key -> {
-            RunSpec.Training run = read(draftForShape(shape).withAll(probeOverrides)).training();
+            RunSpec.Training run =
+                    read(draftForShape(shape).withAll(probeOverrides)).training();
             Workload workload = Workload.of(run);
             int workers = workers(run);
             if (hardware.hasGpus()) {
-                return local ? measureStepSeconds(run, workload, workers) : AssumedGpuPace.stepSeconds(run, workload, workers);
+                return local
+                        ? measureStepSeconds(run, workload, workers)
+                        : GpuStepTimeEstimate.stepSeconds(run, workload, workers);
             }
             if (local) {
                 return measureStepSeconds(run, workload, 1);
             }
-            if (!DeviceFacts.hasNativeBf16(Placement.HOST)) {
+            if (!DeviceFingerprint.hasNativeBf16(Placement.HOST)) {
                 // This CPU has no native bf16, so measure in fp32 to avoid timing an emulation.
                 run = read(draftForShape(shape).withAll(probeOverrides).with("train.precision", "fp32"))
                         .training();
@@ -529,7 +544,9 @@ final class Planner implements FinetuneRule.Machine {
 
     private double measureStepSeconds(RunSpec.Training run, Workload workload, int workers) {
         return (kind == RunKind.GRPO ? GRPO_PROBE_CORRECTION : PROBE_CORRECTION)
-                * new PaceProbe(run, workload).plan(Layout.local(workers), null).stepSeconds();
+                * new ThroughputProbe(run, workload)
+                        .plan(WorkerLayout.local(workers), null)
+                        .stepSeconds();
     }
 
     private int workers(RunSpec.Training run) {
@@ -539,11 +556,11 @@ final class Planner implements FinetuneRule.Machine {
     }
 
     @Override
-    public Optional<Shortage> shortage(FinetuneRule.Shape shape) {
+    public Optional<MemoryShortage> shortage(FinetuneRule.StepConfig shape) {
         return shortageOf(draftForShape(shape));
     }
 
-    private Optional<Shortage> shortageOf(RecipeDraft candidate) {
+    private Optional<MemoryShortage> shortageOf(RecipeDraft candidate) {
         RunSpec.Training run = read(candidate).training();
         if (hardware.hasGpus()) {
             // The user's overrides may select a precision that the GPU does not support.
@@ -564,7 +581,8 @@ final class Planner implements FinetuneRule.Machine {
      * user's overrides.
      */
     private Recipe read(RecipeDraft candidate) {
-        RecipeDraft complete = candidate.withDefault("train.steps", 1)
+        RecipeDraft complete = candidate
+                .withDefault("train.steps", 1)
                 .withDefault("train.global_batch", 1)
                 .withDefault("train.micro_batch", 1)
                 .withAll(overrides);

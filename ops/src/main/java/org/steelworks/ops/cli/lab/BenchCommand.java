@@ -158,7 +158,7 @@ public final class BenchCommand implements Runnable {
                         + " thread per process."
             })
     int train(
-            @Mixin BenchPairs runner,
+            @Mixin BenchRunner runner,
             @Mixin Shape shape,
             @Option(
                             names = "--case",
@@ -204,7 +204,13 @@ public final class BenchCommand implements Runnable {
         }
         int threadsPerWorker = workers > 1 ? 1 : threads;
         TrainBench bench = new TrainBench(
-                BenchPairs.home().resolve("steel"), shape.model(), precision, device, workers, threadsPerWorker, steps);
+                BenchRunner.home().resolve("steel"),
+                shape.model(),
+                precision,
+                device,
+                workers,
+                threadsPerWorker,
+                steps);
         List<Baseline> baselines = new ArrayList<>();
         against.forEach(name -> baselines.add(Baseline.of(name)));
         TorchBaseline torch = runner.torch();
@@ -217,7 +223,7 @@ public final class BenchCommand implements Runnable {
             description = "Measure the gradient exchange between worker processes. Baseline: Gloo's all-reduce.",
             mixinStandardHelpOptions = true)
     int allreduce(
-            @Mixin BenchPairs runner,
+            @Mixin BenchRunner runner,
             @Option(
                             names = "--mb",
                             paramLabel = "MiB",
@@ -258,10 +264,9 @@ public final class BenchCommand implements Runnable {
             name = "checkpoint",
             description = "Measure saving and publishing a checkpoint. Baseline: torch.save.",
             mixinStandardHelpOptions = true)
-    int checkpoint(@Mixin BenchPairs runner, @Mixin Shape shape) throws IOException {
+    int checkpoint(@Mixin BenchRunner runner, @Mixin Shape shape) throws IOException {
         TorchBaseline torch = runner.torch();
-        return runner.measure(
-                torch, new CheckpointBench(shape.model(), torch, runner.pairs(), runner::progress)::run);
+        return runner.measure(torch, new CheckpointBench(shape.model(), torch, runner.pairs(), runner::progress)::run);
     }
 
     @Command(
@@ -269,7 +274,7 @@ public final class BenchCommand implements Runnable {
             description = "Measure greedy generation with a KV cache: prefill, then decoding.",
             mixinStandardHelpOptions = true)
     int generate(
-            @Mixin BenchPairs runner,
+            @Mixin BenchRunner runner,
             @Mixin Shape shape,
             @Mixin NewTokens newTokens,
             @Option(
@@ -335,7 +340,7 @@ public final class BenchCommand implements Runnable {
             description = "Measure 5-shot multiple-choice evaluation. Baseline: lm-eval with transformers.",
             mixinStandardHelpOptions = true)
     int eval(
-            @Mixin BenchPairs runner,
+            @Mixin BenchRunner runner,
             @Mixin Qwen2Options model,
             @Option(
                             names = "--questions",
@@ -347,8 +352,7 @@ public final class BenchCommand implements Runnable {
         TorchBaseline baseline = runner.modelBaseline();
         return runner.measure(
                 baseline,
-                new EvalBench(model.spec(), questions, model.threads, baseline, runner.pairs(), runner::progress)
-                        ::run);
+                new EvalBench(model.spec(), questions, model.threads, baseline, runner.pairs(), runner::progress)::run);
     }
 
     @Command(
@@ -362,17 +366,12 @@ public final class BenchCommand implements Runnable {
                         + " caching: the time to score each of a question's second to fourth choices over HTTP, divided"
                         + " by the time for the first."
             })
-    int serve(@Mixin BenchPairs runner, @Mixin Qwen2Options model, @Mixin NewTokens newTokens) throws IOException {
+    int serve(@Mixin BenchRunner runner, @Mixin Qwen2Options model, @Mixin NewTokens newTokens) throws IOException {
         TorchBaseline baseline = runner.modelBaseline();
         return runner.measure(
                 baseline,
-                new ServeBench(
-                                model.spec(),
-                                newTokens.count,
-                                model.threads,
-                                baseline,
-                                runner.pairs(),
-                                runner::progress)::run);
+                new ServeBench(model.spec(), newTokens.count, model.threads, baseline, runner.pairs(), runner::progress)
+                        ::run);
     }
 
     @Command(
@@ -387,7 +386,7 @@ public final class BenchCommand implements Runnable {
                         + " --threads then defaults to all CPU cores."
             })
     int sft(
-            @Mixin BenchPairs runner,
+            @Mixin BenchRunner runner,
             @Mixin Qwen2Options model,
             @Option(
                             names = "--model",
@@ -411,7 +410,7 @@ public final class BenchCommand implements Runnable {
                                     "Number of timed steps. The batch size is 32, or 8 with --model (default: ${DEFAULT-VALUE}).")
                     int steps)
             throws IOException {
-        Path steel = BenchPairs.home().resolve("steel");
+        Path steel = BenchRunner.home().resolve("steel");
         if (rank < 0 || (rank > 0 && pretrained == null)) {
             throw new CommandFailure(CommandFailure.USAGE, "--lora takes a positive rank, and needs --model");
         }
@@ -451,7 +450,7 @@ public final class BenchCommand implements Runnable {
                     + " (compared with the estimate of steel plan).",
             mixinStandardHelpOptions = true)
     int rollout(
-            @Mixin BenchPairs runner,
+            @Mixin BenchRunner runner,
             @Mixin Qwen2Options model,
             @Option(
                             names = "--completions",
@@ -462,7 +461,7 @@ public final class BenchCommand implements Runnable {
             @Mixin NewTokens newTokens)
             throws IOException {
         TorchBaseline baseline = runner.modelBaseline();
-        Path steel = BenchPairs.home().resolve("steel");
+        Path steel = BenchRunner.home().resolve("steel");
         return runner.measure(
                 baseline,
                 new RolloutBench(

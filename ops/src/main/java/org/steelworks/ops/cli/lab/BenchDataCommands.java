@@ -43,7 +43,7 @@ final class BenchDataCommands {
             mixinStandardHelpOptions = true)
     static final class Prepare implements Callable<Integer> {
         @Mixin
-        private BenchPairs runner;
+        private BenchRunner runner;
 
         @Mixin
         private CorpusOptions corpus;
@@ -56,7 +56,7 @@ final class BenchDataCommands {
 
         @Override
         public Integer call() throws IOException {
-            Path bundled = BenchPairs.home().resolve("data-actors/src/main/resources/recipes/" + recipe + ".yaml");
+            Path bundled = BenchRunner.home().resolve("data-actors/src/main/resources/recipes/" + recipe + ".yaml");
             boolean isBundled = Files.exists(bundled);
             Path file = isBundled ? bundled : Path.of(recipe).toAbsolutePath();
             DataComparison.Tools tools = runner.dataTools();
@@ -89,7 +89,7 @@ final class BenchDataCommands {
             mixinStandardHelpOptions = true)
     static final class Tokenize implements Callable<Integer> {
         @Mixin
-        private BenchPairs runner;
+        private BenchRunner runner;
 
         @Mixin
         private CorpusOptions corpus;
@@ -115,7 +115,7 @@ final class BenchDataCommands {
             mixinStandardHelpOptions = true)
     static final class Pack implements Callable<Integer> {
         @Mixin
-        private BenchPairs runner;
+        private BenchRunner runner;
 
         @Mixin
         private CorpusOptions corpus;

@@ -78,7 +78,9 @@ final class BenchS3Command implements Callable<Integer> {
         void stop(String name) throws IOException {
             double seconds = (System.nanoTime() - beganNs) / 1e9;
             report.put(name + "_seconds", seconds)
-                    .put(name + "_cpu_seconds", processCpuTime().minus(cpuBefore).toMillis() / 1e3)
+                    .put(
+                            name + "_cpu_seconds",
+                            processCpuTime().minus(cpuBefore).toMillis() / 1e3)
                     .put(name + "_mb_per_second", Files.size(file) / 1e6 / seconds);
         }
     }

@@ -40,7 +40,8 @@ final class DrillWatch {
         this.client = client;
         this.kind = kind;
         this.out = out;
-        jobs.forEach(job -> generationByPendingJob.put(job, client.job(job).path("generation").asLong()));
+        jobs.forEach(job -> generationByPendingJob.put(
+                job, client.job(job).path("generation").asLong()));
         this.startNs = System.nanoTime();
     }
 
@@ -75,7 +76,8 @@ final class DrillWatch {
             out.accept("observed: it was not working on a job");
             return 0;
         }
-        out.accept(String.format(Locale.ROOT, "promised: %s, within %.0f s", kind.expectedBehaviour(), kind.recoveryObjectiveSeconds()));
+        out.accept(String.format(
+                Locale.ROOT, "promised: %s, within %.0f s", kind.expectedBehaviour(), kind.recoveryObjectiveSeconds()));
         while (!generationByPendingJob.isEmpty() && elapsedMs() < TIMEOUT_MS) {
             generationByPendingJob.keySet().removeIf(this::hasRecovered);
             TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MS);

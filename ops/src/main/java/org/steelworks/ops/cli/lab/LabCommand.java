@@ -110,7 +110,7 @@ public final class LabCommand implements Runnable {
     }
 
     static List<String> launcher() {
-        return List.of(BenchPairs.home().normalize().resolve("steel").toString());
+        return List.of(BenchRunner.home().normalize().resolve("steel").toString());
     }
 
     private static void awaitStartup(LabCluster cluster, CompletableFuture<Integer> shutdown)

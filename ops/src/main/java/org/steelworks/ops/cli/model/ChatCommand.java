@@ -104,8 +104,8 @@ public final class ChatCommand implements Callable<Integer> {
                 ChatInput input = ChatInput.of(Invocation.of(spec).streams(), interrupted)) {
             languageModel.notes().forEach(err()::println);
             TextGenerator generator = new TextGenerator(languageModel);
-            TextGenerator.Settings settings =
-                    new TextGenerator.Settings(maxNewTokens, sampling.of(model, base.folder()), generator.chatStopIds());
+            TextGenerator.Settings settings = new TextGenerator.Settings(
+                    maxNewTokens, sampling.of(model, base.folder()), generator.chatStopIds());
             if (input.isInteractive()) {
                 err().println("/help lists commands, Ctrl-C stops an answer, Ctrl-D exits");
             }
@@ -158,7 +158,10 @@ public final class ChatCommand implements Callable<Integer> {
     }
 
     private void answer(
-            LanguageModel languageModel, TextGenerator generator, TextGenerator.Settings settings, Conversation conversation)
+            LanguageModel languageModel,
+            TextGenerator generator,
+            TextGenerator.Settings settings,
+            Conversation conversation)
             throws IOException {
         int contextLength = languageModel.spec().maxPositions();
         int maxPromptTokens = contextLength - Math.min(maxNewTokens, contextLength / ANSWER_RESERVE_DIVISOR);

@@ -23,8 +23,8 @@ abstract class ChatInput implements AutoCloseable {
     /** @param interrupted set when the user presses Ctrl-C to stop an answer */
     static ChatInput of(Streams streams, AtomicBoolean interrupted) throws IOException {
         return streams.in() == System.in && System.console() != null
-                ? new OnTerminal(interrupted)
-                : new FromPipe(new BufferedReader(new InputStreamReader(streams.in(), StandardCharsets.UTF_8)));
+                ? new TerminalInput(interrupted)
+                : new PipedInput(new BufferedReader(new InputStreamReader(streams.in(), StandardCharsets.UTF_8)));
     }
 
     /** Returns the next message, or null at the end of the input. */
@@ -49,11 +49,11 @@ abstract class ChatInput implements AutoCloseable {
     @Override
     public abstract void close() throws IOException;
 
-    private static final class OnTerminal extends ChatInput {
+    private static final class TerminalInput extends ChatInput {
         private final Terminal terminal;
         private final LineReader reader;
 
-        OnTerminal(AtomicBoolean interrupted) throws IOException {
+        TerminalInput(AtomicBoolean interrupted) throws IOException {
             terminal = TerminalBuilder.builder().system(true).build();
             terminal.handle(Terminal.Signal.INT, signal -> interrupted.set(true));
             reader = LineReaderBuilder.builder()
@@ -87,10 +87,10 @@ abstract class ChatInput implements AutoCloseable {
         }
     }
 
-    private static final class FromPipe extends ChatInput {
+    private static final class PipedInput extends ChatInput {
         private final BufferedReader lines;
 
-        FromPipe(BufferedReader lines) {
+        PipedInput(BufferedReader lines) {
             this.lines = lines;
         }
 

@@ -56,7 +56,11 @@ public final class EvalCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
-    @Option(names = "--model", paramLabel = "D", converter = HubArguments.Model.class, description = HubArguments.MODEL_HELP)
+    @Option(
+            names = "--model",
+            paramLabel = "D",
+            converter = HubArguments.Model.class,
+            description = HubArguments.MODEL_HELP)
     private Path model;
 
     @Option(
@@ -196,7 +200,8 @@ public final class EvalCommand implements Callable<Integer> {
                 fewShot,
                 List.of("none").equals(promptMappers) ? List.of() : promptMappers,
                 device.modelDevice(),
-                new PromptOptions(chat, letters, chainOfThought, partial, Style.of(style), split, scorer, thinking.mode()),
+                new PromptOptions(
+                        chat, letters, chainOfThought, partial, Style.of(style), split, scorer, thinking.mode()),
                 base.folder());
         switch (checkpoints) {
             case NEWEST -> evaluate(evalSpec, "");

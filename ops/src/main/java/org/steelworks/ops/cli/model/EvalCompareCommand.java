@@ -155,7 +155,8 @@ final class EvalCompareCommand implements Callable<Integer> {
             row.put("metric", task.metric()).put("first", task.first()).put("second", task.second());
             row.put("questions", tally.questions()).put("both_right", tally.bothCorrect());
             row.put("only_first_right", tally.onlyFirstCorrect()).put("only_second_right", tally.onlySecondCorrect());
-            row.put("both_wrong", tally.neitherCorrect()).put("p", tally.questions() > 0 ? (Double) tally.pValue() : null);
+            row.put("both_wrong", tally.neitherCorrect())
+                    .put("p", tally.questions() > 0 ? (Double) tally.pValue() : null);
             row.put("asked_alike", task.askedAlike()).put("other_prompts", task.differentPrompts());
             put(row.putArray("differences"), task.differences());
             task.remarks().stream().map(Reason::english).forEach(row.putArray("remarks")::add);

@@ -12,14 +12,14 @@ import java.util.UUID;
 import java.util.concurrent.Callable;
 import org.steelworks.checkpoint.gguf.GgufType;
 import org.steelworks.checkpoint.huggingface.AdaptedModel;
+import org.steelworks.checkpoint.huggingface.InferenceDefaults;
 import org.steelworks.checkpoint.huggingface.ModelCard;
 import org.steelworks.checkpoint.huggingface.ModelExport;
 import org.steelworks.checkpoint.huggingface.ModelLicence;
-import org.steelworks.checkpoint.huggingface.ModelUsage;
 import org.steelworks.core.s3.S3Url;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.eval.inference.ModelFolder;
-import org.steelworks.eval.inference.TrainedPrompt;
+import org.steelworks.eval.inference.TrainedChatFormat;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.HubArguments;
 import org.steelworks.ops.cli.console.S3Arguments;
@@ -207,14 +207,16 @@ public final class ExportCommand implements Callable<Integer> {
      * Returns the chat and generation settings to export. A fine-tuned model keeps its chat template, and a Hugging
      * Face model keeps its generation config.
      */
-    private static ModelUsage usage(ModelFolder model, Path tokenizerDir) throws IOException {
-        Optional<TrainedPrompt> trained =
-                tokenizerDir == null ? Optional.empty() : TrainedPrompt.of(model, tokenizerDir);
+    private static InferenceDefaults usage(ModelFolder model, Path tokenizerDir) throws IOException {
+        Optional<TrainedChatFormat> trained =
+                tokenizerDir == null ? Optional.empty() : TrainedChatFormat.of(model, tokenizerDir);
         if (trained.isPresent()) {
             return trained.get().usage(tokenizerDir);
         }
-        Optional<Path> folder = model.huggingFaceDir().filter(ModelUsage::hasGenerationConfig);
-        return folder.isEmpty() ? ModelUsage.PRETRAINED : new ModelUsage(null, ModelUsage.readGenerationConfig(folder.get()));
+        Optional<Path> folder = model.huggingFaceDir().filter(InferenceDefaults::hasGenerationConfig);
+        return folder.isEmpty()
+                ? InferenceDefaults.PRETRAINED
+                : new InferenceDefaults(null, InferenceDefaults.readGenerationConfig(folder.get()));
     }
 
     private AdaptedModel adapterOf(ModelFolder model) {

@@ -131,12 +131,15 @@ public final class GenerateCommand implements Callable<Integer> {
             Set<Integer> stops = ignoreEos ? Set.of() : chat ? generator.chatStopIds() : generator.defaultStopIds();
             Set<Integer> allStops = new HashSet<>(stops);
             allStops.addAll(stopIds);
-            TextGenerator.Settings settings = new TextGenerator.Settings(maxNewTokens, samplingSettings, Set.copyOf(allStops));
+            TextGenerator.Settings settings =
+                    new TextGenerator.Settings(maxNewTokens, samplingSettings, Set.copyOf(allStops));
             if (prompt.ids == null) {
                 continueText(generator, settings, languageModel.spec());
             } else {
                 for (int[] ids : prompts) {
-                    print(generator.generateFromIds(ids, settings, piece -> {}, () -> false), languageModel.hasTokenizer());
+                    print(
+                            generator.generateFromIds(ids, settings, piece -> {}, () -> false),
+                            languageModel.hasTokenizer());
                 }
             }
         }

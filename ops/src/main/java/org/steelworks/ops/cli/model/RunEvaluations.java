@@ -36,7 +36,7 @@ record RunEvaluations(EvalSpec spec, PrintWriter err, CheckpointEvaluator evalua
                         "all checkpoints of " + spec.model() + " are scored, and the run has ended: " + end.reason());
                 return;
             }
-            if (next instanceof NextCheckpoint.Take take) {
+            if (next instanceof NextCheckpoint.Evaluate take) {
                 evaluate(series, take.step());
                 waiting = false;
                 continue;

@@ -25,7 +25,7 @@ import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.HubArguments;
-import org.steelworks.ops.run.finetune.AnswerSampler;
+import org.steelworks.ops.run.finetune.RejectionSampler;
 import org.steelworks.ops.run.finetune.SamplePrompts;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -141,10 +141,10 @@ public final class SampleCommand implements Callable<Integer> {
         ModelChoice choice = new ModelChoice(model, tokenizer, base.folder(), Thinking.AUTO);
         try (LanguageModel languageModel = LanguageModel.load(choice, device.modelDevice())) {
             languageModel.notes().forEach(spec.commandLine().getErr()::println);
-            new AnswerSampler(
+            new RejectionSampler(
                             languageModel,
                             tokenizerFolder(),
-                            new AnswerSampler.Settings(completions, maxNewTokens, samplingSettings, rewardSpec))
+                            new RejectionSampler.Settings(completions, maxNewTokens, samplingSettings, rewardSpec))
                     .write(rows, out, (done, line) -> printProgress(done, rows.size(), line));
         }
         writeCorrectAnswers();
@@ -207,7 +207,7 @@ public final class SampleCommand implements Callable<Integer> {
     private void writeCorrectAnswers() throws IOException {
         StringBuilder kept = new StringBuilder();
         int conversations = 0;
-        for (String text : Files.readAllLines(out.resolve(AnswerSampler.ANSWERS))) {
+        for (String text : Files.readAllLines(out.resolve(RejectionSampler.ANSWERS))) {
             JsonNode line = JSON.readTree(text);
             Set<String> seen = new HashSet<>();
             for (JsonNode answer : line.path("answers")) {

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.steelworks.eval.inference.GenerationDefaults;
-import org.steelworks.gpu.generate.Adjustments;
+import org.steelworks.gpu.generate.LogitAdjustments;
 import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.ops.cli.console.CommandFailure;
 import picocli.CommandLine.Option;
@@ -64,6 +64,6 @@ final class SamplingOptions {
                 Optional.ofNullable(topP),
                 Optional.ofNullable(minP),
                 Optional.ofNullable(repetitionPenalty));
-        return GenerationDefaults.of(model, base).sampling(overrides, seed, Adjustments.NONE);
+        return GenerationDefaults.of(model, base).sampling(overrides, seed, LogitAdjustments.NONE);
     }
 }

@@ -145,11 +145,13 @@ public final class ServeCommand implements Callable<Integer> {
                                 + " without a scheme, port or wildcard");
             }
         }
-        List<String> modelArguments = Stream.concat(models.stream(), modelOptions.stream()).toList();
+        List<String> modelArguments =
+                Stream.concat(models.stream(), modelOptions.stream()).toList();
         if (modelArguments.isEmpty()) {
             throw new CommandFailure(CommandFailure.USAGE, "name a model to serve: steel serve my/model");
         }
-        List<String> localModels = modelArguments.stream().map(this::resolveModel).toList();
+        List<String> localModels =
+                modelArguments.stream().map(this::resolveModel).toList();
         Serving.Options options = new Serving.Options(
                 localModels,
                 tokenizer,
@@ -194,7 +196,9 @@ public final class ServeCommand implements Callable<Integer> {
         int equalsIndex = model.indexOf('=');
         Path argument = Path.of(model.substring(equalsIndex + 1));
         Path folder = HubArguments.resolveToLocal(spec, argument, HubPart.MODEL);
-        return folder.equals(argument) ? model : (equalsIndex > 0 ? model.substring(0, equalsIndex) : argument) + "=" + folder;
+        return folder.equals(argument)
+                ? model
+                : (equalsIndex > 0 ? model.substring(0, equalsIndex) : argument) + "=" + folder;
     }
 
     private Optional<String> key() throws IOException {

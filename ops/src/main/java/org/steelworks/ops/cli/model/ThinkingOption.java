@@ -11,12 +11,12 @@ public final class ThinkingOption {
     @Option(
             names = "--thinking",
             paramLabel = "MODE",
-            converter = Mode.class,
+            converter = ModeConverter.class,
             description = "on or off: whether a reasoning model is prompted to think before it answers (default: as"
                     + " it was fine-tuned, or as its chat template decides).")
     private Thinking thinking = Thinking.AUTO;
 
-    static final class Mode implements ITypeConverter<Thinking> {
+    static final class ModeConverter implements ITypeConverter<Thinking> {
         @Override
         public Thinking convert(String text) {
             return Keyed.find(Thinking.class, text)

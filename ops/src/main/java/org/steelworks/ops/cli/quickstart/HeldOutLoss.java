@@ -45,6 +45,8 @@ record HeldOutLoss(double initialLoss, long step, double loss, double finalLoss)
                 step);
         return finalLoss <= OVERFIT_RATIO * loss
                 ? result
-                : result + String.format(Locale.ROOT, ". Later steps memorized the text and raised it to %.2f", finalLoss);
+                : result
+                        + String.format(
+                                Locale.ROOT, ". Later steps memorized the text and raised it to %.2f", finalLoss);
     }
 }

@@ -35,7 +35,8 @@ public final class HeldOutText {
             bytes += Files.size(file);
         }
         double heldOutFraction = Math.min(MAX_HELD_OUT_FRACTION, MAX_HELD_OUT_BYTES / bytes);
-        double passageLength = Math.max(2, Math.min(PASSAGE_CHARACTERS, heldOutFraction * bytes / BYTES_PER_PASSAGE_CHARACTER));
+        double passageLength =
+                Math.max(2, Math.min(PASSAGE_CHARACTERS, heldOutFraction * bytes / BYTES_PER_PASSAGE_CHARACTER));
         double charactersToHoldOut = 0;
         try (OutputStream trainingOut = new BufferedOutputStream(Files.newOutputStream(training));
                 OutputStream heldOutStream = new BufferedOutputStream(Files.newOutputStream(heldOut))) {

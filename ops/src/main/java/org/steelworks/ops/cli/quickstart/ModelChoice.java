@@ -84,7 +84,8 @@ record ModelChoice(Size size, int sequenceLength, int microBatch, long steps, lo
             tokens = trainableTokens;
         }
         int microBatch = MAX_MICRO_BATCH;
-        while (microBatch * sequenceLength > MIN_LEAF_TOKENS && tokens < TARGET_STEPS * tokensPerStep(microBatch, sequenceLength)) {
+        while (microBatch * sequenceLength > MIN_LEAF_TOKENS
+                && tokens < TARGET_STEPS * tokensPerStep(microBatch, sequenceLength)) {
             microBatch /= 2;
         }
         long perStep = tokensPerStep(microBatch, sequenceLength);
@@ -94,7 +95,9 @@ record ModelChoice(Size size, int sequenceLength, int microBatch, long steps, lo
 
     /** Returns the step limit, regardless of the time. Only a tiny text has one. */
     static long maxSteps(long textTokens, long tokensPerStep) {
-        return textTokens < TINY_CORPUS_TOKENS ? Math.max(MIN_STEPS, MAX_EPOCHS * textTokens / tokensPerStep) : Long.MAX_VALUE;
+        return textTokens < TINY_CORPUS_TOKENS
+                ? Math.max(MIN_STEPS, MAX_EPOCHS * textTokens / tokensPerStep)
+                : Long.MAX_VALUE;
     }
 
     private static long tokensPerStep(int microBatch, int sequenceLength) {

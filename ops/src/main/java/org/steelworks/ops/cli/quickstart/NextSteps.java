@@ -41,11 +41,12 @@ record NextSteps(Path home, Path workingDir, Path dir, int workers) {
                 "  " + launcherCommand + " generate --model " + model + " --prompt '苹果是' --max-new-tokens 60",
                 "Reproduce the same weights without kills, and verify every checksum:",
                 "  " + launcherCommand + " quickstart --workers 1 --kills 0" + deviceOption
-                        + (seed == FolderRun.DEFAULT_SEED ? "" : " --seed " + seed) + " --dir "
+                        + (seed == QuickstartPipeline.DEFAULT_SEED ? "" : " --seed " + seed) + " --dir "
                         + shellPath(dir.resolveSibling(dir.getFileName() + "-calm")),
                 "  " + launcherCommand + " checkpoint verify " + shellPath(dir.resolve("run")),
                 "Train a model on your own text, from any folder (this example uses the bundled stories):",
-                "  " + launcherCommand + " quickstart --in " + shellPath(dir.resolve("clean/stories.jsonl")) + " --minutes 5",
+                "  " + launcherCommand + " quickstart --in " + shellPath(dir.resolve("clean/stories.jsonl"))
+                        + " --minutes 5",
                 "The dashboard stopped with this command. Start a cluster that keeps running (dashboard at"
                         + " http://127.0.0.1:7600):",
                 "  " + launcherCommand + " up --workers " + workers + " --dir " + shellPath(dir.resolve("cluster")),
@@ -91,8 +92,8 @@ record NextSteps(Path home, Path workingDir, Path dir, int workers) {
                         tokens,
                         minTokens),
                 "For better results, start from a pretrained model (a 270 MB download that knows mainly English):",
-                "  " + launcherCommand() + " finetune " + OwnTextRecipe.PRETRAINED + " --data " + shellPath(dir.resolve("clean"))
-                        + " --out " + shellPath(dir.resolve("finetuned")),
+                "  " + launcherCommand() + " finetune " + OwnTextRecipe.PRETRAINED + " --data "
+                        + shellPath(dir.resolve("clean")) + " --out " + shellPath(dir.resolve("finetuned")),
                 "Or do the same step by step, with a recipe that you can edit:",
                 "  " + launcherCommand() + " pack --in " + shellPath(dir.resolve("clean")) + " --tokenizer "
                         + OwnTextRecipe.PRETRAINED + " --block " + (OwnTextRecipe.PRETRAINED_SEQUENCE + 1) + " --out "

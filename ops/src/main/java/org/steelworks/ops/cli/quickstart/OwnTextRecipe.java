@@ -124,7 +124,12 @@ final class OwnTextRecipe {
     }
 
     private static String text(
-            ModelSpec model, ModelChoice choice, int workers, long seed, boolean hasValidationSet, QuickstartDevice device) {
+            ModelSpec model,
+            ModelChoice choice,
+            int workers,
+            long seed,
+            boolean hasValidationSet,
+            QuickstartDevice device) {
         // wider models need lower learning rates
         double learningRate = 3e-3 * 128 / model.hiddenSize();
         long interval = Math.max(10, choice.steps() / VALIDATIONS);

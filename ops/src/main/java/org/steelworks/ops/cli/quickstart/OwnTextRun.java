@@ -18,7 +18,7 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.data.clean.flow.DropCounts;
-import org.steelworks.data.clean.flow.NothingKept;
+import org.steelworks.data.clean.flow.EmptyResultDiagnosis;
 import org.steelworks.data.clean.flow.PrepareReport;
 import org.steelworks.data.clean.flow.PrepareSpec;
 import org.steelworks.data.read.format.RawFormat;
@@ -32,8 +32,8 @@ import org.steelworks.ops.jobs.prepare.CleaningRecipe;
 import org.steelworks.ops.jobs.prepare.InputNames;
 import org.steelworks.ops.node.wiring.LocalNode;
 import org.steelworks.ops.run.finetune.Workload;
-import org.steelworks.ops.run.plan.Layout;
-import org.steelworks.ops.run.plan.PaceProbe;
+import org.steelworks.ops.run.plan.ThroughputProbe;
+import org.steelworks.ops.run.plan.WorkerLayout;
 
 /**
  * Trains a model on the user's text within a time budget. Leaves a folder with an ordinary recipe, its tokenizer and
@@ -57,7 +57,7 @@ public final class OwnTextRun {
     private final QuickstartConsole console;
     private final Path dir;
     private final Stages stages;
-    private final FolderRun run;
+    private final QuickstartPipeline run;
     private QuickstartDevice device = QuickstartDevice.CPU;
     private List<String> skippedOperators = List.of();
 
@@ -66,7 +66,7 @@ public final class OwnTextRun {
         this.console = console;
         this.dir = spec.dir().toAbsolutePath().normalize();
         this.stages = new Stages(dir, console);
-        this.run = new FolderRun(dir, spec.workers(), console, stages);
+        this.run = new QuickstartPipeline(dir, spec.workers(), console, stages);
     }
 
     /** Leaves these operators out of the cleaning recipe. */
@@ -109,16 +109,17 @@ public final class OwnTextRun {
                             + " instead: the commands are shown at the end.");
         }
         Recipe initialRecipe = stages.run(Stage.CHOOSE, () -> recipe(index, finishSeconds, seed));
-        Opening demoPrompts = Opening.of(Files.exists(heldOut()) ? List.of(heldOut()) : List.of(), documents);
+        DemoPrompts demoPrompts = DemoPrompts.of(Files.exists(heldOut()) ? List.of(heldOut()) : List.of(), documents);
         Sampling sampling = new Sampling(
                 TEMPERATURE, TOP_K, 1, 1, initialRecipe.training().train().seed());
         ModelCard card = new ModelCard(dir.getFileName().toString(), List.of("text of its maker"), List.of());
         String prompt = demoPrompts.prompts().get(0);
-        FolderRun.Trained trained =
-                run.trainAndExport(initialRecipe, prompt, sampling, card, () -> train(node, initialRecipe, index, finishSeconds));
+        QuickstartPipeline.Trained trained = run.trainAndExport(
+                initialRecipe, prompt, sampling, card, () -> train(node, initialRecipe, index, finishSeconds));
         List<String> samples = run.samples(trained, demoPrompts.prompts(), sampling);
 
-        ObjectNode summary = run.summary(prepareReport, index, FolderRun.readRecipe(dir.resolve("recipe.yaml")), trained.sha256());
+        ObjectNode summary = run.summary(
+                prepareReport, index, QuickstartPipeline.readRecipe(dir.resolve("recipe.yaml")), trained.sha256());
         List<String> details = new ArrayList<>();
         details.add("         Each sample continues a few words of your text, at temperature " + TEMPERATURE + ".");
         Optional<HeldOutLoss> heldOut = heldOutLoss();
@@ -127,8 +128,8 @@ public final class OwnTextRun {
                 .put("loss", loss.loss())
                 .put("step", loss.step()));
         details.add(heldOut.map(HeldOutLoss::describe).orElse("No text was held out, so there is no held-out loss"));
-        Path file =
-                run.finish(summary.put("text_too_small", corpusTooSmall), trained, samples, " on the training text", details);
+        Path file = run.finish(
+                summary.put("text_too_small", corpusTooSmall), trained, samples, " on the training text", details);
         NextSteps next = NextSteps.of(dir, spec.workers());
         next.afterOwnText(prompt, demoPrompts.question()).forEach(console::println);
         if (corpusTooSmall) {
@@ -142,10 +143,12 @@ public final class OwnTextRun {
         TrainSpec train = recipe.training().train();
         RunRecord history = RunRecord.read(dir.resolve("run"));
         if (history.steps() < train.steps() && OwnTextRecipe.canUpdateSteps(dir, train)) {
-            long tokensPerStep = (long) train.globalBatch() * recipe.training().data().sequenceLength();
+            long tokensPerStep =
+                    (long) train.globalBatch() * recipe.training().data().sequenceLength();
             // a resumed run counts the time of its earlier steps
             DoubleSupplier clock = () -> history.seconds() + stages.elapsedSeconds();
-            TimeRule rule = timeRule(clock.getAsDouble(), finishSeconds, ModelChoice.maxSteps(index.tokens(), tokensPerStep));
+            TimeRule rule =
+                    timeRule(clock.getAsDouble(), finishSeconds, ModelChoice.maxSteps(index.tokens(), tokensPerStep));
             if (rule.budgetSeconds() > spec.time().toSeconds()) {
                 console.println(
                         "  The time given by --minutes is nearly used up, so this run will take a little longer.");
@@ -212,7 +215,7 @@ public final class OwnTextRun {
 
     private void printReport(PrepareReport prepareReport) throws IOException {
         prepareReport.notes().forEach(note -> console.println("  " + note));
-        Optional<String> emptyResultMessage = NothingKept.explain(prepareReport);
+        Optional<String> emptyResultMessage = EmptyResultDiagnosis.explain(prepareReport);
         if (emptyResultMessage.isPresent()) {
             throw new IOException(emptyResultMessage.get());
         }
@@ -227,7 +230,8 @@ public final class OwnTextRun {
         if (prepareReport.dropped() > 0) {
             console.println("  dropped most: " + DropCounts.formatLargest(prepareReport));
         }
-        prepareReport.text()
+        prepareReport
+                .text()
                 .warning(option -> "start again in a new --dir with " + option)
                 .forEach(line -> console.println("  " + line));
     }
@@ -287,7 +291,7 @@ public final class OwnTextRun {
             OwnTextRecipe.write(dir, model, choice, spec.workers(), seed, device);
             choice.explanation(ParameterTable.of(model).elements()).forEach(reason -> console.println("  " + reason));
         }
-        return FolderRun.readRecipe(file);
+        return QuickstartPipeline.readRecipe(file);
     }
 
     private RunSpec.Training probeSpec(Path folder, ShardIndex index, ModelChoice.Size size, int microBatch)
@@ -295,8 +299,8 @@ public final class OwnTextRun {
         int sequence = index.blockLength() - 1;
         ModelSpec model = OwnTextRecipe.model(size, index.vocabularySize(), sequence);
         ModelChoice choice = new ModelChoice(size, sequence, microBatch, 1, index.tokens());
-        return FolderRun.readRecipe(
-                        OwnTextRecipe.write(folder, model, choice, spec.workers(), FolderRun.DEFAULT_SEED, device))
+        return QuickstartPipeline.readRecipe(OwnTextRecipe.write(
+                        folder, model, choice, spec.workers(), QuickstartPipeline.DEFAULT_SEED, device))
                 .training();
     }
 
@@ -311,8 +315,8 @@ public final class OwnTextRun {
                 return 0;
             }
             RunSpec.Training probe = probeSpec(probeDir, index, size, 1);
-            return new PaceProbe(probe, Workload.full(probe))
-                            .plan(Layout.local(spec.workers()), null)
+            return new ThroughputProbe(probe, Workload.full(probe))
+                            .plan(WorkerLayout.local(spec.workers()), null)
                             .tokensPerSecond()
                     / PROBE_CORRECTION;
         } catch (IOException e) {

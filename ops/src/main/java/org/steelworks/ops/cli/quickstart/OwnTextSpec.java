@@ -3,7 +3,7 @@ package org.steelworks.ops.cli.quickstart;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import org.steelworks.data.read.unit.TextFiles;
+import org.steelworks.data.read.unit.TextFileOptions;
 
 /**
  * The options of a quickstart on the user's text.
@@ -18,7 +18,14 @@ import org.steelworks.data.read.unit.TextFiles;
  * @param seed the seed for the initial weights and the sample order; null for the default, or for a resumed run's own
  */
 public record OwnTextSpec(
-        List<Path> in, TextFiles texts, Path dir, Duration time, int workers, boolean resume, int port, Long seed) {
+        List<Path> in,
+        TextFileOptions texts,
+        Path dir,
+        Duration time,
+        int workers,
+        boolean resume,
+        int port,
+        Long seed) {
     private static final int MAX_MINUTES = 7 * 24 * 60;
 
     public OwnTextSpec {

@@ -87,8 +87,8 @@ public final class QuickstartCommand implements Callable<Integer> {
     @Option(
             names = "--seed",
             paramLabel = "S",
-            description =
-                    "Random seed for weight initialization and sample order (default: " + FolderRun.DEFAULT_SEED + ").")
+            description = "Random seed for weight initialization and sample order (default: "
+                    + QuickstartPipeline.DEFAULT_SEED + ").")
     private Long seed;
 
     @Option(names = "--resume", description = "Resume an interrupted quickstart.")
@@ -101,9 +101,9 @@ public final class QuickstartCommand implements Callable<Integer> {
     public Integer call() throws Exception {
         try (StatusLine status = Invocation.of(spec).status()) {
             if (in == null) {
-                runBundled(new Screen(status));
+                runBundled(new TerminalConsole(status));
             } else {
-                runOnOwnText(new Screen(status));
+                runOnOwnText(new TerminalConsole(status));
             }
         } catch (ShutdownSignals.ShutdownRequested interruption) {
             spec.commandLine().getErr().println("Interrupted; continue with --resume");
@@ -116,7 +116,8 @@ public final class QuickstartCommand implements Callable<Integer> {
 
     private void runBundled(QuickstartConsole console) throws Exception {
         if (!skippedOperators.isEmpty()) {
-            throw new IllegalArgumentException(DroppedText.SKIP_OPTION + " requires --in: it applies only to your own text");
+            throw new IllegalArgumentException(
+                    DroppedText.SKIP_OPTION + " requires --in: it applies only to your own text");
         }
         if (minutes != null) {
             throw new IllegalArgumentException("--minutes requires --in: the bundled quickstart has a fixed length");
@@ -177,10 +178,10 @@ public final class QuickstartCommand implements Callable<Integer> {
         return chosen;
     }
 
-    private static final class Screen implements QuickstartConsole {
+    private static final class TerminalConsole implements QuickstartConsole {
         private final StatusLine status;
 
-        Screen(StatusLine status) {
+        TerminalConsole(StatusLine status) {
             this.status = status;
         }
 

@@ -52,7 +52,7 @@ public final class QuickstartRun {
     private final QuickstartConsole console;
     private final Path dir;
     private final Stages stages;
-    private final FolderRun run;
+    private final QuickstartPipeline run;
     private QuickstartDevice device = QuickstartDevice.CPU;
 
     public QuickstartRun(QuickstartSpec spec, QuickstartConsole console) {
@@ -60,7 +60,7 @@ public final class QuickstartRun {
         this.console = console;
         this.dir = spec.dir().toAbsolutePath().normalize();
         this.stages = new Stages(dir, console);
-        this.run = new FolderRun(dir, spec.workers(), console, stages);
+        this.run = new QuickstartPipeline(dir, spec.workers(), console, stages);
     }
 
     /** Sets the device of a new recipe. */
@@ -83,10 +83,10 @@ public final class QuickstartRun {
                 + prepareReport.total().quarantined() + " bad records in quarantine");
         ShardIndex index = stages.run(Stage.PACK, this::pack);
         console.println(String.format(Locale.ROOT, "  %,d tokens", index.tokens()));
-        Recipe recipe =
-                FolderRun.readRecipe(QuickstartRecipe.writeTo(dir, index, spec.workers(), spec.steps(), seed, device));
+        Recipe recipe = QuickstartPipeline.readRecipe(
+                QuickstartRecipe.writeTo(dir, index, spec.workers(), spec.steps(), seed, device));
         ModelCard card = new ModelCard("Steelworks quickstart", List.of("the bundled corpus"), List.of());
-        FolderRun.Trained trained =
+        QuickstartPipeline.Trained trained =
                 run.trainAndExport(recipe, PROMPT, Sampling.GREEDY, card, () -> run.train(node, recipe, spec.kills()));
         Path model = trained.model();
         ScoreReport scores =

@@ -50,7 +50,8 @@ record TimeRule(double budgetSeconds, double postTrainingSeconds, long maxSteps)
 
     /** The time at which training stops, even if steps are left. */
     double deadline() {
-        return budgetSeconds - Math.max(MIN_RESERVE * budgetSeconds, Math.min(MAX_RESERVE * budgetSeconds, postTrainingSeconds));
+        return budgetSeconds
+                - Math.max(MIN_RESERVE * budgetSeconds, Math.min(MAX_RESERVE * budgetSeconds, postTrainingSeconds));
     }
 
     /** The time at which training should end. */
@@ -70,13 +71,16 @@ record TimeRule(double budgetSeconds, double postTrainingSeconds, long maxSteps)
     long steps(Position position) {
         long minimum = minSteps(position);
         double projectedEnd = position.now() + (position.steps() - position.step()) * position.stepSeconds();
-        if (Double.isNaN(projectedEnd) || minimum >= position.steps() || Math.abs(projectedEnd - target()) <= TOLERANCE * budgetSeconds) {
+        if (Double.isNaN(projectedEnd)
+                || minimum >= position.steps()
+                || Math.abs(projectedEnd - target()) <= TOLERANCE * budgetSeconds) {
             return position.steps();
         }
         long stepsThatFit = position.step() + (long) ((target() - position.now()) / position.stepSeconds());
         long revised = Math.max(minimum, Math.min(maxSteps, stepsThatFit));
         long smallerCount = Math.min(revised, position.steps());
-        boolean correctEarly = Math.max(revised, position.steps()) > LARGE_ERROR_FACTOR * smallerCount && position.now() >= EARLY_CORRECTION_FRACTION * budgetSeconds;
+        boolean correctEarly = Math.max(revised, position.steps()) > LARGE_ERROR_FACTOR * smallerCount
+                && position.now() >= EARLY_CORRECTION_FRACTION * budgetSeconds;
         return correctEarly || position.step() >= LATE_CORRECTION_FRACTION * smallerCount ? revised : position.steps();
     }
 

@@ -30,13 +30,13 @@ final class TimedTraining {
     private static final double WINDOW = 0.1;
 
     private final Path dir;
-    private final FolderRun run;
+    private final QuickstartPipeline run;
     private final QuickstartConsole console;
     private final TimeRule rule;
     private final DoubleSupplier clock;
 
     /** @param clock supplies the seconds of the budget used so far */
-    TimedTraining(Path dir, FolderRun run, QuickstartConsole console, TimeRule rule, DoubleSupplier clock) {
+    TimedTraining(Path dir, QuickstartPipeline run, QuickstartConsole console, TimeRule rule, DoubleSupplier clock) {
         this.dir = dir;
         this.run = run;
         this.console = console;
@@ -48,7 +48,7 @@ final class TimedTraining {
     void train(LocalNode node, Recipe initialRecipe) throws IOException, InterruptedException {
         Recipe recipe = initialRecipe;
         while (true) {
-            Watch monitor = new Watch(node, recipe.training().train());
+            JobMonitor monitor = new JobMonitor(node, recipe.training().train());
             JobView finalStatus = run.runJob(node, recipe, monitor);
             if (finalStatus.state() != JobState.STOPPED || !monitor.stopped) {
                 run.requireSuccess(finalStatus);
@@ -63,33 +63,36 @@ final class TimedTraining {
             long steps = rule.steps(monitor.positionAt(completedSteps));
             if (steps != monitor.train.steps()) {
                 console.println(String.format(
-                        Locale.ROOT, "  step %,d: at the measured speed, %,d steps fit the time", completedSteps, steps));
+                        Locale.ROOT,
+                        "  step %,d: at the measured speed, %,d steps fit the time",
+                        completedSteps,
+                        steps));
                 recipe = revise(steps, steps);
             }
         }
     }
 
     private Recipe revise(long steps, long decaySteps) throws IOException {
-        Recipe recipe = FolderRun.readRecipe(OwnTextRecipe.updateSteps(dir, steps, decaySteps));
+        Recipe recipe = QuickstartPipeline.readRecipe(OwnTextRecipe.updateSteps(dir, steps, decaySteps));
         FolderRecipe.replace(dir.resolve("run"), recipe.resolvedYaml());
         return recipe;
     }
 
-    private record Mark(long step, double seconds) {}
+    private record StepTime(long step, double seconds) {}
 
     /**
      * Displays a job's progress and measures its speed. Stops the job if the time is up or the step count needs
      * correcting.
      */
-    private final class Watch implements JobFollower.Listener {
+    private final class JobMonitor implements JobFollower.Listener {
         private final LocalNode node;
         private final TrainSpec train;
         private final TrainingStage display;
-        private final Deque<Mark> stepTimes = new ArrayDeque<>();
+        private final Deque<StepTime> stepTimes = new ArrayDeque<>();
         private long step;
         private boolean stopped;
 
-        Watch(LocalNode node, TrainSpec train) {
+        JobMonitor(LocalNode node, TrainSpec train) {
             this.node = node;
             this.train = train;
             this.display = new TrainingStage(node::killWorker, console, train.steps(), new KillPlan(List.of()));
@@ -105,9 +108,10 @@ final class TimedTraining {
             display.step(metrics);
             step = metrics.path("step").asLong();
             double now = clock.getAsDouble();
-            stepTimes.add(new Mark(step, now));
+            stepTimes.add(new StepTime(step, now));
             double window = Math.max(2 * MIN_SECONDS, WINDOW * rule.budgetSeconds());
-            while (stepTimes.size() > 2 * MIN_STEPS && now - stepTimes.getFirst().seconds() > window) {
+            while (stepTimes.size() > 2 * MIN_STEPS
+                    && now - stepTimes.getFirst().seconds() > window) {
                 stepTimes.removeFirst();
             }
         }
@@ -130,12 +134,15 @@ final class TimedTraining {
 
         /** A run is not cut short before its first validation, so that it has a held-out loss. */
         boolean timeIsUp(long completedSteps) {
-            return rule.timeIsUp(positionAt(completedSteps)) && completedSteps >= train.validateEvery() && completedSteps < train.steps();
+            return rule.timeIsUp(positionAt(completedSteps))
+                    && completedSteps >= train.validateEvery()
+                    && completedSteps < train.steps();
         }
 
         TimeRule.Position positionAt(long completedSteps) {
             long steps = stepTimes.getLast().step() - stepTimes.getFirst().step();
-            double seconds = stepTimes.getLast().seconds() - stepTimes.getFirst().seconds();
+            double seconds =
+                    stepTimes.getLast().seconds() - stepTimes.getFirst().seconds();
             return new TimeRule.Position(
                     completedSteps,
                     train.steps(),

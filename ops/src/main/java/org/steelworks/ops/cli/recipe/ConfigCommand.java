@@ -67,7 +67,8 @@ public final class ConfigCommand implements Runnable {
         int exitCode = 0;
         for (Path recipe : recipes) {
             try {
-                Recipe resolved = RecipeOptions.read(spec, recipe, overrides == null ? new ArrayList<>() : overrides, null);
+                Recipe resolved =
+                        RecipeOptions.read(spec, recipe, overrides == null ? new ArrayList<>() : overrides, null);
                 spec.commandLine().getOut().println(recipe + ": ok");
                 RecipeFiles.missing(resolved)
                         .forEach(missing -> spec.commandLine().getErr().println("warning: " + missing.problem()));

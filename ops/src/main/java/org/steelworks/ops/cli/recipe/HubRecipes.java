@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.steelworks.core.hub.HubPart;
-import org.steelworks.core.hub.HubUse;
+import org.steelworks.core.hub.HubReference;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.Setting;
@@ -39,11 +39,11 @@ public final class HubRecipes {
     }
 
     /** Returns the Hub models recorded by the run in {@code dir}, or by each stage if it holds a pipeline. */
-    private static List<HubUse> recordedHubModels(Path dir) {
+    private static List<HubReference> recordedHubModels(Path dir) {
         if (dir == null) {
             return List.of();
         }
-        List<HubUse> uses = new ArrayList<>();
+        List<HubReference> uses = new ArrayList<>();
         try (Stream<Path> entries = Files.list(dir)) {
             Stream<Path> stages =
                     entries.filter(entry -> entry.getFileName().toString().matches("[0-9]+-[a-z]+"));

@@ -21,7 +21,7 @@ import org.steelworks.gpu.plan.GpuBudget;
 import org.steelworks.gpu.plan.MemoryPlan;
 import org.steelworks.gpu.plan.NetworkPlan;
 import org.steelworks.gpu.plan.OverheadPlan;
-import org.steelworks.gpu.plan.PacePlan;
+import org.steelworks.gpu.plan.ThroughputPlan;
 import org.steelworks.gpu.plan.TrafficPlan;
 import org.steelworks.gpu.tensor.DeviceMissingException;
 import org.steelworks.gpu.tensor.GpuProbe;
@@ -31,13 +31,13 @@ import org.steelworks.ops.lab.LinkRate;
 import org.steelworks.ops.lab.bench.ExchangeSettings;
 import org.steelworks.ops.node.wiring.RecipeFiles;
 import org.steelworks.ops.platform.machine.MachineFacts;
-import org.steelworks.ops.run.data.SourcePasses;
+import org.steelworks.ops.run.data.SourceEpochs;
 import org.steelworks.ops.run.finetune.ExampleCount;
 import org.steelworks.ops.run.finetune.TuningRun;
 import org.steelworks.ops.run.finetune.Workload;
-import org.steelworks.ops.run.plan.Layout;
-import org.steelworks.ops.run.plan.PaceProbe;
+import org.steelworks.ops.run.plan.ThroughputProbe;
 import org.steelworks.ops.run.plan.TransportProbe;
+import org.steelworks.ops.run.plan.WorkerLayout;
 import org.steelworks.ops.run.plan.WorkerNeeds;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
@@ -84,7 +84,7 @@ public final class PlanCommand implements Callable<Integer> {
     @Option(
             names = "--link",
             paramLabel = "RATE",
-            converter = Rate.class,
+            converter = LinkRateConverter.class,
             description =
                     "Network bandwidth per machine, such as 1Gbit, 25Gbit or 400Mbit (default: ${DEFAULT-VALUE}).")
     private LinkRate link = LinkRate.of("10Gbit");
@@ -131,7 +131,7 @@ public final class PlanCommand implements Callable<Integer> {
         if (gpuMemory != null && !(gpuMemory > 0)) {
             throw new CommandFailure(CommandFailure.USAGE, "--gpu-memory must be a positive number of GiB, such as 80");
         }
-        Layout layout = new Layout(workerCount, machines, lab);
+        WorkerLayout layout = new WorkerLayout(workerCount, machines, lab);
         if (dir != null && !Files.isDirectory(dir.resolve(TuningRun.FOLDER))) {
             throw new CommandFailure(
                     CommandFailure.NOT_FOUND,
@@ -147,7 +147,7 @@ public final class PlanCommand implements Callable<Integer> {
         Workload workload = Workload.of(run);
         Optional<GpuBudget> gpu = run.train().device() == TrainSpec.Device.CUDA ? gpu() : Optional.empty();
         boolean encoded = dir != null && run.kind().isFineTuning() && run.fork() == null;
-        SourcePasses epochs = encoded ? TuningRun.passes(run, dir) : RecipePasses.of(resolved, workload);
+        SourceEpochs epochs = encoded ? TuningRun.passes(run, dir) : RecipeEpochs.of(resolved, workload);
         PlanReport plan = plan(run.withSteps(workload.steps()), workload, layout, gpu, epochs);
         if (json) {
             spec.commandLine().getOut().println(Mappers.JSON.valueToTree(plan).toPrettyString());
@@ -163,7 +163,8 @@ public final class PlanCommand implements Callable<Integer> {
         List<RecipeFiles.Missing> missing = RecipeFiles.missing(resolved);
         missing.forEach(each -> spec.commandLine().getErr().println(each.problem()));
         List<String> memoryShortages = memoryShortages(plan, layout.workersOnHost());
-        gpu.flatMap(WorkerNeeds.onGpu(run, workload.maxLength())::shortageMessage).ifPresent(memoryShortages::add);
+        gpu.flatMap(WorkerNeeds.onGpu(run, workload.maxLength())::shortageMessage)
+                .ifPresent(memoryShortages::add);
         memoryShortages.forEach(shortage -> spec.commandLine().getErr().println("does not fit: " + shortage));
         if (memoryShortages.isEmpty() && plan.oneWorkerFewer() != null) {
             warnIfWorkerLossExceedsMemory(plan, layout);
@@ -174,7 +175,7 @@ public final class PlanCommand implements Callable<Integer> {
         return memoryShortages.isEmpty() ? 0 : CommandFailure.FAILED;
     }
 
-    private static PlanReport.Source source(SourcePasses.Passes source) {
+    private static PlanReport.Source source(SourceEpochs.Passes source) {
         return new PlanReport.Source(
                 source.path(),
                 source.samples() == 0 ? null : source.samples(),
@@ -194,7 +195,7 @@ public final class PlanCommand implements Callable<Integer> {
     /**
      * Warns if memory would run out after a worker is lost, when the others take over its optimizer state and leaves.
      */
-    private void warnIfWorkerLossExceedsMemory(PlanReport plan, Layout layout) {
+    private void warnIfWorkerLossExceedsMemory(PlanReport plan, WorkerLayout layout) {
         int localWorkers = Math.min(layout.workersOnHost(), layout.workers() - 1);
         long needed = hostBytes(plan, plan.oneWorkerFewer().memoryBytes(), localWorkers);
         long available = MachineFacts.read().memoryBytes();
@@ -227,7 +228,7 @@ public final class PlanCommand implements Callable<Integer> {
     }
 
     /** Parses a link rate, and reports the expected format if it is invalid. */
-    static final class Rate implements ITypeConverter<LinkRate> {
+    static final class LinkRateConverter implements ITypeConverter<LinkRate> {
         @Override
         public LinkRate convert(String text) {
             try {
@@ -239,7 +240,7 @@ public final class PlanCommand implements Callable<Integer> {
     }
 
     private PlanReport plan(
-            RunSpec.Training run, Workload workload, Layout layout, Optional<GpuBudget> gpu, SourcePasses epochs)
+            RunSpec.Training run, Workload workload, WorkerLayout layout, Optional<GpuBudget> gpu, SourceEpochs epochs)
             throws IOException {
         int workers = layout.workers();
         ParameterTable table = ParameterTable.of(run.model().spec());
@@ -258,8 +259,8 @@ public final class PlanCommand implements Callable<Integer> {
         PlanReport.Pace throughput = null;
         String throughputUnknownReason = null;
         try {
-            PaceProbe probe = new PaceProbe(run, workload, layout.workersOnHost());
-            PacePlan timing = probe.plan(layout, network);
+            ThroughputProbe probe = new ThroughputProbe(run, workload, layout.workersOnHost());
+            ThroughputPlan timing = probe.plan(layout, network);
             scaling = network == null ? null : scaling(probe, layout, network);
             double overhead = OverheadPlan.seconds(
                     needs.host().total(),
@@ -297,7 +298,8 @@ public final class PlanCommand implements Callable<Integer> {
                 train.device() == TrainSpec.Device.CUDA ? gpuMemory(needs, gpu) : null,
                 needs.leaves(),
                 workers > 1
-                        ? afterWorkerLoss(workers, needs, WorkerNeeds.of(run, workers - 1, workload.maxLength(), freeGpuBytes))
+                        ? afterWorkerLoss(
+                                workers, needs, WorkerNeeds.of(run, workers - 1, workload.maxLength(), freeGpuBytes))
                         : null,
                 network == null ? null : traffic(run, layout, network),
                 scaling,
@@ -360,13 +362,13 @@ public final class PlanCommand implements Callable<Integer> {
         return gpuMemory == null ? GpuProbe.find() : Optional.of(GpuBudget.ofSize((long) (gpuMemory * (1L << 30))));
     }
 
-    private NetworkPlan measureNetwork(Layout layout) throws IOException {
+    private NetworkPlan measureNetwork(WorkerLayout layout) throws IOException {
         int cores = Runtime.getRuntime().availableProcessors();
         int threads = layout.workersPerMachine() * ExchangeSettings.aeron().tcpThreadsFor(cores);
         return new NetworkPlan(link.bytesPerSecond(), TransportProbe.cpuSecondsPerByte(), Math.min(cores, threads));
     }
 
-    private PlanReport.Network traffic(RunSpec.Training run, Layout layout, NetworkPlan network) {
+    private PlanReport.Network traffic(RunSpec.Training run, WorkerLayout layout, NetworkPlan network) {
         TrafficPlan traffic = layout.traffic(run);
         return new PlanReport.Network(
                 machines,
@@ -380,7 +382,7 @@ public final class PlanCommand implements Callable<Integer> {
     }
 
     /** Estimates the step time for one machine, and for 0.5, 1 and 2 times the planned number of machines. */
-    private List<PlanReport.Scaling> scaling(PaceProbe probe, Layout layout, NetworkPlan network) {
+    private List<PlanReport.Scaling> scaling(ThroughputProbe probe, WorkerLayout layout, NetworkPlan network) {
         return IntStream.of(1, machines / 2, machines, 2 * machines)
                 .distinct()
                 .mapToObj(count -> count == machines ? layout : layout.withMachines(count))

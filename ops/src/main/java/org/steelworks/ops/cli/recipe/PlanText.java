@@ -60,13 +60,16 @@ final class PlanText {
     }
 
     private static void printAfterWorkerLoss(PrintWriter out, PlanReport.OneFewer afterLoss, int leavesBefore) {
-        String device =
-                afterLoss.deviceMemoryBytes() != null ? " and " + size(afterLoss.deviceMemoryBytes()) + " on its GPU" : "";
+        String device = afterLoss.deviceMemoryBytes() != null
+                ? " and " + size(afterLoss.deviceMemoryBytes()) + " on its GPU"
+                : "";
         row(
                 out,
                 "one worker fewer",
                 "a worker needs " + size(afterLoss.memoryBytes()) + device
-                        + (Boolean.TRUE.equals(afterLoss.partialSumsOnHost()) ? ", with partial sums on the host" : ""));
+                        + (Boolean.TRUE.equals(afterLoss.partialSumsOnHost())
+                                ? ", with partial sums on the host"
+                                : ""));
         if (afterLoss.spareRecommended()) {
             row(
                     out,
@@ -169,7 +172,9 @@ final class PlanText {
         if (seconds < 60) {
             return String.format(Locale.ROOT, "%.2f s", seconds);
         }
-        return seconds < SECONDS_PER_DAY ? Eta.format(seconds) : String.format(Locale.ROOT, "%,.1f days", seconds / SECONDS_PER_DAY);
+        return seconds < SECONDS_PER_DAY
+                ? Eta.format(seconds)
+                : String.format(Locale.ROOT, "%,.1f days", seconds / SECONDS_PER_DAY);
     }
 
     private static void row(PrintWriter out, String name, String value) {

@@ -17,7 +17,7 @@ import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.data.shard.format.ShardHeader;
-import org.steelworks.ops.run.data.SourcePasses;
+import org.steelworks.ops.run.data.SourceEpochs;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
@@ -41,15 +41,15 @@ public final class RecipeAdvice {
     }
 
     /** Returns the number of epochs that a pretraining recipe runs over each of its datasets. */
-    static SourcePasses epochs(Recipe recipe) {
+    static SourceEpochs epochs(Recipe recipe) {
         RecipeAdvice advice = new RecipeAdvice(recipe);
         RunSpec.Training run = recipe.training();
-        return SourcePasses.of(
+        return SourceEpochs.of(
                 run.train().steps(),
                 run.train().globalBatch(),
                 run.data().train().stream()
-                        .map(set ->
-                                new SourcePasses.Source(set.path(), set.weight(), advice.countBlocks(Path.of(set.path()))))
+                        .map(set -> new SourceEpochs.Source(
+                                set.path(), set.weight(), advice.countBlocks(Path.of(set.path()))))
                         .toList());
     }
 
@@ -60,7 +60,7 @@ public final class RecipeAdvice {
             EndTokenRule.ofRecipe(spec.train().ignoreIndex(), eosId.getAsInt())
                     .ifPresent(warning -> advice.add(problem("train.ignore_index", warning)));
         }
-        PassesRule.advice(spec.train().steps(), spec.train().globalBatch(), epochs(recipe))
+        MaxEpochsRule.advice(spec.train().steps(), spec.train().globalBatch(), epochs(recipe))
                 .ifPresent(warning -> advice.add(problem("train.steps", warning)));
         return advice;
     }

@@ -72,7 +72,8 @@ public final class RecipeOptions {
         for (Recipe stage : recipe.stages()) {
             stages.add(forResume(stage, folders.folder(stages.size())));
         }
-        return FolderRecipe.inheritRunDefaults(new Recipe(recipe.spec(), recipe.settings(), stages), dir, RunRecipes.reader());
+        return FolderRecipe.inheritRunDefaults(
+                new Recipe(recipe.spec(), recipe.settings(), stages), dir, RunRecipes.reader());
     }
 
     /**

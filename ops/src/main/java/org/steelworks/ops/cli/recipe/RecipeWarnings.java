@@ -17,7 +17,7 @@ import org.steelworks.ops.run.files.SettingsRule;
 import org.steelworks.ops.run.files.SettingsRule.Cpus;
 import org.steelworks.ops.run.files.SettingsRule.Warning;
 import org.steelworks.ops.run.finetune.ExampleCount;
-import org.steelworks.ops.run.finetune.UntrainedEnd;
+import org.steelworks.ops.run.finetune.UntrainedEos;
 
 /**
  * Prints the {@link SettingsRule} warnings for a recipe and its stages, each with its key's source location. Reads from
@@ -65,7 +65,7 @@ public final class RecipeWarnings {
      * that do not show the run's log call this.
      */
     public static void printEndTokenWarning(Recipe recipe, PrintWriter err) {
-        UntrainedEnd.warning(recipe.training()).ifPresent(warning -> print(recipe, "", warning, err));
+        UntrainedEos.warning(recipe.training()).ifPresent(warning -> print(recipe, "", warning, err));
     }
 
     /** Returns the job's CPU usage on the cluster. It is unknown if another active job may use the spare cores. */

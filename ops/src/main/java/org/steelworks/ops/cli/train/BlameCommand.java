@@ -143,7 +143,7 @@ public final class BlameCommand implements Callable<Integer> {
     private ObjectNode json(Blame blame) {
         ObjectNode result = JsonNodeFactory.instance.objectNode().put("step", blame.step());
         ArrayNode samples = result.putArray("samples");
-        for (Blame.Blamed blamed : blame.samples()) {
+        for (Blame.ScoredSample blamed : blame.samples()) {
             ObjectNode sample =
                     samples.addObject().put("sample", blamed.sample().number());
             put(sample, "loss", blamed.loss());
@@ -161,19 +161,23 @@ public final class BlameCommand implements Callable<Integer> {
             return;
         }
         out.printf(Locale.ROOT, "%10s  %8s  %13s  %s%n", "sample", "loss", "gradient norm", "source");
-        for (Blame.Blamed blamed : blame.samples()) {
+        for (Blame.ScoredSample blamed : blame.samples()) {
             out.printf(
                     Locale.ROOT,
                     "%10d  %8.4f  %13.4f  %s%n",
                     blamed.sample().number(),
                     blamed.loss(),
                     blamed.gradientNorm(),
-                    InputReport.escapeControlCharacters(String.join(", ", blamed.sample().files())));
+                    InputReport.escapeControlCharacters(
+                            String.join(", ", blamed.sample().files())));
         }
         blame.samples().stream().limit(Math.max(0, samplesToPrint)).forEach(blamed -> {
             out.println();
             SampleText.print(
-                    out, blamed.sample(), String.format(Locale.ROOT, ", loss %.4f", blamed.loss()), blamed.highlightedText());
+                    out,
+                    blamed.sample(),
+                    String.format(Locale.ROOT, ", loss %.4f", blamed.loss()),
+                    blamed.highlightedText());
         });
         out.println("\nTo train on without the worst samples:\n  " + forkCommand(blame));
     }

@@ -14,7 +14,7 @@ import org.steelworks.checkpoint.catalog.CheckpointFolder;
 import org.steelworks.checkpoint.catalog.CheckpointHash;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
 import org.steelworks.checkpoint.catalog.CheckpointSummary;
-import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.checkpoint.format.Manifest;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.s3.S3Url;
@@ -53,7 +53,7 @@ public final class CheckpointCommand implements Runnable {
         for (CheckpointCatalog.Listing listing : listings(dir)) {
             ObjectNode node = list.addObject().put("step", listing.step());
             if (listing.complete()) {
-                CheckpointFacts facts = listing.checkpoint().manifest().facts();
+                CheckpointMetadata facts = listing.checkpoint().manifest().facts();
                 node.put("applied_steps", facts.appliedSteps());
                 node.put("bytes", listing.checkpoint().bytes());
                 node.put("recipe_digest", facts.recipeDigest());
@@ -201,7 +201,7 @@ public final class CheckpointCommand implements Runnable {
             checkpoint.verify();
             return checkpoint;
         }
-        CheckpointLocation.Found found = CheckpointLocation.find(folder);
+        CheckpointLocation.SearchResult found = CheckpointLocation.find(folder);
         found.passedOver().forEach(spec.commandLine().getErr()::println);
         long foundStep = found.checkpoint().manifest().facts().step();
         if (step != null && step != foundStep) {

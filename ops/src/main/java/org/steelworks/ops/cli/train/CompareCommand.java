@@ -92,7 +92,7 @@ public final class CompareCommand implements Callable<Integer> {
         comparison.keys().forEach((key, values) -> values.forEach(keys.putArray(key)::add));
         ArrayNode ledgers = result.putArray("ledgers");
         for (int i = 1; i < runs.size(); i++) {
-            RunComparison.Ledgers ledger = comparison.ledgers().get(i - 1);
+            RunComparison.LedgerComparison ledger = comparison.ledgers().get(i - 1);
             ledgers.addObject()
                     .put("run", runs.get(i).toString())
                     .put("equal_through", ledger.lastCommonStep())
@@ -122,11 +122,12 @@ public final class CompareCommand implements Callable<Integer> {
                         + " ".repeat(width - key.length())
                         + IntStream.range(0, values.size())
                                 .mapToObj(i -> "  " + TextChart.letter(i) + ": "
-                                        + InputReport.escapeControlCharacters(Objects.requireNonNullElse(values.get(i), "–")))
+                                        + InputReport.escapeControlCharacters(
+                                                Objects.requireNonNullElse(values.get(i), "–")))
                                 .collect(Collectors.joining())));
         out.println();
         for (int i = 1; i < runs.size(); i++) {
-            RunComparison.Ledgers ledger = comparison.ledgers().get(i - 1);
+            RunComparison.LedgerComparison ledger = comparison.ledgers().get(i - 1);
             out.println("The ledgers of A and " + TextChart.letter(i)
                     + (ledger.diverged()
                             ? " first differ at step " + (ledger.lastCommonStep() + 1) + "."

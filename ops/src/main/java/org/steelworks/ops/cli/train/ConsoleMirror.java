@@ -15,9 +15,9 @@ import java.util.regex.Pattern;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
-import org.steelworks.core.recipe.KeptInputs;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.RecipeReader;
+import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.s3.S3Url;
 import org.steelworks.core.spec.CheckpointSpec;
 import org.steelworks.ops.cli.console.CommandFailure;
@@ -44,8 +44,9 @@ record ConsoleMirror(CommandSpec command) {
      * are unused. Runs before the recipe is resolved, because its model and parent may exist only in the mirror.
      */
     void beforeTraining(Path recipe, List<String> overrides, Path folder, boolean resume) throws IOException {
-        Map<Path, CheckpointSpec> runs = RecipeReader.checkpoints(recipe, new Overrides(overrides, System.getenv()), folder);
-        if (!resume && runs.keySet().stream().anyMatch(KeptInputs::hasStarted)) {
+        Map<Path, CheckpointSpec> runs =
+                RecipeReader.checkpoints(recipe, new Overrides(overrides, System.getenv()), folder);
+        if (!resume && runs.keySet().stream().anyMatch(RunInputCopies::hasStarted)) {
             return;
         }
         for (Path run : restoreOrder(runs.keySet())) {
@@ -61,8 +62,9 @@ record ConsoleMirror(CommandSpec command) {
      * command therefore completes an interrupted restore, and a normal resume does not access S3.
      */
     static List<Path> restoreOrder(Collection<Path> stages) {
-        List<Path> order = new ArrayList<>(
-                stages.stream().takeWhile(stage -> !KeptInputs.hasStarted(stage)).toList());
+        List<Path> order = new ArrayList<>(stages.stream()
+                .takeWhile(stage -> !RunInputCopies.hasStarted(stage))
+                .toList());
         Collections.reverse(order);
         return order;
     }
@@ -101,7 +103,8 @@ record ConsoleMirror(CommandSpec command) {
                 public void checkRecipe(Path staged) throws IOException {
                     String recorded = FolderRecipe.recorded(staged);
                     String recipeBody = recorded.substring(recorded.indexOf('\n') + 1);
-                    FolderRecipe.replace(staged, CHECKPOINT_DIR.matcher(recipeBody).replaceFirst("$1null"));
+                    FolderRecipe.replace(
+                            staged, CHECKPOINT_DIR.matcher(recipeBody).replaceFirst("$1null"));
                 }
             });
             status.println(restored.orElseThrow(

@@ -180,7 +180,8 @@ final class ConsoleProgress implements JobFollower.Listener {
         }
         line.add(formatMetric("loss %.3f", "loss")).addSparkline(curve, 2);
         return lastMetrics.has("reward_margin")
-                ? line.add(formatMetric("margin %.3f", "reward_margin")).add(formatMetric("accuracy %.2f", "reward_accuracy"))
+                ? line.add(formatMetric("margin %.3f", "reward_margin"))
+                        .add(formatMetric("accuracy %.2f", "reward_accuracy"))
                 : line;
     }
 

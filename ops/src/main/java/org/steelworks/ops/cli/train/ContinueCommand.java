@@ -79,7 +79,8 @@ public final class ContinueCommand implements Callable<Integer> {
                     "train.schedule.decay_steps=" + originalTrain.schedule().decaySteps()));
         }
         Recipe extendedRecipe = read(recipeFile, overrides);
-        String zeroRateMessage = IdleStepsRule.reason(extendedRecipe.training().train(), originalTrain.steps(), folder);
+        String zeroRateMessage =
+                ZeroLearningRateRule.reason(extendedRecipe.training().train(), originalTrain.steps(), folder);
         if (zeroRateMessage != null && !allowZeroLearningRate) {
             throw new CommandFailure(CommandFailure.USAGE, zeroRateMessage);
         }

@@ -42,9 +42,10 @@ final class DeviceCheck {
         }
         Workload workload = Workload.of(run);
         TrainingFit fit = WorkerNeeds.onGpu(run, workload.maxLength());
-        fit.rejectionReason(gpu, workload.samples().isEmpty() ? 0 : workload.length()).ifPresent(reason -> {
-            throw new DeviceMissingException(reason);
-        });
+        fit.rejectionReason(gpu, workload.samples().isEmpty() ? 0 : workload.length())
+                .ifPresent(reason -> {
+                    throw new DeviceMissingException(reason);
+                });
         fit.shortageMessage(gpu).ifPresent(reason -> err.println("warning: " + reason));
     }
 }

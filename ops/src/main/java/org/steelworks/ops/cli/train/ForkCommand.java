@@ -130,7 +130,8 @@ public final class ForkCommand implements Callable<Integer> {
                             "the fork's recipe",
                             folder,
                             new Overrides(training.overrides(), Map.of()));
-            String zeroRateMessage = IdleStepsRule.describeZeroRateSteps(run.prepared(recipe).train(), step);
+            String zeroRateMessage = ZeroLearningRateRule.describeZeroRateSteps(
+                    run.prepared(recipe).train(), step);
             if (zeroRateMessage != null) {
                 spec.commandLine()
                         .getErr()

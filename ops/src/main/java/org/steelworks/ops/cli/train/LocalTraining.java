@@ -19,9 +19,9 @@ import org.steelworks.ops.cli.console.NodeLog;
 import org.steelworks.ops.cli.console.ReplayProgress;
 import org.steelworks.ops.cli.console.S3Arguments;
 import org.steelworks.ops.cli.console.StatusLine;
-import org.steelworks.ops.cli.recipe.NewChapter;
+import org.steelworks.ops.cli.recipe.NewChapterOption;
 import org.steelworks.ops.cli.recipe.RecipeAdvice;
-import org.steelworks.ops.cli.recipe.RecipePasses;
+import org.steelworks.ops.cli.recipe.RecipeEpochs;
 import org.steelworks.ops.cli.recipe.RecipeWarnings;
 import org.steelworks.ops.jobs.train.TrainingSettings;
 import org.steelworks.ops.node.wiring.LocalNode;
@@ -57,7 +57,7 @@ public final class LocalTraining {
     private int port;
 
     @Mixin
-    private NewChapter chapter;
+    private NewChapterOption chapter;
 
     private boolean succeeded;
     private boolean announcedCpu;
@@ -107,7 +107,10 @@ public final class LocalTraining {
         RunThreads existingThreads = RunThreads.of(folder, RunRecipes.reader());
         int kernelThreads = kernelThreads(recipe, existingThreads);
         String mismatchError = FolderRecipe.mismatchError(
-                folder, existingThreads, recipeTextForComparison(recipe, existingThreads, kernelThreads), RunRecipes.reader());
+                folder,
+                existingThreads,
+                recipeTextForComparison(recipe, existingThreads, kernelThreads),
+                RunRecipes.reader());
         if (mismatchError != null) {
             throw new CommandFailure(CommandFailure.USAGE, mismatchError);
         }
@@ -142,7 +145,7 @@ public final class LocalTraining {
                     command.commandLine().getErr());
             if (!recipe.spec().kind().isFineTuning()) {
                 // A fine-tuning run reports its epoch count later, once its examples are tokenized.
-                RecipePasses.ofJob(recipe).forEach(command.commandLine().getErr()::println);
+                RecipeEpochs.ofJob(recipe).forEach(command.commandLine().getErr()::println);
             }
         }
         LocalNode.Options options = new LocalNode.Options(
@@ -156,7 +159,8 @@ public final class LocalTraining {
         try (LocalNode node = LocalNode.start(options);
                 StatusLine status = Invocation.of(command).status()) {
             command.commandLine().getErr().println("Dashboard " + node.url() + ", token in " + node.tokenFile());
-            TrainJob job = new TrainJob(node, recipeText, recipe.training().train().steps(), name, folder, slots);
+            TrainJob job =
+                    new TrainJob(node, recipeText, recipe.training().train().steps(), name, folder, slots);
             ConsoleProgress progress = new ConsoleProgress(status);
             JobView finalStatus = job.runUntilSignal(progress, status::println);
             String mirror = recipe.training().checkpoint().mirror();

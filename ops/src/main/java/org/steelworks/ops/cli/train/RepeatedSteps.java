@@ -28,8 +28,12 @@ public record RepeatedSteps(long checkpointStep, long completedSteps) {
         if (completedSteps <= checkpointStep) {
             return Optional.empty();
         }
-        String from = checkpointStep == 0 ? "No checkpoint was saved yet" : "The newest checkpoint is that of step " + checkpointStep;
-        String steps = completedSteps == checkpointStep + 1 ? "step " + completedSteps + " is" : "steps " + (checkpointStep + 1) + " to " + completedSteps + " are";
+        String from = checkpointStep == 0
+                ? "No checkpoint was saved yet"
+                : "The newest checkpoint is that of step " + checkpointStep;
+        String steps = completedSteps == checkpointStep + 1
+                ? "step " + completedSteps + " is"
+                : "steps " + (checkpointStep + 1) + " to " + completedSteps + " are";
         return Optional.of(from + ": " + steps + " computed again (checkpoint.every_steps limits how many)");
     }
 }

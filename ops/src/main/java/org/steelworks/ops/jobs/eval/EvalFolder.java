@@ -34,9 +34,9 @@ final class EvalFolder {
 
     private final Path dir;
     private final Recipe recipe;
-    private final HeldCheckpoint heldCheckpoint;
+    private final PinnedCheckpoint heldCheckpoint;
 
-    private EvalFolder(Path dir, Recipe recipe, HeldCheckpoint heldCheckpoint) {
+    private EvalFolder(Path dir, Recipe recipe, PinnedCheckpoint heldCheckpoint) {
         this.dir = dir;
         this.recipe = recipe;
         this.heldCheckpoint = heldCheckpoint;
@@ -62,11 +62,12 @@ final class EvalFolder {
         Path model = Path.of(evaluation.model());
         Optional<EvalFolder> existing = existing(request);
         boolean needed = StepName.of(model).isPresent()
-                ? existing.filter(folder -> Files.exists(folder.heldCheckpoint.path())).isEmpty()
+                ? existing.filter(folder -> Files.exists(folder.heldCheckpoint.path()))
+                        .isEmpty()
                 : existing.isEmpty() && FindCheckpoint.isCheckpointLocation(model);
         return needed
-                ? Optional.of(
-                        new FindCheckpoint(request.job(), model, request.dir().resolve(REPLAYED_MODEL_DIR), request.confined()))
+                ? Optional.of(new FindCheckpoint(
+                        request.job(), model, request.dir().resolve(REPLAYED_MODEL_DIR), request.confined()))
                 : Optional.empty();
     }
 
@@ -77,7 +78,8 @@ final class EvalFolder {
             return Optional.empty();
         }
         Recipe recipe = read(Files.readString(pinned), request.dir(), Overrides.none());
-        HeldCheckpoint heldCheckpoint = HeldCheckpoint.of(Path.of(recipe.evaluation().model()), request.job());
+        PinnedCheckpoint heldCheckpoint =
+                PinnedCheckpoint.of(Path.of(recipe.evaluation().model()), request.job());
         heldCheckpoint.pin();
         return Optional.of(new EvalFolder(request.dir(), recipe, heldCheckpoint));
     }
@@ -85,7 +87,7 @@ final class EvalFolder {
     /** Opens the folder to score this model. */
     static EvalFolder open(RunRequest request, Path model) throws IOException {
         Path dir = request.dir();
-        HeldCheckpoint.of(model, request.job()).pin();
+        PinnedCheckpoint.of(model, request.job()).pin();
         Disk.replace(dir.resolve(RunFolder.RECIPE), request.recipe().resolvedYaml());
         Disk.replace(dir.resolve(PINNED_RECIPE_FILE), withModel(request.recipe(), dir, model));
         return existing(request).orElseThrow();

@@ -40,7 +40,7 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
 
     private record Exited(String process, int slot, String exitReason) implements Command {}
 
-    private record Copied(String process, int slot, String recipe, Throwable failure) implements Command {}
+    private record ModelCopied(String process, int slot, String recipe, Throwable failure) implements Command {}
 
     private record RequesterTerminated(String process) implements Command {}
 
@@ -109,7 +109,7 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
         return newReceiveBuilder()
                 .onMessage(Request.class, this::onRequest)
                 .onMessage(OutputLine.class, this::onOutputLine)
-                .onMessage(Copied.class, this::onModelCopied)
+                .onMessage(ModelCopied.class, this::onModelCopied)
                 .onMessage(SlotUse.class, use -> {
                     trainingSlots.set(use.slot(), use.trains());
                     return this;
@@ -140,7 +140,8 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
         } else {
             state.assignment = assignment;
             state.results.clear();
-            state.process.send(EvalMain.line(new EvalMain.Ask(assignment.task(), assignment.from(), assignment.to())));
+            state.process.send(
+                    EvalMain.line(new EvalMain.SampleRequest(assignment.task(), assignment.from(), assignment.to())));
         }
         return this;
     }
@@ -163,7 +164,8 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
             slot = occupiedSlots.nextClearBit(slot + 1);
         }
         if (slot >= maxProcesses) {
-            assignment.replyTo()
+            assignment
+                    .replyTo()
                     .tell(new Ended(name, Why.BUSY, "the node has " + maxProcesses + " evaluation processes already"));
             return;
         }
@@ -185,14 +187,14 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
                 .pipeToSelf(
                         copies.fetchModel(source)
                                 .thenApply(copy -> work.withModel(copy).serialize()),
-                        (recipe, failure) -> new Copied(name, slot, recipe, failure));
+                        (recipe, failure) -> new ModelCopied(name, slot, recipe, failure));
     }
 
     private static WorkerId copyOwner(int slot) {
         return new WorkerId("scorer", slot);
     }
 
-    private Behavior<Command> onModelCopied(Copied copy) {
+    private Behavior<Command> onModelCopied(ModelCopied copy) {
         if (copy.failure() != null) {
             return onExited(new Exited(
                     copy.process(),

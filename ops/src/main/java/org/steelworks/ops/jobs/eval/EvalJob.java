@@ -28,7 +28,7 @@ import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.eval.journal.SampleJournal;
 import org.steelworks.ops.jobs.eval.EvalProtocol.Answered;
 import org.steelworks.ops.jobs.eval.ProcessPool.RemoteProcess;
-import org.steelworks.ops.run.files.RunNews;
+import org.steelworks.ops.run.files.RunObservation;
 import org.steelworks.ops.run.scores.NextCheckpoint;
 
 /**
@@ -68,7 +68,7 @@ public final class EvalJob extends ProcessPoolJob {
      *
      * @param eventListener receives the job's events
      */
-    public static Behavior<RunCommand> launch(RunRequest request, Consumer<RunNews> eventListener, Clock clock) {
+    public static Behavior<RunCommand> launch(RunRequest request, Consumer<RunObservation> eventListener, Clock clock) {
         return Behaviors.setup(context -> {
             try {
                 return EvalFolder.checkpointSearch(request)
@@ -84,7 +84,7 @@ public final class EvalJob extends ProcessPoolJob {
 
     /** @param checkpoint the checkpoint that was just chosen, or null */
     private static Behavior<RunCommand> scoring(
-            RunRequest request, Path checkpoint, Consumer<RunNews> eventListener, Clock clock) {
+            RunRequest request, Path checkpoint, Consumer<RunObservation> eventListener, Clock clock) {
         return ProcessPoolJob.launch(request, eventListener, clock, setup -> {
             if (checkpoint != null) {
                 EvalFolder.open(request, checkpoint);
@@ -194,7 +194,8 @@ public final class EvalJob extends ProcessPoolJob {
 
     @Override
     void onAnswered(RemoteProcess process, Answered answer) throws IOException {
-        Optional<String> task = tracker == null ? Optional.empty() : tracker.recordAnswer(process.name(), answer.sample());
+        Optional<String> task =
+                tracker == null ? Optional.empty() : tracker.recordAnswer(process.name(), answer.sample());
         if (task.isEmpty()) {
             return;
         }

@@ -73,7 +73,7 @@ public final class EvalMain {
     }
 
     /** Each later input line: a request for the samples [from, to) of a task. */
-    record Ask(String task, long from, long to) {}
+    record SampleRequest(String task, long from, long to) {}
 
     private final BlockingQueue<String> lines = new LinkedBlockingQueue<>();
     private final PrintStream replies;
@@ -96,12 +96,13 @@ public final class EvalMain {
             Begin begin = JSON.readValue(lines.take(), Begin.class);
             Optional<ReferenceWork> reference = ReferenceWork.parse(begin.recipe());
             if (reference.isPresent()) {
-                reference.get().serve(() -> JSON.readValue(lines.take(), Ask.class), this::send);
+                reference.get().serve(() -> JSON.readValue(lines.take(), SampleRequest.class), this::send);
                 return 0;
             }
             Recipe run = begin.run();
             if (run.spec().kind() == RunKind.VERIFY) {
-                VerifyWork.serve(run.verification(), () -> JSON.readValue(lines.take(), Ask.class), this::send);
+                VerifyWork.serve(
+                        run.verification(), () -> JSON.readValue(lines.take(), SampleRequest.class), this::send);
             } else if (begin.publish() != 0) {
                 EvalSpec spec = spec(run, Path.of(begin.out()));
                 ScoreReport report = EvalRun.finish(spec, begin.publish());
@@ -142,7 +143,7 @@ public final class EvalMain {
                         .toJson());
         try {
             while (true) {
-                Ask request = JSON.readValue(lines.take(), Ask.class);
+                SampleRequest request = JSON.readValue(lines.take(), SampleRequest.class);
                 evaluation.compute(
                         request.task(),
                         request.from(),

@@ -30,7 +30,8 @@ final class EvalTargets {
     static EvalTargets of(RunRequest request, Clock clock) throws IOException {
         boolean allCheckpoints = request.recipe().evaluation().checkpoints().equals(EvaluationSpec.ALL);
         return new EvalTargets(
-                request, allCheckpoints ? CheckpointSeries.of(EvalMain.spec(request.recipe(), request.dir()), clock) : null);
+                request,
+                allCheckpoints ? CheckpointSeries.of(EvalMain.spec(request.recipe(), request.dir()), clock) : null);
     }
 
     /** Whether the job scores a series of checkpoints. */
@@ -42,17 +43,17 @@ final class EvalTargets {
     NextCheckpoint next() throws IOException {
         if (series == null) {
             folder = EvalFolder.open(request);
-            return done ? new NextCheckpoint.End("") : new NextCheckpoint.Take(0);
+            return done ? new NextCheckpoint.End("") : new NextCheckpoint.Evaluate(0);
         }
         Optional<EvalFolder> unfinished = EvalFolder.existing(request);
         if (unfinished.isPresent()) {
             folder = unfinished.get();
             step = Long.parseLong(
                     Path.of(folder.model()).getFileName().toString().replace("step-", ""));
-            return new NextCheckpoint.Take(step);
+            return new NextCheckpoint.Evaluate(step);
         }
         NextCheckpoint next = series.next();
-        if (next instanceof NextCheckpoint.Take take) {
+        if (next instanceof NextCheckpoint.Evaluate take) {
             step = take.step();
             folder = EvalFolder.open(request, series.of(step).model());
         }

@@ -167,7 +167,8 @@ final class ProcessPool {
             boolean available = nowNs - backoffUntilNs.getOrDefault(host, nowNs) >= 0
                     && processes.values().stream().noneMatch(process -> !process.ready && process.host.equals(host));
             if (available && processes.size() < maxProcesses && loading < unassignedSlices) {
-                RemoteProcess process = new RemoteProcess(namePrefix + "-" + ++startedCount, host, listenerFactory.get());
+                RemoteProcess process =
+                        new RemoteProcess(namePrefix + "-" + ++startedCount, host, listenerFactory.get());
                 processes.put(process.name, process);
                 start(process);
                 loading++;

@@ -35,7 +35,7 @@ import org.steelworks.ops.jobs.eval.EvalProtocol.Why;
 import org.steelworks.ops.jobs.eval.ProcessPool.RemoteProcess;
 import org.steelworks.ops.run.files.JobEventWriter;
 import org.steelworks.ops.run.files.RunLog;
-import org.steelworks.ops.run.files.RunNews;
+import org.steelworks.ops.run.files.RunObservation;
 
 /**
  * Base class of jobs that run their work in a {@link ProcessPool} across the cluster. It starts the processes, receives
@@ -70,7 +70,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
             TimerScheduler<Message> timers,
             RunRequest request,
             JobEventWriter events,
-            Consumer<RunNews> eventListener,
+            Consumer<RunObservation> eventListener,
             Clock clock) {}
 
     /** Creates the job, or throws if it cannot start. */
@@ -79,7 +79,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
     }
 
     /** An action that does file I/O. */
-    interface Work {
+    interface IoAction {
         void run() throws IOException;
     }
 
@@ -87,7 +87,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
     private final String eventPrefix;
     private final Clock clock;
     private final JobEventWriter events;
-    private final Consumer<RunNews> eventSink;
+    private final Consumer<RunObservation> eventSink;
     private final Supplier<ActorRef<Report>> listenerFactory;
     private Set<ActorRef<Order>> hosts = Set.of();
     /** Null while there is nothing to do. */
@@ -101,7 +101,8 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
     private boolean ended;
 
     /** Locks the job's folder and creates the job. Reports a failure to the scheduler. */
-    static Behavior<RunCommand> launch(RunRequest request, Consumer<RunNews> eventListener, Clock clock, Factory factory) {
+    static Behavior<RunCommand> launch(
+            RunRequest request, Consumer<RunObservation> eventListener, Clock clock, Factory factory) {
         Behavior<Message> behavior = Behaviors.setup(context -> Behaviors.withTimers(timers -> {
             JobEventWriter events = null;
             try {
@@ -386,7 +387,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
             request.replyTo().tell(new RunUpdate.UnitProgress(done, total, null, Reason.NONE));
             if (System.nanoTime() - lastLogNs >= LOG_INTERVAL_NS) {
                 lastLogNs = System.nanoTime();
-                emit(RunNews.JobNotice.PROGRESS, "", message);
+                emit(RunObservation.JobNotice.PROGRESS, "", message);
             }
         }
     }
@@ -397,12 +398,12 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
 
     final void emit(String type, String node, Reason message) {
         eventSink.accept(
-                new RunNews.JobNotice(new RunId(request.job().value()), clock.instant(), type, node, message));
+                new RunObservation.JobNotice(new RunId(request.job().value()), clock.instant(), type, node, message));
     }
 
     // ---- shutdown
 
-    final void failOnIoError(Work work) {
+    final void failOnIoError(IoAction work) {
         try {
             work.run();
         } catch (IOException | FormatException e) {

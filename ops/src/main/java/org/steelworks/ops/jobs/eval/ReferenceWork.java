@@ -49,7 +49,7 @@ record ReferenceWork(String source, String model, ReferenceScorer.Settings setti
             replies.accept(EvalMain.METADATA_PREFIX + scorer.identity());
             int[] pair = new int[pairBytes / Integer.BYTES];
             while (true) {
-                EvalMain.Ask request = requests.next();
+                EvalMain.SampleRequest request = requests.next();
                 IntBuffer tokens = ByteBuffer.wrap(Base64.getDecoder().decode(request.task()))
                         .asIntBuffer();
                 for (long pairIndex = request.from(); pairIndex < request.to(); pairIndex++) {

@@ -43,10 +43,12 @@ final class SampleTracker {
             int workers,
             BiPredicate<String, Long> isAnswered) {
         total = sampleCounts.values().stream().mapToLong(Long::longValue).sum();
-        long samplesPerProcess = (total - 1) / (workers < 1 ? TARGET_PROCESSES : Math.min(workers, TARGET_PROCESSES)) + 1;
+        long samplesPerProcess =
+                (total - 1) / (workers < 1 ? TARGET_PROCESSES : Math.min(workers, TARGET_PROCESSES)) + 1;
         sampleCounts.forEach((task, count) -> {
-            long sliceSize =
-                    Math.max(MIN_SLICE_SIZE, Math.min(samplesPerProcess, MAX_BATCHES_PER_SLICE * batchSizes.getOrDefault(task, 1)));
+            long sliceSize = Math.max(
+                    MIN_SLICE_SIZE,
+                    Math.min(samplesPerProcess, MAX_BATCHES_PER_SLICE * batchSizes.getOrDefault(task, 1)));
             long from = 0;
             for (long index = 0; index < count; index++) {
                 if (isAnswered.test(task, index)) {

@@ -34,9 +34,9 @@ public final class VerifyFolder {
     private final Path dir;
     private final Recipe recipe;
     private final String identity;
-    private final HeldCheckpoints pinnedCheckpoints;
+    private final PinnedCheckpoints pinnedCheckpoints;
 
-    private VerifyFolder(Path dir, Recipe recipe, String identity, HeldCheckpoints pinnedCheckpoints) {
+    private VerifyFolder(Path dir, Recipe recipe, String identity, PinnedCheckpoints pinnedCheckpoints) {
         this.dir = dir;
         this.recipe = recipe;
         this.identity = identity;
@@ -56,7 +56,7 @@ public final class VerifyFolder {
         String identity = LedgerReplay.identity(run, requested.from(), to);
         Path checkpoints =
                 requested.checkpoints() == null ? LedgerReplay.checkpoints(run) : Path.of(requested.checkpoints());
-        HeldCheckpoints pinnedCheckpoints = HeldCheckpoints.pin(checkpoints, to, job);
+        PinnedCheckpoints pinnedCheckpoints = PinnedCheckpoints.pin(checkpoints, to, job);
         String checkpointsValue = pinnedCheckpoints.path() == null
                 ? "null"
                 : TextNode.valueOf(pinnedCheckpoints.path().toString()).toString();

@@ -19,7 +19,7 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.jobs.eval.EvalProtocol.Answered;
 import org.steelworks.ops.jobs.eval.ProcessPool.RemoteProcess;
-import org.steelworks.ops.run.files.RunNews;
+import org.steelworks.ops.run.files.RunObservation;
 import org.steelworks.ops.run.replay.ReplayPlan.Part;
 import org.steelworks.ops.run.replay.VerifiedPart;
 import org.steelworks.ops.run.replay.VerifyTracker;
@@ -45,7 +45,7 @@ public final class VerifyJob extends ProcessPoolJob {
      *
      * @param watcher receives the job's events
      */
-    public static Behavior<RunCommand> launch(RunRequest request, Consumer<RunNews> watcher, Clock clock) {
+    public static Behavior<RunCommand> launch(RunRequest request, Consumer<RunObservation> watcher, Clock clock) {
         PlanVerification task = new PlanVerification(request.job(), request.recipe(), request.dir());
         return PreparedJob.launch(
                 request,

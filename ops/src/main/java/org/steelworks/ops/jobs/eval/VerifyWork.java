@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.spec.VerificationSpec;
-import org.steelworks.ops.jobs.eval.EvalMain.Ask;
+import org.steelworks.ops.jobs.eval.EvalMain.SampleRequest;
 import org.steelworks.ops.run.replay.LedgerReplay;
 import org.steelworks.ops.run.replay.Replay;
 import org.steelworks.ops.run.replay.VerifiedPart;
@@ -21,7 +21,7 @@ record VerifyWork(VerificationSpec spec, Consumer<String> replies) {
 
     /** Blocks until the next request arrives. */
     interface RequestSource {
-        Ask next() throws IOException, InterruptedException;
+        SampleRequest next() throws IOException, InterruptedException;
     }
 
     /** Reports the run's identity and this machine's fingerprint, then serves requests until interrupted. */
@@ -51,7 +51,7 @@ record VerifyWork(VerificationSpec spec, Consumer<String> replies) {
      * Verifies one part. Progress replies use the part's first step as their sample number, and the verdict uses its
      * exclusive end.
      */
-    private void verify(Ask part) throws IOException {
+    private void verify(SampleRequest part) throws IOException {
         List<String> notes = new ArrayList<>();
         long last = part.to() - 1;
         List<LedgerReplay.Verdict> verdicts =

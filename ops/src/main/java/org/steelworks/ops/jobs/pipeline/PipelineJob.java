@@ -30,7 +30,7 @@ import org.steelworks.core.spec.RunKind;
 import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.run.files.JobEventWriter;
 import org.steelworks.ops.run.files.RunLog;
-import org.steelworks.ops.run.files.RunNews;
+import org.steelworks.ops.run.files.RunObservation;
 
 /**
  * A job of kind {@code pipeline}. Submits each stage as a separate job after the previous one succeeds, and ends with
@@ -57,7 +57,7 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
     private final Clock clock;
 
     private final JobEventWriter events;
-    private final Consumer<RunNews> eventSink;
+    private final Consumer<RunObservation> eventSink;
     private final PipelineStages stages;
     private int stage;
     /** The latest view of the current stage's job; null until it is found or submitted. */
@@ -78,7 +78,7 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
      *
      * @param watcher receives the job's events
      */
-    public static Behavior<RunCommand> launch(RunRequest request, Consumer<RunNews> watcher, Clock clock) {
+    public static Behavior<RunCommand> launch(RunRequest request, Consumer<RunObservation> watcher, Clock clock) {
         Behavior<Message> behavior = Behaviors.setup(context -> {
             try {
                 JobEventWriter events = JobEventWriter.open(request.dir(), request.fence());
@@ -98,7 +98,7 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
             TimerScheduler<Message> timers,
             RunRequest request,
             JobEventWriter events,
-            Consumer<RunNews> watcher,
+            Consumer<RunObservation> watcher,
             Clock clock) {
         super(context);
         this.request = request;
@@ -239,7 +239,9 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
             }
             case NEXT -> advanceStage();
             case STOPPED -> {
-                emit("stopped", stageJob == null ? "stopped on request" : "stopped with its stage, job " + stageJob.id());
+                emit(
+                        "stopped",
+                        stageJob == null ? "stopped on request" : "stopped with its stage, job " + stageJob.id());
                 end(new RunUpdate.Stopped(stage));
             }
             case FAILED ->
@@ -251,7 +253,9 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
     private void submit() {
         requestPending = true;
         getContext()
-                .pipeToSelf(ChildTasks.of(getContext().getSystem()).start(new StageText(stages, stage)), Resolved::new);
+                .pipeToSelf(
+                        ChildTasks.of(getContext().getSystem()).start(new ResolveStageRecipe(stages, stage)),
+                        Resolved::new);
     }
 
     private Behavior<Message> onResolved(Resolved resolved) {
@@ -344,7 +348,7 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
     }
 
     private void emit(String type, String message) {
-        eventSink.accept(new RunNews.JobNotice(
+        eventSink.accept(new RunObservation.JobNotice(
                 new RunId(request.job().value()), clock.instant(), type, "", Reason.plain(message)));
     }
 }

@@ -7,7 +7,7 @@ import org.steelworks.core.job.JobView;
 final class StageRule {
     private StageRule() {}
 
-    enum Step {
+    enum Action {
         /** The stage has no job yet. */
         SUBMIT,
         /** The stage's job ended before the pipeline was restarted. */
@@ -30,23 +30,23 @@ final class StageRule {
      *     fails with it
      * @param stopping whether the pipeline was asked to stop
      */
-    static Step decide(JobView stage, boolean seenActive, boolean stopping) {
+    static Action decide(JobView stage, boolean seenActive, boolean stopping) {
         if (stage == null) {
-            return stopping ? Step.STOPPED : Step.SUBMIT;
+            return stopping ? Action.STOPPED : Action.SUBMIT;
         }
         JobState state = stage.state();
         if (state == JobState.SUCCEEDED) {
-            return Step.NEXT;
+            return Action.NEXT;
         }
         if (!state.ended()) {
-            return stopping && state != JobState.STOPPING ? Step.STOP : Step.WATCH;
+            return stopping && state != JobState.STOPPING ? Action.STOP : Action.WATCH;
         }
         if (stopping) {
-            return Step.STOPPED;
+            return Action.STOPPED;
         }
         if (!seenActive) {
-            return Step.RESUME;
+            return Action.RESUME;
         }
-        return state == JobState.FAILED ? Step.FAILED : Step.STOPPED;
+        return state == JobState.FAILED ? Action.FAILED : Action.STOPPED;
     }
 }

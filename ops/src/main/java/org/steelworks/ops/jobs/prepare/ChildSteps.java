@@ -14,8 +14,8 @@ import org.steelworks.data.clean.flow.PrepareFailure;
 import org.steelworks.data.clean.flow.PreparePlan;
 import org.steelworks.data.clean.flow.PrepareReport;
 import org.steelworks.data.clean.flow.PrepareSpec;
-import org.steelworks.data.clean.flow.Publication;
 import org.steelworks.data.clean.flow.ReportFile;
+import org.steelworks.data.clean.flow.ResultPublisher;
 import org.steelworks.data.clean.flow.SearchGroup;
 import org.steelworks.data.clean.recipe.RecipeText;
 import org.steelworks.data.read.unit.DurableStore;
@@ -141,7 +141,7 @@ record ChildSteps(JobTasks tasks, PreparePlan planned, RecipeText recipe) implem
 
         @Override
         public PrepareReport run(TaskProgress progress) throws IOException {
-            Publication publication = new Publication(withOperators(plan, recipe), folder, new DurableStore());
+            ResultPublisher publication = new ResultPublisher(withOperators(plan, recipe), folder, new DurableStore());
             return totals(publication.publish(Runtime.getRuntime().availableProcessors(), progress::sendPartialResult));
         }
     }

@@ -53,7 +53,7 @@ public final class ChildUnits implements UnitProcesses {
      * Lazily starts the actor system when a child process runs its first unit. The system lives until the process
      * exits.
      */
-    private static final class Streams {
+    private static final class ActorSystemHolder {
         static final ActorSystem<Void> SYSTEM = LocalPrepare.start().system();
     }
 
@@ -70,7 +70,7 @@ public final class ChildUnits implements UnitProcesses {
 
         @Override
         public UnitWork.Result run(TaskProgress progress) throws IOException {
-            return work.run(Streams.SYSTEM, progress::sendPartialResult);
+            return work.run(ActorSystemHolder.SYSTEM, progress::sendPartialResult);
         }
     }
 }

@@ -8,7 +8,7 @@ import java.util.Set;
 import org.steelworks.data.clean.flow.InputSet;
 import org.steelworks.data.read.format.RawFormat;
 import org.steelworks.data.read.record.TextField;
-import org.steelworks.data.read.unit.TextFiles;
+import org.steelworks.data.read.unit.TextFileOptions;
 
 /** Builds input sets from the user's paths. Each set's name becomes the name of its output file. */
 public final class InputNames {
@@ -34,7 +34,7 @@ public final class InputNames {
 
     /** One set per path, all with one recipe. */
     public static List<InputSet> sets(
-            List<Path> paths, RawFormat format, TextField textField, TextFiles textFiles, CleaningRecipe recipe) {
+            List<Path> paths, RawFormat format, TextField textField, TextFileOptions textFiles, CleaningRecipe recipe) {
         List<String> names = of(paths);
         List<InputSet> sets = new ArrayList<>();
         for (int i = 0; i < paths.size(); i++) {

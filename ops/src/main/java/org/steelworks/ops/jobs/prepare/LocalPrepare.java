@@ -58,7 +58,7 @@ public final class LocalPrepare implements AutoCloseable {
     }
 
     private static ActorSystem<Void> newSystem() {
-        ClassLoader modules = LocalModules.of(LocalPrepare.class.getClassLoader());
+        ClassLoader modules = LocalPekkoClassLoader.of(LocalPrepare.class.getClassLoader());
         return ActorSystem.create(
                 Behaviors.empty(),
                 "steel-prepare",

@@ -12,7 +12,7 @@ import org.steelworks.data.clean.flow.PrepareSpec;
 import org.steelworks.data.clean.recipe.RecipeText;
 import org.steelworks.data.read.format.RawFormat;
 import org.steelworks.data.read.record.TextField;
-import org.steelworks.data.read.unit.TextFiles;
+import org.steelworks.data.read.unit.TextFileOptions;
 import org.steelworks.ops.platform.child.ChildTask;
 import org.steelworks.ops.platform.child.TaskProgress;
 import org.steelworks.ops.remote.s3.FetchInputs;
@@ -28,7 +28,7 @@ import org.steelworks.ops.remote.s3.S3Input;
 record PlanTask(org.steelworks.core.spec.PrepareSpec settings, Path dir, long maxUnits)
         implements ChildTask<PlanTask.Result> {
     /** The default is one document per paragraph, because queued and partly finished jobs rely on it. */
-    private static final TextFiles PARAGRAPHS = new TextFiles(TextFiles.Document.PARAGRAPH, null);
+    private static final TextFileOptions PARAGRAPHS = new TextFileOptions(TextFileOptions.Document.PARAGRAPH, null);
 
     private static final int REPORT_EVERY = 1000;
 
@@ -71,7 +71,7 @@ record PlanTask(org.steelworks.core.spec.PrepareSpec settings, Path dir, long ma
 
     private PrepareSpec spec(CleaningRecipe recipe) {
         List<Path> inputs = settings.inputs().stream().map(Path::of).toList();
-        TextFiles textFiles = PARAGRAPHS.withOverrides(settings.document(), settings.encoding());
+        TextFileOptions textFiles = PARAGRAPHS.withOverrides(settings.document(), settings.encoding());
         Path out = settings.out() == null ? dir : Path.of(settings.out());
         return PrepareSpec.of(
                         InputNames.sets(inputs, RawFormat.AUTO, TextField.TEXT, textFiles, recipe),

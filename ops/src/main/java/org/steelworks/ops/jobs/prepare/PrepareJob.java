@@ -34,7 +34,7 @@ import org.steelworks.data.clean.flow.ProgressListener;
 import org.steelworks.ops.platform.child.JobTasks;
 import org.steelworks.ops.run.files.JobEventWriter;
 import org.steelworks.ops.run.files.RunLog;
-import org.steelworks.ops.run.files.RunNews;
+import org.steelworks.ops.run.files.RunObservation;
 
 /**
  * A preprocessing job (kind {@code prepare}). Plans the units, runs them on the cluster's data nodes, reports progress
@@ -49,7 +49,7 @@ public final class PrepareJob extends AbstractBehavior<PrepareJob.Message> {
     private static final long LOG_INTERVAL_NS = Duration.ofSeconds(5).toNanos();
     private static final String RECIPE = "recipe.resolved.yaml";
 
-    sealed interface Message permits Request, Planned, Poll, Happened, Notice, Ended, Retry {}
+    sealed interface Message permits Request, Planned, Poll, NodeEventReceived, Notice, Ended, Retry {}
 
     private record Request(RunCommand command) implements Message {}
 
@@ -57,7 +57,7 @@ public final class PrepareJob extends AbstractBehavior<PrepareJob.Message> {
 
     private record Poll() implements Message {}
 
-    private record Happened(ProgressListener.NodeEvent news) implements Message {}
+    private record NodeEventReceived(ProgressListener.NodeEvent news) implements Message {}
 
     private record Notice(Reason reason) implements Message {}
 
@@ -70,7 +70,7 @@ public final class PrepareJob extends AbstractBehavior<PrepareJob.Message> {
     private final Clock clock;
     private final JobTasks tasks;
     private final JobEventWriter events;
-    private final Consumer<RunNews> news;
+    private final Consumer<RunObservation> news;
     private final PrepareEta etaEstimator = new PrepareEta();
     /** The latest unreported progress. Updates are frequent, so only the newest is kept between polls. */
     private final AtomicReference<PrepareProgress> latestProgress = new AtomicReference<>();
@@ -89,11 +89,12 @@ public final class PrepareJob extends AbstractBehavior<PrepareJob.Message> {
      *
      * @param listener receives the job's events
      */
-    public static Behavior<RunCommand> launch(RunRequest request, Consumer<RunNews> listener, Clock clock) {
+    public static Behavior<RunCommand> launch(RunRequest request, Consumer<RunObservation> listener, Clock clock) {
         Behavior<Message> behavior = Behaviors.setup(context -> {
             try {
                 JobEventWriter events = JobEventWriter.open(request.dir(), request.fence());
-                return Behaviors.withTimers(timers -> new PrepareJob(context, timers, request, events, listener, clock));
+                return Behaviors.withTimers(
+                        timers -> new PrepareJob(context, timers, request, events, listener, clock));
             } catch (IOException | RuntimeException e) {
                 context.getLog().debug("job {} cannot start", request.job(), e);
                 request.replyTo()
@@ -111,7 +112,7 @@ public final class PrepareJob extends AbstractBehavior<PrepareJob.Message> {
             TimerScheduler<Message> timers,
             RunRequest request,
             JobEventWriter events,
-            Consumer<RunNews> listener,
+            Consumer<RunObservation> listener,
             Clock clock) {
         super(context);
         this.request = request;
@@ -126,7 +127,8 @@ public final class PrepareJob extends AbstractBehavior<PrepareJob.Message> {
     }
 
     private void plan() {
-        getContext().pipeToSelf(Futures.supply(work -> Daemons.start("prepare-plan", work), this::planSteps), Planned::new);
+        getContext()
+                .pipeToSelf(Futures.supply(work -> Daemons.start("prepare-plan", work), this::planSteps), Planned::new);
     }
 
     private ChildSteps planSteps() throws IOException {
@@ -141,7 +143,7 @@ public final class PrepareJob extends AbstractBehavior<PrepareJob.Message> {
                 .onMessage(Planned.class, this::onPlanned)
                 .onMessage(Poll.class, this::onPoll)
                 .onMessage(Notice.class, this::onNotice)
-                .onMessage(Happened.class, this::onNodeEvent)
+                .onMessage(NodeEventReceived.class, this::onNodeEvent)
                 .onMessage(Ended.class, this::onEnded)
                 .onMessage(Retry.class, this::onRetry)
                 .onSignal(PostStop.class, this::onPostStop)
@@ -208,7 +210,7 @@ public final class PrepareJob extends AbstractBehavior<PrepareJob.Message> {
 
             @Override
             public void node(NodeEvent event) {
-                self.tell(new Happened(event));
+                self.tell(new NodeEventReceived(event));
             }
         });
         getContext().pipeToSelf(run.report(), Ended::new);
@@ -240,7 +242,7 @@ public final class PrepareJob extends AbstractBehavior<PrepareJob.Message> {
         }
         if (nowNs - lastLogNs >= LOG_INTERVAL_NS) {
             lastLogNs = nowNs;
-            emit(RunNews.JobNotice.PROGRESS, "", description);
+            emit(RunObservation.JobNotice.PROGRESS, "", description);
         }
     }
 
@@ -249,7 +251,7 @@ public final class PrepareJob extends AbstractBehavior<PrepareJob.Message> {
         return this;
     }
 
-    private Behavior<Message> onNodeEvent(Happened event) {
+    private Behavior<Message> onNodeEvent(NodeEventReceived event) {
         String type =
                 switch (event.news().type()) {
                     case JOINED -> "node_joined";
@@ -323,6 +325,7 @@ public final class PrepareJob extends AbstractBehavior<PrepareJob.Message> {
     }
 
     private void emit(String type, String node, Reason description) {
-        news.accept(new RunNews.JobNotice(new RunId(request.job().value()), clock.instant(), type, node, description));
+        news.accept(new RunObservation.JobNotice(
+                new RunId(request.job().value()), clock.instant(), type, node, description));
     }
 }

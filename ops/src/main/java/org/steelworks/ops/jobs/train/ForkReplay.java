@@ -23,18 +23,18 @@ import org.steelworks.ops.run.replay.ReplayStage;
  */
 final class ForkReplay extends AbstractBehavior<Object> {
     /** Makes the coordinator of a stage. */
-    interface Stages {
+    interface StageCoordinatorFactory {
         Behavior<RunCoordinator.Command> coordinator(ReplayStage stage, ActorRef<RunUpdate> parent);
     }
 
     private final Deque<ReplayStage> remainingStages;
-    private final Stages coordinatorFactory;
+    private final StageCoordinatorFactory coordinatorFactory;
     private final Behavior<RunCoordinator.Command> mainCoordinator;
     private final long totalSteps;
     private final ActorRef<RunUpdate> scheduler;
     private ActorRef<RunCoordinator.Command> current;
     /** The latest scaling request, which is repeated to each new coordinator, or null. */
-    private RunCoordinator.Asked latestScaleRequest;
+    private RunCoordinator.SchedulerCommand latestScaleRequest;
 
     private boolean stopRequested;
     private Reason waitReason = Reason.NONE;
@@ -46,13 +46,13 @@ final class ForkReplay extends AbstractBehavior<Object> {
     static Behavior<RunCoordinator.Command> wrap(
             Behavior<RunCoordinator.Command> mainCoordinator,
             List<ReplayStage> replay,
-            Stages coordinatorFactory,
+            StageCoordinatorFactory coordinatorFactory,
             long totalSteps,
             ActorRef<RunUpdate> scheduler) {
         return replay.isEmpty()
                 ? mainCoordinator
-                : Behaviors.<Object>setup(
-                                context -> new ForkReplay(context, mainCoordinator, replay, coordinatorFactory, totalSteps, scheduler))
+                : Behaviors.<Object>setup(context -> new ForkReplay(
+                                context, mainCoordinator, replay, coordinatorFactory, totalSteps, scheduler))
                         .narrow();
     }
 
@@ -60,7 +60,7 @@ final class ForkReplay extends AbstractBehavior<Object> {
             ActorContext<Object> context,
             Behavior<RunCoordinator.Command> mainCoordinator,
             List<ReplayStage> replay,
-            Stages coordinatorFactory,
+            StageCoordinatorFactory coordinatorFactory,
             long totalSteps,
             ActorRef<RunUpdate> scheduler) {
         super(context);
@@ -97,7 +97,7 @@ final class ForkReplay extends AbstractBehavior<Object> {
     }
 
     private Behavior<Object> onCommand(RunCoordinator.Command command) {
-        if (command instanceof RunCoordinator.Asked request) {
+        if (command instanceof RunCoordinator.SchedulerCommand request) {
             stopRequested |= RunCommand.isStopOrSuspend(request.command());
             latestScaleRequest = request.command() instanceof RunCommand.Scale ? request : latestScaleRequest;
         }
@@ -142,7 +142,8 @@ final class ForkReplay extends AbstractBehavior<Object> {
                         progress.step(), remainingStages.getLast().lastStep())));
             }
         } else if (update instanceof RunUpdate.Failed failed) {
-            scheduler.tell(new RunUpdate.Failed(failed.step(), failed.cause().withDetail(ReasonCode.REPLAY_FAILED.of())));
+            scheduler.tell(
+                    new RunUpdate.Failed(failed.step(), failed.cause().withDetail(ReasonCode.REPLAY_FAILED.of())));
         } else {
             waitReason = update instanceof RunUpdate.Waiting waiting ? waiting.cause() : waitReason;
             scheduler.tell(update);

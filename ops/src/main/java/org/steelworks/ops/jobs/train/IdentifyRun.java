@@ -25,7 +25,13 @@ import org.steelworks.ops.run.history.RunOrigin;
  * @param storedRecord its data record; null for a new run
  */
 record IdentifyRun(
-        RunId id, Recipe recipe, RunSpec.Training spec, Path dir, long fence, DataRecord storedRecord, ShardListing listing)
+        RunId id,
+        Recipe recipe,
+        RunSpec.Training spec,
+        Path dir,
+        long fence,
+        DataRecord storedRecord,
+        ShardListing listing)
         implements ChildTask<RunDataState.Digests> {
     @Override
     public ChildTask.Kind kind() {

@@ -11,13 +11,13 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.reason.Reason;
-import org.steelworks.core.recipe.KeptInputs;
+import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.core.spec.CheckpointSpec;
 import org.steelworks.ops.platform.child.JobTasks;
 import org.steelworks.ops.remote.s3.S3Settings;
 import org.steelworks.ops.run.files.RunFiles;
-import org.steelworks.ops.run.files.RunNews;
+import org.steelworks.ops.run.files.RunObservation;
 import org.steelworks.ops.run.inputs.InputCheck;
 import org.steelworks.ops.transfer.mirror.Mirror;
 import org.steelworks.ops.transfer.mirror.MirrorWriter;
@@ -25,7 +25,7 @@ import org.steelworks.ops.transfer.mirror.RestoreRun;
 import org.steelworks.ops.transfer.mirror.RunMirror;
 
 /** Connects a training job to its {@code checkpoint.mirror}. Without one, it does nothing. */
-final class JobMirror implements Consumer<RunNews> {
+final class JobMirror implements Consumer<RunObservation> {
     private final RunRequest request;
     private final Optional<Mirror> location;
     private final Optional<RunMirror> mirror;
@@ -45,7 +45,7 @@ final class JobMirror implements Consumer<RunNews> {
      * @param access supplies {@link RestoreRun#access}
      */
     CompletionStage<Void> restore(JobTasks tasks, Supplier<InputCheck> access) {
-        if (location.isEmpty() || KeptInputs.hasStarted(request.dir())) {
+        if (location.isEmpty() || RunInputCopies.hasStarted(request.dir())) {
             return CompletableFuture.completedFuture(null);
         }
         return tasks.start(new RestoreRun(location.get(), request.recipe().resolvedYaml(), access.get()))
@@ -72,7 +72,7 @@ final class JobMirror implements Consumer<RunNews> {
     }
 
     @Override
-    public void accept(RunNews news) {
+    public void accept(RunObservation news) {
         mirror.ifPresent(runMirror -> runMirror.accept(news));
     }
 

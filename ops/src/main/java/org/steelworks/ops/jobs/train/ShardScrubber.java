@@ -11,7 +11,7 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.steelworks.core.io.Futures;
 import org.steelworks.data.feed.RunFeeder;
 import org.steelworks.ops.run.files.RunFiles;
-import org.steelworks.ops.run.files.ShardTrust;
+import org.steelworks.ops.run.files.ShardIntegrityTracker;
 
 /** Re-hashes a run's shards during training, one at a time and at a limited rate, and pauses between passes. */
 final class ShardScrubber extends AbstractBehavior<ShardScrubber.Command> {
@@ -31,7 +31,7 @@ final class ShardScrubber extends AbstractBehavior<ShardScrubber.Command> {
 
     private record Due() implements Command {}
 
-    private record Chosen(ShardTrust.Check check) implements Command {}
+    private record ShardSelected(ShardIntegrityTracker.Check check) implements Command {}
 
     private record Intact() implements Command {}
 
@@ -45,7 +45,7 @@ final class ShardScrubber extends AbstractBehavior<ShardScrubber.Command> {
     private final ActorRef<RunFeeder.Intact> replyAdapter;
     private final long bytesPerSecond;
     private final long pauseSeconds;
-    private ShardTrust.Check check;
+    private ShardIntegrityTracker.Check check;
 
     /**
      * @param bytes the approximate total size of the shards
@@ -79,8 +79,8 @@ final class ShardScrubber extends AbstractBehavior<ShardScrubber.Command> {
     @Override
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
-                .onMessage(Due.class, due -> withShardState(trust -> new Chosen(trust.nextCheck())))
-                .onMessage(Chosen.class, this::onShardSelected)
+                .onMessage(Due.class, due -> withShardState(trust -> new ShardSelected(trust.nextCheck())))
+                .onMessage(ShardSelected.class, this::onShardSelected)
                 .onMessage(Intact.class, intact -> onIntact(check))
                 .onMessage(PassEnded.class, ended -> pause(MAX_PAUSE_S))
                 .onMessage(FilesFailed.class, this::onFilesFailed)
@@ -92,14 +92,15 @@ final class ShardScrubber extends AbstractBehavior<ShardScrubber.Command> {
         return this;
     }
 
-    private Behavior<Command> onShardSelected(Chosen selected) {
+    private Behavior<Command> onShardSelected(ShardSelected selected) {
         check = selected.check();
         feeder.tell(new RunFeeder.Check(check.sha256(), check.nodes(), bytesPerSecond, replyAdapter));
         return this;
     }
 
-    private Behavior<Command> onIntact(ShardTrust.Check finishedCheck) {
-        return withShardState(trust -> trust.markVerified(finishedCheck) ? new PassEnded() : new Chosen(trust.nextCheck()));
+    private Behavior<Command> onIntact(ShardIntegrityTracker.Check finishedCheck) {
+        return withShardState(
+                trust -> trust.markVerified(finishedCheck) ? new PassEnded() : new ShardSelected(trust.nextCheck()));
     }
 
     private Behavior<Command> withShardState(RunFiles.ShardWork<Command> work) {

@@ -44,24 +44,24 @@ import org.steelworks.data.growth.DataRecord;
 import org.steelworks.data.growth.InvalidMixture;
 import org.steelworks.data.shard.ShardListing;
 import org.steelworks.data.shard.format.InvalidShard;
-import org.steelworks.ops.jobs.eval.ReferenceJob;
+import org.steelworks.ops.jobs.eval.DpoReferenceJob;
 import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.platform.child.JobTasks;
 import org.steelworks.ops.platform.health.ActorHealth;
 import org.steelworks.ops.run.curves.RunSinks;
 import org.steelworks.ops.run.curves.StepListener;
 import org.steelworks.ops.run.data.AddedShards;
-import org.steelworks.ops.run.data.DataAnswers;
+import org.steelworks.ops.run.data.DataChangeReplies;
 import org.steelworks.ops.run.data.RequestedWeights;
 import org.steelworks.ops.run.data.RunDataState;
 import org.steelworks.ops.run.data.StoppedRunData;
-import org.steelworks.ops.run.files.Copies;
+import org.steelworks.ops.run.files.Replication;
 import org.steelworks.ops.run.files.RunDataFile;
 import org.steelworks.ops.run.files.RunFiles;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.RunLog;
-import org.steelworks.ops.run.files.RunNews;
-import org.steelworks.ops.run.files.ShardTrust;
+import org.steelworks.ops.run.files.RunObservation;
+import org.steelworks.ops.run.files.ShardIntegrityTracker;
 import org.steelworks.ops.run.finetune.ReferencePass;
 import org.steelworks.ops.run.history.PlanForkReplay;
 import org.steelworks.ops.run.inputs.InputCheck;
@@ -93,7 +93,8 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     private record ShardsValidated(Addition addition, Throwable failure) implements Message {}
 
     /** The result of storing a data change. {@code feederUpdate} is a message for the feeder, or null. */
-    private record DataChanged(JobAnswer stored, RunFeeder.Keep feederUpdate, Throwable failure) implements Message {}
+    private record DataChanged(JobAnswer stored, RunFeeder.CommitAddition feederUpdate, Throwable failure)
+            implements Message {}
 
     /**
      * The node's services that a run uses.
@@ -103,13 +104,13 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
      * @param catchUp fetches a run folder from nodes with a newer copy; blocks
      */
     public record NodeServices(
-            RunFeeder.OwnNode localFeedNode,
-            Consumer<RunNews> watcher,
+            RunFeeder.LocalNode localFeedNode,
+            Consumer<RunObservation> watcher,
             Clock clock,
             StepListener meters,
             ActorHealth health,
             Duration folderWait,
-            Function<Path, Copies> copies,
+            Function<Path, Replication> copies,
             Consumer<Path> catchUp) {}
 
     private final RunRequest request;
@@ -128,7 +129,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
 
     private Arithmetic firstArithmetic;
     private DataRecord storedRecord;
-    private MovingFeed feed;
+    private FailoverFeed feed;
     private RunDataState dataState;
     private RunFiles files;
     /** The data change in progress, or null. */
@@ -182,8 +183,8 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
 
     /** May be called on any thread. */
     private CompletionStage<FolderPrepared> prepare(ReferencePass.Scored referenceScores) {
-        return tasks.start(
-                        new PrepareFolder(request.job(), request.recipe(), request.dir(), request.confined(), referenceScores))
+        return tasks.start(new PrepareFolder(
+                        request.job(), request.recipe(), request.dir(), request.confined(), referenceScores))
                 .thenCompose(prepared -> Futures.supply(blockingExecutor, () -> requestShards(prepared)));
     }
 
@@ -198,7 +199,9 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         }
         CompletableFuture<ReferencePass.Scored> referenceScores = new CompletableFuture<>();
         referenceJob = getContext()
-                .spawn(ReferenceJob.launch(request, pairs, node.watcher(), node.clock(), referenceScores), "reference");
+                .spawn(
+                        DpoReferenceJob.launch(request, pairs, node.watcher(), node.clock(), referenceScores),
+                        "reference");
         getContext().pipeToSelf(referenceScores.thenCompose(this::prepare), TrainingLauncher::preparedOrFailed);
         return this;
     }
@@ -231,7 +234,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         if (received.command() instanceof RunCommand.ChangeData change) {
             onChangeData(received, change);
         } else if (coordinator != null) {
-            coordinator.tell(new RunCoordinator.Asked(received.command()));
+            coordinator.tell(new RunCoordinator.SchedulerCommand(received.command()));
         } else if (failure == null && !ended) {
             stopRequested |= RunCommand.isStopOrSuspend(received.command());
             stash.stash(received);
@@ -278,11 +281,11 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
 
     private void onChangeData(Request received, RunCommand.ChangeData change) {
         if (failure != null) {
-            change.replyTo().tell(DataAnswers.refused(failure));
+            change.replyTo().tell(DataChangeReplies.refused(failure));
         } else if (coordinator == null || pendingChange != null) {
             if (stash.isFull()) {
                 change.replyTo()
-                        .tell(DataAnswers.refused(
+                        .tell(DataChangeReplies.refused(
                                 new IOException("too many data changes are already queued: try again later")));
             } else {
                 stash.stash(received);
@@ -315,7 +318,9 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     private void changeMixture(RunCommand.MixData received) {
         try {
             Map<Integer, Double> weights = RequestedWeights.of(spec, received.weights());
-            awaitStored(files.changeMixture(weights).thenApply(stored -> DataAnswers.mixed(request.job(), stored)), null);
+            awaitStored(
+                    files.changeMixture(weights).thenApply(stored -> DataChangeReplies.mixed(request.job(), stored)),
+                    null);
         } catch (InvalidMixture e) {
             getContext().getSelf().tell(new DataChanged(null, null, e));
         }
@@ -331,7 +336,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
             // If the run ended during a replay, no coordinator has closed the files.
             var unused = files.close();
         }
-        JobAnswer rejection = DataAnswers.refused(new IOException("the run of job " + request.job()
+        JobAnswer rejection = DataChangeReplies.refused(new IOException("the run of job " + request.job()
                 + " ended before the change was stored: repeat the request; a change that was already stored"
                 + " will be refused"));
         if (pendingChange != null) {
@@ -351,13 +356,13 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         }
         Addition addition = validated.addition();
         awaitStored(
-                files.addData(addition).thenApply(done -> DataAnswers.added(request.job(), addition)),
-                new RunFeeder.Keep(pendingAddition, addition.shards()));
+                files.addData(addition).thenApply(done -> DataChangeReplies.added(request.job(), addition)),
+                new RunFeeder.CommitAddition(pendingAddition, addition.shards()));
         return this;
     }
 
     /** @param feederUpdate the message for the feeder once the change is stored, or null */
-    private void awaitStored(CompletionStage<JobAnswer> stored, RunFeeder.Keep feederUpdate) {
+    private void awaitStored(CompletionStage<JobAnswer> stored, RunFeeder.CommitAddition feederUpdate) {
         getContext().pipeToSelf(stored, (answer, error) -> new DataChanged(answer, feederUpdate, error));
     }
 
@@ -368,12 +373,12 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         if (changed.feederUpdate() != null) {
             feeder.tell(changed.feederUpdate());
         }
-        coordinator.tell(new RunCoordinator.DataWait());
+        coordinator.tell(new RunCoordinator.DataChangePending());
         return finishChange(changed.stored());
     }
 
     private Behavior<Message> rejectChange(Throwable cause) {
-        return finishChange(DataAnswers.refused(cause));
+        return finishChange(DataChangeReplies.refused(cause));
     }
 
     private Behavior<Message> finishChange(JobAnswer answer) {
@@ -417,12 +422,13 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         if (report instanceof RunFeeder.Ready ready) {
             feedMissing = false;
             buildDataState(ready);
-        } else if (report instanceof RunFeeder.Moved moved) {
+        } else if (report instanceof RunFeeder.FailedOver moved) {
             feed.switchSource(moved.source());
             if (coordinator != null) {
                 RunFeeder.Source source = moved.source();
                 stopIfDamaged(
-                        "the feed moved to " + source.node(), shards -> shards.onFeedMoved(source.node(), source.repaired()));
+                        "the feed moved to " + source.node(),
+                        shards -> shards.onFeedMoved(source.node(), source.repaired()));
                 coordinator.tell(new RunCoordinator.FeedMoved(moved.source().reason()));
             }
         } else if (report instanceof RunFeeder.Damaged damaged) {
@@ -431,15 +437,16 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                 return onFeedFailed(damaged.damage().message());
             }
             stopIfDamaged(damaged.damage().message(), shards -> shards.recordDamage(damaged.node(), damaged.damage()));
-        } else if (report instanceof RunFeeder.Waits waits) {
+        } else if (report instanceof RunFeeder.Waiting waits) {
             request.replyTo().tell(new RunUpdate.Waiting(waits.reason()));
             feedMissing = !waits.reason().isEmpty();
             stopIfWaitingForData();
         } else if (report instanceof RunFeeder.Failed feedFailure) {
             return onFeedFailed(feedFailure.reason());
-        } else if (pendingAddition != null && report instanceof RunFeeder.Offered offered) {
-            getContext().pipeToSelf(Futures.supply(blockingExecutor, () -> validateShards(offered)), ShardsValidated::new);
-        } else if (pendingAddition != null && report instanceof RunFeeder.NotOffered rejection) {
+        } else if (pendingAddition != null && report instanceof RunFeeder.OfferAccepted offered) {
+            getContext()
+                    .pipeToSelf(Futures.supply(blockingExecutor, () -> validateShards(offered)), ShardsValidated::new);
+        } else if (pendingAddition != null && report instanceof RunFeeder.OfferRejected rejection) {
             return rejectChange(new InvalidShard(rejection.reason()));
         }
         return this;
@@ -449,8 +456,8 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     private void stopIfDamaged(String description, RunFiles.ShardWork<Reason> stateUpdate) {
         ActorRef<RunCoordinator.Command> target = coordinator;
         var unused = files.withShards(stateUpdate)
-                .exceptionally(error -> Reason.plain(description + "; " + ShardTrust.FILE + " cannot be written: "
-                        + Futures.message(Futures.cause(error))))
+                .exceptionally(error -> Reason.plain(description + "; " + ShardIntegrityTracker.FILE
+                        + " cannot be written: " + Futures.message(Futures.cause(error))))
                 .thenAccept(cause -> {
                     if (!cause.isEmpty()) {
                         target.tell(new RunCoordinator.ShardDamaged(cause));
@@ -459,7 +466,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     }
 
     private void buildDataState(RunFeeder.Ready ready) {
-        feed = new MovingFeed(feeder, ready.source());
+        feed = new FailoverFeed(feeder, ready.source());
         ShardListing listing = ready.listing();
         CompletionStage<RunDataState> opened = tasks.start(new IdentifyRun(
                         run(), request.recipe(), spec, request.dir(), request.fence(), storedRecord, listing))
@@ -489,7 +496,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         return this;
     }
 
-    private Addition validateShards(RunFeeder.Offered offered) throws IOException {
+    private Addition validateShards(RunFeeder.OfferAccepted offered) throws IOException {
         return dataState.addition(
                 offered.added(),
                 offered.shards(),
@@ -524,7 +531,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         RunFolder folder = folder(dataState);
         RunAssignment assignment =
                 assignment(spec, folder, dataState.validationBatches()).withNewChapter(newChapter);
-        Consumer<RunNews> listeners =
+        Consumer<RunObservation> listeners =
                 new RunLog(request.dir(), node.clock()).andThen(node.watcher()).andThen(mirror);
         files = new RunFiles(
                 folder,
@@ -611,7 +618,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
      * longer change.
      */
     private Behavior<RunCoordinator.Command> replayCoordinator(
-            ReplayStage stage, RunFolder folder, Consumer<RunNews> listeners, ActorRef<RunUpdate> parent) {
+            ReplayStage stage, RunFolder folder, Consumer<RunObservation> listeners, ActorRef<RunUpdate> parent) {
         RunFiles runFiles = new RunFiles(
                 folder,
                 dataState.shardSetup(feed.source().node(), feed.source().repaired()),

@@ -12,7 +12,7 @@ import java.util.function.Consumer;
 import org.steelworks.checkpoint.bucket.BucketGroup;
 import org.steelworks.checkpoint.bucket.BucketGroupWriter;
 import org.steelworks.checkpoint.catalog.CheckpointPublisher;
-import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.bucket.Bucket;
 import org.steelworks.core.bucket.BucketPlan;
@@ -52,11 +52,11 @@ public record CheckpointBench(BenchModel model, TorchBaseline baseline, int pair
         ObjectNode report = JsonNodeFactory.instance.objectNode();
         report.put("bench", "checkpoint").put("parameters", table.elements()).put("pairs", pairs);
         ObjectNode steel = report.putObject("steel").put("bytes", sizes.get(pairs - 1));
-        Figures.put(steel, "seconds", Median.of(steelSeconds));
+        ReportMetrics.put(steel, "seconds", Median.of(steelSeconds));
         if (baseline != null) {
             ObjectNode save = report.putObject("baselines").putObject("torch.save");
-            Figures.put(save, "seconds", Median.of(torchSeconds));
-            Figures.put(save, "ratio", Median.ofRatios(torchSeconds, steelSeconds, Double::doubleValue));
+            ReportMetrics.put(save, "seconds", Median.of(torchSeconds));
+            ReportMetrics.put(save, "ratio", Median.ofRatios(torchSeconds, steelSeconds, Double::doubleValue));
         }
         return report;
     }
@@ -75,7 +75,7 @@ public record CheckpointBench(BenchModel model, TorchBaseline baseline, int pair
                     bytes.duplicate().order(bytes.order()),
                     bytes.duplicate().order(bytes.order()));
         });
-        CheckpointFacts facts = new CheckpointFacts(
+        CheckpointMetadata facts = new CheckpointMetadata(
                 "bench", new Fingerprint(Map.of()), step, step, "{\"segments\":[]}", 0, model.spec(), null);
         new CheckpointPublisher(store, 1).publish(facts, List.of(group));
         return group.fileBytes();

@@ -57,13 +57,20 @@ public final class DataComparison {
      * operators alone and as a whole command. Two independent pinned processes give the upper bound for two cores.
      */
     public static DataComparison prepare(
-            Tools tools, BenchCorpus corpus, String recipe, Path baselineRecipe, int repetitions, Consumer<String> progress) {
+            Tools tools,
+            BenchCorpus corpus,
+            String recipe,
+            Path baselineRecipe,
+            int repetitions,
+            Consumer<String> progress) {
         Map<String, DataJob> jobs = new LinkedHashMap<>();
         String documents = InputNames.of(List.of(corpus.file())).get(0) + ".jsonl";
         DataOutput.Reader steelOutputReader = out -> DataOutput.documents(out.resolve(documents));
         jobs.put(STEEL, DataJob.steel("0", prepareCommand(tools, corpus, recipe, 1), steelOutputReader));
         if (Runtime.getRuntime().availableProcessors() > 1) {
-            jobs.put(STEEL + "_two_threads", DataJob.steel("0,1", prepareCommand(tools, corpus, recipe, 2), steelOutputReader));
+            jobs.put(
+                    STEEL + "_two_threads",
+                    DataJob.steel("0,1", prepareCommand(tools, corpus, recipe, 2), steelOutputReader));
             jobs.put(
                     STEEL + "_two_processes",
                     DataJob.inParallel(
@@ -78,7 +85,8 @@ public final class DataComparison {
                     DataJob.python(tools.python, tools.script, arguments("prepare", arguments), baselineOutputReader));
             jobs.put(
                     "data_juicer",
-                    DataJob.pythonWithStartup(tools.python, tools.script, arguments("process", arguments), baselineOutputReader));
+                    DataJob.pythonWithStartup(
+                            tools.python, tools.script, arguments("process", arguments), baselineOutputReader));
         }
         return new DataComparison("prepare", corpus, jobs, repetitions, progress);
     }
@@ -180,7 +188,7 @@ public final class DataComparison {
         paired.run(repetitions, progress);
         ObjectNode report = JsonNodeFactory.instance.objectNode();
         report.put("bench", bench).put("pairs", repetitions);
-        report.put("megabytes", Figures.round(megabytes)).put("documents", corpus.documents());
+        report.put("megabytes", ReportMetrics.round(megabytes)).put("documents", corpus.documents());
         runs.forEach((name, jobRuns) -> writeResults(report.putObject(name), name, jobRuns, runs));
         return report;
     }
@@ -196,7 +204,7 @@ public final class DataComparison {
     private void writeResults(
             ObjectNode node, String name, List<DataJob.Run> jobRuns, Map<String, List<DataJob.Run>> runs) {
         double megabytes = corpus.bytes() / 1e6;
-        Figures.put(node, "mb_per_second", jobRuns, run -> megabytes / run.seconds());
+        ReportMetrics.put(node, "mb_per_second", jobRuns, run -> megabytes / run.seconds());
         node.put(
                 "peak_mib",
                 jobRuns.stream().mapToLong(DataJob.Run::peakBytes).max().orElse(0) >> 20);
@@ -216,9 +224,9 @@ public final class DataComparison {
             outputNode.put("difference", difference);
         }
         if (isSteelworks(name)) {
-            Figures.put(node, "speed_up", Median.ofRatios(runs.get(STEEL), jobRuns, DataJob.Run::seconds));
+            ReportMetrics.put(node, "speed_up", Median.ofRatios(runs.get(STEEL), jobRuns, DataJob.Run::seconds));
         } else {
-            Figures.put(node, "ratio", Median.ofRatios(jobRuns, runs.get(STEEL), DataJob.Run::seconds));
+            ReportMetrics.put(node, "ratio", Median.ofRatios(jobRuns, runs.get(STEEL), DataJob.Run::seconds));
         }
     }
 }

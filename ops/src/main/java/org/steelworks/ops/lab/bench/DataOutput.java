@@ -67,7 +67,8 @@ record DataOutput(String of, List<Digest128> items) {
                     DigestStream digest = new DigestStream();
                     put(digest, ids);
                     blocks.add(digest.digest());
-                    nonPaddingBlocks = Arrays.stream(ids).allMatch(id -> id == ids[0]) ? nonPaddingBlocks : blocks.size();
+                    nonPaddingBlocks =
+                            Arrays.stream(ids).allMatch(id -> id == ids[0]) ? nonPaddingBlocks : blocks.size();
                 }
             }
         }

@@ -30,7 +30,12 @@ import org.steelworks.eval.task.Style;
  * @param baseline {@code bench/model_baseline.py}; null for none
  */
 public record EvalBench(
-        ModelSpec spec, int questions, int threads, TorchBaseline baseline, int repetitions, Consumer<String> progress) {
+        ModelSpec spec,
+        int questions,
+        int threads,
+        TorchBaseline baseline,
+        int repetitions,
+        Consumer<String> progress) {
     /** The maximum difference in log-likelihood, the usual tolerance for lm-eval results. */
     static final double TOLERANCE = 1e-4;
 
@@ -60,9 +65,9 @@ public record EvalBench(
                     + " has no lm-eval with transformers (pip install -r bench/requirements.txt): name an"
                     + " interpreter that has it with --python");
         }
-        Path model = UntrainedFolder.write(spec, folder);
+        Path model = RandomModelExport.write(spec, folder);
         Path dataset = Files.createDirectories(folder.resolve("exam"));
-        SyntheticQuestions.write(dataset, FEW_SHOT_EXAMPLES, questions, UntrainedFolder.SEED);
+        SyntheticQuestions.write(dataset, FEW_SHOT_EXAMPLES, questions, RandomModelExport.SEED);
         // Warm up the JIT.
         evaluate(model, dataset);
         PairedRuns<Sample> runs = new PairedRuns<>(sample -> "%.0f ms per question, %.0f ms of CPU time"
@@ -83,8 +88,8 @@ public record EvalBench(
             ObjectNode baselineNode = report.putObject("baselines").putObject(BASELINE_NAME);
             put(baselineNode, theirs);
             // Divide their time by ours, so that higher is better as in the other benchmarks.
-            Figures.put(baselineNode, "ratio", Median.ofRatios(theirs, ours, Sample::seconds));
-            Figures.put(baselineNode, "processor_ratio", Median.ofRatios(theirs, ours, Sample::cpuSeconds));
+            ReportMetrics.put(baselineNode, "ratio", Median.ofRatios(theirs, ours, Sample::seconds));
+            ReportMetrics.put(baselineNode, "processor_ratio", Median.ofRatios(theirs, ours, Sample::cpuSeconds));
             baselineNode.put("largest_difference", "%.1e".formatted(difference));
         }
         return report;
@@ -174,7 +179,7 @@ public record EvalBench(
     }
 
     private void put(ObjectNode node, List<Sample> samples) {
-        Figures.put(node, "ms_per_question", samples, sample -> 1e3 * sample.seconds / questions);
-        Figures.put(node, "processor_ms_per_question", samples, sample -> 1e3 * sample.cpuSeconds / questions);
+        ReportMetrics.put(node, "ms_per_question", samples, sample -> 1e3 * sample.seconds / questions);
+        ReportMetrics.put(node, "processor_ms_per_question", samples, sample -> 1e3 * sample.cpuSeconds / questions);
     }
 }

@@ -13,7 +13,8 @@ import java.util.function.Consumer;
  *
  * @param baseline null for none
  */
-public record ExchangeComparison(ExchangeBench bench, TorchBaseline baseline, int repetitions, Consumer<String> progress) {
+public record ExchangeComparison(
+        ExchangeBench bench, TorchBaseline baseline, int repetitions, Consumer<String> progress) {
 
     public ExchangeComparison {
         if (baseline != null && bench.members() != 2) {
@@ -33,11 +34,11 @@ public record ExchangeComparison(ExchangeBench bench, TorchBaseline baseline, in
         ObjectNode report = JsonNodeFactory.instance.objectNode();
         report.put("bench", "allreduce").put("workers", bench.members()).put("bytes", bench.bytes());
         report.put("pairs", repetitions).put("rounds", bench.rounds());
-        Figures.put(report.putObject("steel"), "gb_per_second", Median.of(ours));
+        ReportMetrics.put(report.putObject("steel"), "gb_per_second", Median.of(ours));
         if (baseline != null) {
             ObjectNode theirs = report.putObject("baselines").putObject("gloo");
-            Figures.put(theirs, "gb_per_second", Median.of(gloo));
-            Figures.put(theirs, "ratio", Median.ofRatios(ours, gloo, Double::doubleValue));
+            ReportMetrics.put(theirs, "gb_per_second", Median.of(gloo));
+            ReportMetrics.put(theirs, "ratio", Median.ofRatios(ours, gloo, Double::doubleValue));
         }
         return report;
     }

@@ -127,7 +127,8 @@ public final class ExchangeProbe implements AutoCloseable {
                 aeron.idleStrategy()));
         this.roots = new RootMemory(buckets, DType.F32, plane.memory());
         this.reduced = new ReducedMemory(buckets, roots, plane.memory());
-        reduced.enterGeneration(sharedMemoryBuckets(settings.inboxes().get(selfIndex).udp().isEmpty()));
+        reduced.enterGeneration(
+                sharedMemoryBuckets(settings.inboxes().get(selfIndex).udp().isEmpty()));
         this.gradient = roots.newGradient(table);
         fill((float) (selfIndex + 1));
         this.reducer = new BucketReducer(tree, roots, reduced, settings.threads());
@@ -230,7 +231,8 @@ public final class ExchangeProbe implements AutoCloseable {
         if (System.nanoTime() - deadlineNs > 0) {
             throw new IllegalStateException("member " + selfIndex + " waited " + ROUND_TIMEOUT_NS / 1_000_000_000L
                     + " s in round "
-                    + currentRound + ": " + roundState(currentRound).reducedCount + " of " + buckets.size() + " buckets are here, "
+                    + currentRound + ": " + roundState(currentRound).reducedCount + " of " + buckets.size()
+                    + " buckets are here, "
                     + roundState(currentRound).peersFinished + " of " + (members - 1) + " others are done");
         }
         idle.idle(workCount);
@@ -248,10 +250,11 @@ public final class ExchangeProbe implements AutoCloseable {
                         return;
                     }
                     round.reducedCount++;
-                    peerIndices().forEach(m -> send(
-                            m,
-                            FrameKey.reduced(RUN_TAG, GENERATION, number, selfIndex, bucket),
-                            reduced.bytes(bucket)));
+                    peerIndices()
+                            .forEach(m -> send(
+                                    m,
+                                    FrameKey.reduced(RUN_TAG, GENERATION, number, selfIndex, bucket),
+                                    reduced.bytes(bucket)));
                 }));
     }
 

@@ -55,15 +55,17 @@ public record GenerateBench(
     public ObjectNode run(Path folder) throws IOException {
 
         Optional<TorchBaseline> transformersBaseline = transformersBaseline(folder);
-        Path exported = transformersBaseline.isEmpty() ? null : UntrainedFolder.write(spec(), folder);
+        Path exported = transformersBaseline.isEmpty() ? null : RandomModelExport.write(spec(), folder);
         try (LanguageModel loaded = LanguageModel.untrained(spec(), SEED, null, ModelDevice.cpu(threads))) {
             measureGeneration(loaded);
             PairedRuns<Sample> runs = new PairedRuns<>(
                     sample -> "prefills %.0f and decodes %.1f tokens/s".formatted(sample.prefill, sample.decode));
             List<Sample> ours = runs.add("steel", () -> measureGeneration(loaded));
             List<Sample> eager = runs.addIf(baseline != null, "torch", () -> baselineSample(folder));
-            List<Sample> transformers =
-                    runs.addIf(transformersBaseline.isPresent(), TRANSFORMERS, () -> transformersSample(transformersBaseline.get(), exported, folder));
+            List<Sample> transformers = runs.addIf(
+                    transformersBaseline.isPresent(),
+                    TRANSFORMERS,
+                    () -> transformersSample(transformersBaseline.get(), exported, folder));
             runs.run(repetitions, progress);
             return report(ours, eager, transformers);
         }
@@ -85,8 +87,8 @@ public record GenerateBench(
         if (!theirs.isEmpty()) {
             ObjectNode baselineNode = report.withObject("/baselines").putObject(name);
             put(baselineNode, theirs);
-            Figures.put(baselineNode, "prefill_ratio", Median.ofRatios(ours, theirs, Sample::prefill));
-            Figures.put(baselineNode, "decode_ratio", Median.ofRatios(ours, theirs, Sample::decode));
+            ReportMetrics.put(baselineNode, "prefill_ratio", Median.ofRatios(ours, theirs, Sample::prefill));
+            ReportMetrics.put(baselineNode, "decode_ratio", Median.ofRatios(ours, theirs, Sample::decode));
         }
     }
 
@@ -97,11 +99,15 @@ public record GenerateBench(
     /** Returns the transformers baseline if the Python interpreter has it installed. */
     private Optional<TorchBaseline> transformersBaseline(Path folder) throws IOException {
         Optional<TorchBaseline> script = baseline == null ? Optional.empty() : baseline.sibling("model_baseline.py");
-        return script.isPresent() && script.get().installedLibraries(folder).contains(TRANSFORMERS) ? script : Optional.empty();
+        return script.isPresent() && script.get().installedLibraries(folder).contains(TRANSFORMERS)
+                ? script
+                : Optional.empty();
     }
 
-    private Sample transformersSample(TorchBaseline transformersBaseline, Path exported, Path folder) throws IOException {
-        JsonNode seconds = transformersBaseline.generate(
+    private Sample transformersSample(TorchBaseline transformersBaseline, Path exported, Path folder)
+            throws IOException {
+        JsonNode seconds = transformersBaseline
+                .generate(
                         TRANSFORMERS, exported, threads, model.sequenceLength(), newTokens, List.of(sequences), folder)
                 .path(Integer.toString(sequences));
         double firstTokenSeconds = seconds.path("first").asDouble();
@@ -119,8 +125,8 @@ public record GenerateBench(
         try (SharedGenerator shared =
                 loaded.newSharedGenerator(new SharedGenerator.Limits(sequences, sequences, Long.MAX_VALUE, 0))) {
             for (int sequence = 0; sequence < sequences; sequence++) {
-                int[] prompt =
-                        random.ints(model.sequenceLength(), 0, model.vocabulary()).toArray();
+                int[] prompt = random.ints(model.sequenceLength(), 0, model.vocabulary())
+                        .toArray();
                 List<Long> generated = new ArrayList<>();
                 tokenTimesNs.add(generated);
                 shared.begin(prompt, request, new TokenClock(generated, ended), () -> false);
@@ -129,8 +135,10 @@ public record GenerateBench(
         } catch (InterruptedException e) {
             throw new BenchFailure("interrupted during generation");
         }
-        long prefillEndNs =
-                tokenTimesNs.stream().mapToLong(generated -> generated.get(0)).max().orElseThrow();
+        long prefillEndNs = tokenTimesNs.stream()
+                .mapToLong(generated -> generated.get(0))
+                .max()
+                .orElseThrow();
         long endNs = tokenTimesNs.stream()
                 .mapToLong(generated -> generated.get(generated.size() - 1))
                 .max()
@@ -162,7 +170,7 @@ public record GenerateBench(
     }
 
     private static void put(ObjectNode node, List<Sample> samples) {
-        Figures.put(node, "prefill_tokens_per_second", samples, Sample::prefill);
-        Figures.put(node, "decode_tokens_per_second", samples, Sample::decode);
+        ReportMetrics.put(node, "prefill_tokens_per_second", samples, Sample::prefill);
+        ReportMetrics.put(node, "decode_tokens_per_second", samples, Sample::decode);
     }
 }

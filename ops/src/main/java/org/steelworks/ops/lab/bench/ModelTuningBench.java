@@ -71,7 +71,8 @@ public record ModelTuningBench(
         JsonNode plan = training.plan(recipe, folder);
         progress.accept("running steel train");
         double[] firstLoss = new double[1];
-        PairedRuns<Sample> runs = new PairedRuns<>(sample -> "trains on %.1f tokens/s".formatted(sample.tokensPerSecond));
+        PairedRuns<Sample> runs =
+                new PairedRuns<>(sample -> "trains on %.1f tokens/s".formatted(sample.tokensPerSecond));
         List<Sample> ours = runs.add("steel", () -> {
             long beganNs = System.nanoTime();
             SteelTraining.Run run = training.run(recipe, folder);
@@ -83,7 +84,8 @@ public record ModelTuningBench(
                     (System.nanoTime() - beganNs) / 1e9);
         });
         List<Sample> theirs = runs.addIf(baseline != null, "transformers", () -> {
-            JsonNode measured = baseline.runSft(model, loraRank, rows, threads, MICRO_BATCH, BATCH, firstLoss[0], folder);
+            JsonNode measured =
+                    baseline.runSft(model, loraRank, rows, threads, MICRO_BATCH, BATCH, firstLoss[0], folder);
             double peakMib = measured.path("peak_rss_mb").asDouble();
             return new Sample(tokens / measured.path("seconds").asDouble(), peakMib, peakMib, Double.NaN);
         });
@@ -110,9 +112,10 @@ public record ModelTuningBench(
         if (!theirs.isEmpty()) {
             ObjectNode baselineNode =
                     put(report.withObject("/baselines").putObject(loraRank > 0 ? "peft" : "transformers"), theirs);
-            Figures.put(baselineNode, "ratio", Median.ofRatios(ours, theirs, Sample::tokensPerSecond));
-            Figures.put(baselineNode, "memory_ratio", Median.ofRatios(ours, theirs, Sample::peakMib));
-            Figures.put(baselineNode, "all_processes_memory_ratio", Median.ofRatios(ours, theirs, Sample::totalPeakMib));
+            ReportMetrics.put(baselineNode, "ratio", Median.ofRatios(ours, theirs, Sample::tokensPerSecond));
+            ReportMetrics.put(baselineNode, "memory_ratio", Median.ofRatios(ours, theirs, Sample::peakMib));
+            ReportMetrics.put(
+                    baselineNode, "all_processes_memory_ratio", Median.ofRatios(ours, theirs, Sample::totalPeakMib));
         }
         ObjectNode planned = report.putObject("plan");
         compare(
@@ -132,13 +135,14 @@ public record ModelTuningBench(
     }
 
     private static ObjectNode put(ObjectNode node, List<Sample> samples) {
-        Figures.put(node, "tokens_per_second", Median.of(samples, Sample::tokensPerSecond));
-        return node.put("peak_mib", Math.round(Median.of(samples, Sample::peakMib).value()));
+        ReportMetrics.put(node, "tokens_per_second", Median.of(samples, Sample::tokensPerSecond));
+        return node.put(
+                "peak_mib", Math.round(Median.of(samples, Sample::peakMib).value()));
     }
 
     private static void compare(ObjectNode node, double planned, double measured) {
-        node.put("planned", Figures.round(planned)).put("measured", Figures.round(measured));
-        node.put("ratio", Figures.round(planned / measured));
+        node.put("planned", ReportMetrics.round(planned)).put("measured", ReportMetrics.round(measured));
+        node.put("ratio", ReportMetrics.round(planned / measured));
     }
 
     /**

@@ -23,7 +23,8 @@ import org.steelworks.ops.platform.machine.WorkerJvm;
  *
  * @param baseline null for none
  */
-public record NetworkExchangeBench(ExchangeBench bench, TorchBaseline baseline, int repetitions, Consumer<String> progress) {
+public record NetworkExchangeBench(
+        ExchangeBench bench, TorchBaseline baseline, int repetitions, Consumer<String> progress) {
     private static final int WARM_UP = 30;
     /** A fixed port is safe, because each lab machine has its own port space. */
     private static final int DATA_PORT = 7711;
@@ -73,7 +74,8 @@ public record NetworkExchangeBench(ExchangeBench bench, TorchBaseline baseline, 
                 "WORLD_SIZE", Integer.toString(bench.members()),
                 "GLOO_SOCKET_IFNAME", "wire",
                 "OMP_NUM_THREADS", "1");
-        ChildRun rankZero = bench.runMembers(member -> commandOnMachine(lab, member, glooCommand(member)), environment, folder);
+        ChildRun rankZero =
+                bench.runMembers(member -> commandOnMachine(lab, member, glooCommand(member)), environment, folder);
         JsonNode result = JSON.readTree(rankZero.lastLine());
         return result.path("gb_per_second").asDouble();
     }
@@ -95,20 +97,20 @@ public record NetworkExchangeBench(ExchangeBench bench, TorchBaseline baseline, 
         report.put("pairs", repetitions).put("rounds", bench.rounds());
         ObjectNode steel = report.putObject("steel");
         if (!gloo.isEmpty()) {
-            Figures.put(report.withObject("/baselines/gloo"), "gb_per_second", Median.of(gloo));
+            ReportMetrics.put(report.withObject("/baselines/gloo"), "gb_per_second", Median.of(gloo));
         }
         modes.forEach((name, samples) -> {
             List<Double> rates = samples.stream()
                     .map(ExchangeBench.Sample::gigabytesPerSecond)
                     .toList();
-            Figures.put(steel, name + "_gb_per_second", Median.of(rates));
-            Figures.put(
+            ReportMetrics.put(steel, name + "_gb_per_second", Median.of(rates));
+            ReportMetrics.put(
                     steel,
                     name + "_cpu_seconds_per_gb",
                     samples,
                     sample -> sample.cpuSecondsPerGigabyte(bench.members()));
             if (!gloo.isEmpty()) {
-                Figures.put(
+                ReportMetrics.put(
                         report.withObject("/baselines/gloo"),
                         name + "_ratio",
                         Median.ofRatios(rates, gloo, Double::doubleValue));

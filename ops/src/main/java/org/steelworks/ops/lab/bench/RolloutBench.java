@@ -61,7 +61,7 @@ public record RolloutBench(
     private record Sample(double seconds, double cpuSeconds) {}
 
     public ObjectNode run(Path folder) throws IOException {
-        Path model = UntrainedFolder.write(spec, folder);
+        Path model = RandomModelExport.write(spec, folder);
         List<String> availableBaselines = new ArrayList<>(BASELINES);
         availableBaselines.retainAll(baseline == null ? Set.of() : baseline.installedLibraries(folder));
         List<Sample> ours;
@@ -75,7 +75,13 @@ public record RolloutBench(
             for (String baselineEntry : availableBaselines) {
                 theirs.put(baselineEntry, runs.add(baselineEntry, () -> {
                     JsonNode seconds = baseline.generate(
-                                    baselineEntry, model, threads, PROMPT_TOKENS, newTokens, List.of(completions), folder)
+                                    baselineEntry,
+                                    model,
+                                    threads,
+                                    PROMPT_TOKENS,
+                                    newTokens,
+                                    List.of(completions),
+                                    folder)
                             .path(Integer.toString(completions));
                     return new Sample(
                             seconds.path("all").asDouble(),
@@ -94,7 +100,7 @@ public record RolloutBench(
         theirs.forEach((name, samples) -> {
             ObjectNode baselineEntry = report.withObject("/baselines").putObject(name);
             put(baselineEntry, samples);
-            Figures.put(baselineEntry, "processor_ratio", Median.ofRatios(samples, ours, Sample::cpuSeconds));
+            ReportMetrics.put(baselineEntry, "processor_ratio", Median.ofRatios(samples, ours, Sample::cpuSeconds));
         });
         measureGrpoStep(report.putObject("grpo_step"), folder);
         return report;
@@ -163,9 +169,11 @@ public record RolloutBench(
         SteelTraining.Run run = training().run(recipe, folder);
         JsonNode plan = training().plan(recipe, folder);
         double tokens = completions * PROMPTS * run.sumAfterWarmUp("completion_tokens");
-        node.put("seconds", Figures.round(run.sumAfterWarmUp("seconds") / (STEPS - 1)));
-        node.put("planned_seconds", Figures.round(plan.at("/pace/step_seconds").asDouble()));
-        node.put("written_tokens_per_second", Figures.round(tokens / run.sumAfterWarmUp("seconds")));
+        node.put("seconds", ReportMetrics.round(run.sumAfterWarmUp("seconds") / (STEPS - 1)));
+        node.put(
+                "planned_seconds",
+                ReportMetrics.round(plan.at("/pace/step_seconds").asDouble()));
+        node.put("written_tokens_per_second", ReportMetrics.round(tokens / run.sumAfterWarmUp("seconds")));
         node.put("peak_mib", Math.round(run.process().largestPeak() / MEBI));
         node.put("planned_mib", Math.round(plan.at("/memory_per_worker/total").asLong() / MEBI));
     }
@@ -179,8 +187,8 @@ public record RolloutBench(
     }
 
     private void put(ObjectNode node, List<Sample> samples) {
-        Figures.put(node, "tokens_per_second", samples, this::rate);
-        Figures.put(node, "processor_ms_per_token", samples, this::cpuMsPerToken);
+        ReportMetrics.put(node, "tokens_per_second", samples, this::rate);
+        ReportMetrics.put(node, "processor_ms_per_token", samples, this::cpuMsPerToken);
     }
 
     private SteelTraining training() {

@@ -22,7 +22,12 @@ import org.steelworks.core.spec.ModelSpec;
  * @param baseline {@code bench/model_baseline.py}; null for none
  */
 public record ServeBench(
-        ModelSpec spec, int newTokens, int threads, TorchBaseline baseline, int repetitions, Consumer<String> progress) {
+        ModelSpec spec,
+        int newTokens,
+        int threads,
+        TorchBaseline baseline,
+        int repetitions,
+        Consumer<String> progress) {
     private static final List<String> BASELINES = List.of("transformers", "llama.cpp");
     private static final int CONCURRENT_CLIENTS = 8;
     private static final int PROMPT_TOKENS = 64;
@@ -64,7 +69,7 @@ public record ServeBench(
 
     /** Runs the benchmark. Both servers stay up for all repetitions. */
     public ObjectNode run(Path folder) throws IOException {
-        Path model = UntrainedFolder.write(spec, folder);
+        Path model = RandomModelExport.write(spec, folder);
         List<Sample> ours;
         List<Double> cachedPrefixRatios;
         Map<String, List<Sample>> theirs = new LinkedHashMap<>();
@@ -93,7 +98,9 @@ public record ServeBench(
                 theirs.put(contender, runs.add(contender, () -> baselineSample(contender, model, folder)));
             }
             cachedPrefixRatios = runs.add(
-                    "steel", () -> cachedPrefixTimeRatio(single), "scores a cached prompt in %.2f of the time"::formatted);
+                    "steel",
+                    () -> cachedPrefixTimeRatio(single),
+                    "scores a cached prompt in %.2f of the time"::formatted);
             runs.run(repetitions, progress);
         }
         ObjectNode report = JsonNodeFactory.instance.objectNode();
@@ -102,7 +109,7 @@ public record ServeBench(
         report.put("prompt_tokens", PROMPT_TOKENS).put("new_tokens", newTokens);
         ObjectNode steel = report.putObject("steel");
         put(steel, ours);
-        Figures.put(steel, "later_letter_share", Median.of(cachedPrefixRatios));
+        ReportMetrics.put(steel, "later_letter_share", Median.of(cachedPrefixRatios));
         theirs.forEach((name, samples) -> {
             ObjectNode contender = report.withObject("/baselines").putObject(name);
             put(contender, samples);
@@ -113,7 +120,7 @@ public record ServeBench(
     }
 
     private ServeClient client(ServerProcess server, long seed) {
-        return new ServeClient(server.url(), spec.vocabSize(), UntrainedFolder.EOS_TOKEN_IDS, seed);
+        return new ServeClient(server.url(), spec.vocabSize(), RandomModelExport.EOS_TOKEN_IDS, seed);
     }
 
     private BatchTiming timing(ServerProcess server, ServeClient client, int sequences) {
@@ -154,7 +161,7 @@ public record ServeBench(
     }
 
     private static void put(ObjectNode node, List<Sample> samples) {
-        Figures.put(node, "first_token_ms", samples, sample -> 1e3 * sample.firstTokenSeconds);
+        ReportMetrics.put(node, "first_token_ms", samples, sample -> 1e3 * sample.firstTokenSeconds);
         put(node, "one_client", samples.stream().map(Sample::single).toList());
         put(node, "eight_clients", samples.stream().map(Sample::concurrent).toList());
     }
@@ -162,15 +169,15 @@ public record ServeBench(
     /** Writes the rate and CPU-time ratios. In both, a value above 1 favours Steelworks. */
     private static void ratios(
             ObjectNode node, List<Sample> ours, List<Sample> theirs, Function<Sample, BatchTiming> selector) {
-        Figures.put(node, "ratio", Median.ofRatios(ours, theirs, sample -> selector.apply(sample)
+        ReportMetrics.put(node, "ratio", Median.ofRatios(ours, theirs, sample -> selector.apply(sample)
                 .rate()));
-        Figures.put(node, "processor_ratio", Median.ofRatios(theirs, ours, sample -> selector.apply(sample)
+        ReportMetrics.put(node, "processor_ratio", Median.ofRatios(theirs, ours, sample -> selector.apply(sample)
                 .cpuMsPerToken()));
     }
 
     private static void put(ObjectNode node, String name, List<BatchTiming> timings) {
         ObjectNode section = node.putObject(name);
-        Figures.put(section, "tokens_per_second", timings, BatchTiming::rate);
-        Figures.put(section, "processor_ms_per_token", timings, BatchTiming::cpuMsPerToken);
+        ReportMetrics.put(section, "tokens_per_second", timings, BatchTiming::rate);
+        ReportMetrics.put(section, "processor_ms_per_token", timings, BatchTiming::cpuMsPerToken);
     }
 }

@@ -79,7 +79,9 @@ final class ServerProcess implements AutoCloseable {
     @Override
     public void close() {
         process.terminate();
-        process.withDeadline(Duration.ofSeconds(SHUTDOWN_TIMEOUT_SECONDS)).onExit().join();
+        process.withDeadline(Duration.ofSeconds(SHUTDOWN_TIMEOUT_SECONDS))
+                .onExit()
+                .join();
         try {
             Runtime.getRuntime().removeShutdownHook(atExit);
         } catch (IllegalStateException e) {

@@ -77,7 +77,9 @@ public record TorchBaseline(String python, Path script) {
      */
     Set<String> installedLibraries(Path folder) throws IOException {
         Set<String> installedLibraries = new LinkedHashSet<>();
-        run(List.of("--case", "known"), Map.of(), folder).path("known").forEach(name -> installedLibraries.add(name.asText()));
+        run(List.of("--case", "known"), Map.of(), folder)
+                .path("known")
+                .forEach(name -> installedLibraries.add(name.asText()));
         return installedLibraries;
     }
 
@@ -105,7 +107,7 @@ public record TorchBaseline(String python, Path script) {
                 "--texts"));
         batchSizes.forEach(number -> arguments.add(Integer.toString(number)));
         if (program.equals("llama.cpp")) {
-            arguments.addAll(List.of("--gguf", UntrainedFolder.gguf(model).toString()));
+            arguments.addAll(List.of("--gguf", RandomModelExport.gguf(model).toString()));
         }
         return run(arguments, offlineEnvironment(folder), folder).path("seconds");
     }

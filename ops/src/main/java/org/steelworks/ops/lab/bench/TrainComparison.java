@@ -44,12 +44,14 @@ public final class TrainComparison {
         bench.prepare(folder);
         PairedRuns<JsonNode> runs = new PairedRuns<>(
                 result -> Math.round(result.path("tokens_per_second").asDouble()) + " tokens/s");
-        steelworksSamples = runs.add("steel", () -> bench.run(folder), sample -> Math.round(sample.tokensPerSecond()) + " tokens/s");
+        steelworksSamples = runs.add(
+                "steel", () -> bench.run(folder), sample -> Math.round(sample.tokensPerSecond()) + " tokens/s");
         for (Baseline variant : variants) {
             baselineResults.put(variant, runs.add(variant.key(), () -> baseline.train(bench, variant, folder)));
         }
         if (baseline != null) {
-            gemmGflops = runs.add("matrix products", () -> peakGemmGflops(folder), rate -> Math.round(rate) + " GFLOP/s");
+            gemmGflops =
+                    runs.add("matrix products", () -> peakGemmGflops(folder), rate -> Math.round(rate) + " GFLOP/s");
         }
         runs.run(rounds, progress);
         return report();
@@ -86,7 +88,7 @@ public final class TrainComparison {
         report.put("pairs", rounds).put("steps", bench.steps());
         ObjectNode steel = report.putObject("steel");
         Median speed = Median.of(rates());
-        Figures.put(steel, "tokens_per_second", speed);
+        ReportMetrics.put(steel, "tokens_per_second", speed);
         steel.put("peak_mib", maxMib(TrainBench.Sample::workerPeakBytes));
         steel.put("peak_mib_all_processes", maxMib(TrainBench.Sample::totalPeakBytes));
         TrainBench.Sample last = steelworksSamples.get(steelworksSamples.size() - 1);
@@ -96,8 +98,8 @@ public final class TrainComparison {
                     FlopCount.ofSequence(bench.model().spec(), bench.model().sequenceLength())
                             / bench.model().sequenceLength();
             double roofline = Median.of(gemmGflops).value();
-            report.put("gemm_gflops", Figures.round(roofline));
-            steel.put("share_of_gemm", Figures.round(flops * speed.value() / 1e9 / roofline));
+            report.put("gemm_gflops", ReportMetrics.round(roofline));
+            steel.put("share_of_gemm", ReportMetrics.round(flops * speed.value() / 1e9 / roofline));
         }
         baselineResults.forEach((variant, measured) -> report.withObject("/baselines")
                 .set(
@@ -117,15 +119,17 @@ public final class TrainComparison {
             ratios.add(steelworksSamples.get(i).tokensPerSecond() / rate);
             peak = Math.max(peak, measured.get(i).path("peak_rss_mb").asDouble());
         }
-        Figures.put(node, "tokens_per_second", Median.of(rates));
-        Figures.put(node, "ratio", Median.of(ratios));
+        ReportMetrics.put(node, "tokens_per_second", Median.of(rates));
+        ReportMetrics.put(node, "ratio", Median.of(ratios));
         node.put("peak_mib", peak);
-        node.put("peak_ratio", Figures.round(ourPeak / peak));
+        node.put("peak_ratio", ReportMetrics.round(ourPeak / peak));
         return node;
     }
 
     private List<Double> rates() {
-        return steelworksSamples.stream().map(TrainBench.Sample::tokensPerSecond).toList();
+        return steelworksSamples.stream()
+                .map(TrainBench.Sample::tokensPerSecond)
+                .toList();
     }
 
     private double maxMib(java.util.function.ToLongFunction<TrainBench.Sample> metric) {

@@ -53,11 +53,12 @@ public record TuningBench(
     private record Sample(double rate, double peakMib) {}
 
     public ObjectNode run(Path folder) throws IOException {
-        UntrainedFolder.write(spec, folder);
+        RandomModelExport.write(spec, folder);
         writeExamples(folder);
         Path packedRecipe = recipe(folder, "apart", EXAMPLES_PER_STEP / EXAMPLES_PER_ROW);
         Path unpackedRecipe = recipe(folder, "none", EXAMPLES_PER_STEP);
-        boolean hasBaseline = baseline != null && baseline.installedLibraries(folder).contains(BASELINE_NAME);
+        boolean hasBaseline =
+                baseline != null && baseline.installedLibraries(folder).contains(BASELINE_NAME);
         if (hasBaseline) {
             Files.writeString(folder.resolve("rows.jsonl"), training().rows(unpackedRecipe, folder));
         }
@@ -70,7 +71,8 @@ public record TuningBench(
         });
         List<Sample> packed =
                 runs.add("steel with packing: apart", () -> sample(training().run(packedRecipe, folder)));
-        List<Sample> baselineSamples = runs.addIf(hasBaseline, BASELINE_NAME, () -> baselineSample(folder, firstLoss[0]));
+        List<Sample> baselineSamples =
+                runs.addIf(hasBaseline, BASELINE_NAME, () -> baselineSample(folder, firstLoss[0]));
         runs.run(rounds, progress);
         ObjectNode report = JsonNodeFactory.instance.objectNode();
         report.put("bench", "sft").put("threads", threads).put("pairs", rounds);
@@ -78,13 +80,13 @@ public record TuningBench(
         report.put("row", ROW_TOKENS).put("examples_per_step", EXAMPLES_PER_STEP);
         put(report.putObject("steel"), unpacked);
         put(report.putObject("steel_apart"), packed);
-        Figures.put(report.withObject("/steel_apart"), "gain", Median.ofRatios(packed, unpacked, Sample::rate));
+        ReportMetrics.put(report.withObject("/steel_apart"), "gain", Median.ofRatios(packed, unpacked, Sample::rate));
         putPlannedMemory(report.withObject("/steel"), unpackedRecipe, folder);
         putPlannedMemory(report.withObject("/steel_apart"), packedRecipe, folder);
         if (hasBaseline) {
             ObjectNode baselineNode = report.withObject("/baselines").putObject(BASELINE_NAME);
             put(baselineNode, baselineSamples);
-            Figures.put(baselineNode, "ratio", Median.ofRatios(unpacked, baselineSamples, Sample::rate));
+            ReportMetrics.put(baselineNode, "ratio", Median.ofRatios(unpacked, baselineSamples, Sample::rate));
         }
         return report;
     }
@@ -154,7 +156,7 @@ public record TuningBench(
     }
 
     private static void put(ObjectNode node, List<Sample> samples) {
-        Figures.put(node, "learnt_tokens_per_second", samples, Sample::rate);
+        ReportMetrics.put(node, "learnt_tokens_per_second", samples, Sample::rate);
         node.put("peak_mib", samples.stream().mapToDouble(Sample::peakMib).max().orElseThrow());
     }
 

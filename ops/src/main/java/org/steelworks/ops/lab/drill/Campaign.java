@@ -43,9 +43,9 @@ public final class Campaign {
         void start() throws IOException;
     }
 
-    private record Undo(double atSeconds, int machine, InjectedFault.Act act) {}
+    private record Undo(double atSeconds, int machine, InjectedFault.Action act) {}
 
-    private record Waiting(Fault planned, double untilSeconds) {}
+    private record PendingFault(Fault planned, double untilSeconds) {}
 
     /**
      * An injected fault that awaits recovery. {@code generation} is the one that it hit, or -1 if it does not change
@@ -66,7 +66,7 @@ public final class Campaign {
     /** The machines that are killed, partitioned from the network, or still restarting. */
     private final TreeSet<Integer> downMachines = new TreeSet<>();
 
-    private final List<Waiting> pendingFaults = new ArrayList<>();
+    private final List<PendingFault> pendingFaults = new ArrayList<>();
     private final List<PendingRecovery> recovering = new ArrayList<>();
     private final List<FaultOutcome> outcomes = new ArrayList<>();
 
@@ -97,7 +97,7 @@ public final class Campaign {
         double from = now();
         for (Fault fault : plan) {
             pollUntil(from + fault.atSeconds());
-            pendingFaults.add(new Waiting(fault, now() + RETRY_SECONDS));
+            pendingFaults.add(new PendingFault(fault, now() + RETRY_SECONDS));
         }
         while (!undos.isEmpty() || !pendingFaults.isEmpty()) {
             pollUntil(now() + POLL_MS / 1e3);
@@ -165,7 +165,7 @@ public final class Campaign {
             }
             steps.poll(now());
             collectRecoveries();
-            for (Waiting entry : List.copyOf(pendingFaults)) {
+            for (PendingFault entry : List.copyOf(pendingFaults)) {
                 if (tryInject(entry.planned(), now() > entry.untilSeconds())) {
                     pendingFaults.remove(entry);
                 }
@@ -181,7 +181,8 @@ public final class Campaign {
             if (Double.isNaN(recoverySeconds)) {
                 return false;
             }
-            FaultOutcome done = new FaultOutcome(initialOutcome.fault(), initialOutcome.beganSeconds(), initialOutcome.step(), recoverySeconds, "");
+            FaultOutcome done = new FaultOutcome(
+                    initialOutcome.fault(), initialOutcome.beganSeconds(), initialOutcome.step(), recoverySeconds, "");
             outcomes.add(done);
             progress.accept(formatOutcome(done));
             return true;
@@ -233,8 +234,8 @@ public final class Campaign {
         }
         if (!skipReason.isEmpty()) {
             if (deadlinePassed) {
-                FaultOutcome skipped =
-                        new FaultOutcome(fault, initialOutcome.beganSeconds(), initialOutcome.step(), Double.NaN, skipReason);
+                FaultOutcome skipped = new FaultOutcome(
+                        fault, initialOutcome.beganSeconds(), initialOutcome.step(), Double.NaN, skipReason);
                 outcomes.add(skipped);
                 progress.accept(formatOutcome(skipped));
             }
@@ -317,7 +318,7 @@ public final class Campaign {
         return "";
     }
 
-    private void scheduleUndo(Fault fault, InjectedFault.Act act) {
+    private void scheduleUndo(Fault fault, InjectedFault.Action act) {
         if (takesMachineDown(fault.kind())) {
             downMachines.add(fault.machine());
         }

@@ -53,9 +53,9 @@ public record CampaignReport(
         cpuSeconds.forEach((category, seconds) -> cpuNode.put(category.key(), round(seconds)));
         root.put("hash", hash).put("calm_hash", referenceHash);
         root.put("same_ledger", sameLedger).put("exact", exact());
-        put(root.putObject("recovery_seconds"), Recoveries.of(faults));
+        put(root.putObject("recovery_seconds"), RecoveryStats.of(faults));
         ObjectNode kinds = root.putObject("recovery_seconds_by_kind");
-        Recoveries.byKind(faults)
+        RecoveryStats.byKind(faults)
                 .forEach(entry -> put(kinds.putObject(entry.kind().key()), entry.recoveries()));
         ArrayNode list = root.putArray("faults");
         for (FaultOutcome entry : faults) {
@@ -72,7 +72,7 @@ public record CampaignReport(
         return root;
     }
 
-    private static void put(ObjectNode node, Recoveries recoveries) {
+    private static void put(ObjectNode node, RecoveryStats recoveries) {
         node.put("count", recoveries.count())
                 .put("p50", round(recoveries.median()))
                 .put("p99", round(recoveries.p99()));
@@ -83,7 +83,7 @@ public record CampaignReport(
     }
 
     private String toHtml() {
-        Recoveries all = Recoveries.of(faults);
+        RecoveryStats all = RecoveryStats.of(faults);
         StringBuilder out = new StringBuilder(
                 "<!doctype html><html lang=en><meta charset=utf-8>"
                         + "<meta name=viewport content='width=device-width,initial-scale=1'><title>Drill campaign</title><style>"
@@ -105,10 +105,10 @@ public record CampaignReport(
                         + " 99th percentile %.2f s.",
                 100 * time.goodput(), all.median(), all.p99()));
         profile(out);
-        histogram(out, Recoveries.seconds(faults));
+        histogram(out, RecoveryStats.seconds(faults));
         out.append("<h2>By kind</h2><table><tr><th>fault<th class=n>done<th class=n>median<th class=n>p99<th"
                 + " class=n>promised");
-        for (Recoveries.OfKind entry : Recoveries.byKind(faults)) {
+        for (RecoveryStats.OfKind entry : RecoveryStats.byKind(faults)) {
             out.append(format(
                     "<tr><td>%s<td class=n>%d<td class=n>%.2f s<td class=n>%.2f s<td class=n>%.0f s",
                     entry.kind().key().replace('_', ' '),
@@ -136,7 +136,8 @@ public record CampaignReport(
                             : format(
                                     "<td class='n %s'>%.2f s",
                                     entry.metRecoveryObjective() ? "good" : "bad", entry.recoverySeconds()));
-            out.append(format("<td class=n>%.0f s<td>%s", entry.fault().kind().recoveryObjectiveSeconds(), entry.note()));
+            out.append(
+                    format("<td class=n>%.0f s<td>%s", entry.fault().kind().recoveryObjectiveSeconds(), entry.note()));
         }
         return out.append("</table></html>\n").toString();
     }

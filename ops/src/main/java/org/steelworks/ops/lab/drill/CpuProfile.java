@@ -36,7 +36,8 @@ public final class CpuProfile implements AutoCloseable {
         this.processes = processes;
         sample();
         seconds.clear();
-        var unused = sampler.scheduleWithFixedDelay(this::sample, SAMPLE_INTERVAL_SECONDS, SAMPLE_INTERVAL_SECONDS, TimeUnit.SECONDS);
+        var unused = sampler.scheduleWithFixedDelay(
+                this::sample, SAMPLE_INTERVAL_SECONDS, SAMPLE_INTERVAL_SECONDS, TimeUnit.SECONDS);
     }
 
     /** Returns the CPU seconds used since this profile was created. */

@@ -56,9 +56,12 @@ public final class FaultPlan {
                         case KILL_WORKER -> new Fault(at, kind, 1 + random.nextInt(machines), 0, 0);
                         case HANG_WORKER -> new Fault(at, kind, 1 + random.nextInt(machines), durationSeconds, 0);
                         case KILL_CONTROL -> new Fault(at, kind, 1, durationSeconds, 0);
-                        case SCALE -> new Fault(at, kind, 0, 0, Math.min(workers, WORKER_COUNTS[scales++ % WORKER_COUNTS.length]));
+                        case SCALE ->
+                            new Fault(
+                                    at, kind, 0, 0, Math.min(workers, WORKER_COUNTS[scales++ % WORKER_COUNTS.length]));
                         case STOP_DATABASE -> new Fault(at, kind, 0, durationSeconds, 0);
-                        case KILL_MACHINE, CUT_MACHINE, SLOW_MACHINE -> new Fault(at, kind, machine, durationSeconds, 0);
+                        case KILL_MACHINE, CUT_MACHINE, SLOW_MACHINE ->
+                            new Fault(at, kind, machine, durationSeconds, 0);
                     });
         }
         return withBursts(faults, sharedDatabase ? SHARED_CONTROLS + 1 : 2, machines, random);
@@ -68,14 +71,16 @@ public final class FaultPlan {
      * Expands some machine failures into bursts. A burst replaces as many of the following faults as it adds, which
      * preserves the mean time between faults.
      */
-    private static List<Fault> withBursts(List<Fault> independentFaults, int firstMachine, int machines, SplittableRandom random) {
+    private static List<Fault> withBursts(
+            List<Fault> independentFaults, int firstMachine, int machines, SplittableRandom random) {
         int burstSize = machines - firstMachine + 1;
         List<Fault> faults = new ArrayList<>();
         double burstEnd = 0;
         int index = 0;
         while (index < independentFaults.size()) {
             Fault fault = independentFaults.get(index);
-            boolean fits = burstSize > 1 && index + burstSize <= independentFaults.size() && fault.atSeconds() >= burstEnd;
+            boolean fits =
+                    burstSize > 1 && index + burstSize <= independentFaults.size() && fault.atSeconds() >= burstEnd;
             boolean isMachineFailure = fault.kind() == FaultKind.KILL_MACHINE || fault.kind() == FaultKind.CUT_MACHINE;
             if (fits && isMachineFailure && random.nextInt(BURST_ONE_IN) == 0) {
                 int gap = BURST_GAPS[random.nextInt(BURST_GAPS.length)];

@@ -6,16 +6,16 @@ import java.io.IOException;
 public final class InjectedFault implements AutoCloseable {
     /** Injects or undoes a fault. */
     @FunctionalInterface
-    public interface Act {
+    public interface Action {
         void run() throws IOException;
     }
 
-    private final Act undo;
+    private final Action undo;
     private final String manualFix;
     private final Thread shutdownHook = new Thread(this::undoAtExit, "steel-drill-mend");
     private boolean active;
 
-    private InjectedFault(Act undo, String manualFix) {
+    private InjectedFault(Action undo, String manualFix) {
         this.undo = undo;
         this.manualFix = manualFix;
     }
@@ -26,13 +26,13 @@ public final class InjectedFault implements AutoCloseable {
      * @param inject the injection, which must succeed fully or have no effect
      * @param manualFix instructions for the user if undoing fails
      */
-    public static InjectedFault of(Act inject, Act undo, String manualFix) throws IOException {
+    public static InjectedFault of(Action inject, Action undo, String manualFix) throws IOException {
         InjectedFault fault = new InjectedFault(undo, manualFix);
         fault.begin(inject);
         return fault;
     }
 
-    private synchronized void begin(Act inject) throws IOException {
+    private synchronized void begin(Action inject) throws IOException {
         Runtime.getRuntime().addShutdownHook(shutdownHook);
         inject.run();
         active = true;

@@ -50,8 +50,9 @@ public record AccessSettings(
     public static AccessSettings from(Config config, Path nodeDir, Path jobsDir) {
         Path node = absolute(nodeDir.toString());
         String keyStorePath = config.getString("steel.cluster.tls.key-store");
-        boolean joined =
-                !keyStorePath.isEmpty() && node.endsWith("state") && absolute(keyStorePath).startsWith(node.getParent());
+        boolean joined = !keyStorePath.isEmpty()
+                && node.endsWith("state")
+                && absolute(keyStorePath).startsWith(node.getParent());
         return new AccessSettings(
                 roots(config, READ_ROOTS),
                 roots(config, WRITE_ROOTS),

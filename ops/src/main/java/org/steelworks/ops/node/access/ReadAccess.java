@@ -46,7 +46,8 @@ public final class ReadAccess {
      */
     public void require(String key, Path path) {
         denialReason(path).ifPresent(reason -> {
-            throw new AccessRefused(Kind.FORBIDDEN, key + ": the token '" + tokenName + "' may not read " + reason, HINT);
+            throw new AccessRefused(
+                    Kind.FORBIDDEN, key + ": the token '" + tokenName + "' may not read " + reason, HINT);
         });
     }
 

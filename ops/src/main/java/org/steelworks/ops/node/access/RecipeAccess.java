@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.recipe.RecipeException;
-import org.steelworks.core.recipe.RecipeUse;
+import org.steelworks.core.recipe.RecipeResource;
 import org.steelworks.ops.node.access.AccessRefused.Kind;
 import org.steelworks.ops.platform.child.TaskProgress;
 import org.steelworks.ops.remote.hub.HubSettings;
@@ -45,8 +45,9 @@ final class RecipeAccess implements InputCheck {
             // A hub name or a command argument resolves to a file if the folder has one of that name, which would
             // reveal that the file exists.
             boolean probesFolder = resolver.uses(text, name, folder).stream()
-                    .anyMatch(use -> use instanceof RecipeUse.Program
-                            || (use instanceof RecipeUse.File file && file.hub().isPresent()));
+                    .anyMatch(use -> use instanceof RecipeResource.Program
+                            || (use instanceof RecipeResource.File file
+                                    && file.hub().isPresent()));
             // The folder must exist now. One created after this check, such as an upload, could supply such a file
             // unchecked.
             boolean usable =
@@ -69,7 +70,7 @@ final class RecipeAccess implements InputCheck {
             access.reads().require(read.key(), read.path());
         } else if (input instanceof Input.HubModel model) {
             hubModels.add(model);
-        } else if (input instanceof Input.Stored stored) {
+        } else if (input instanceof Input.S3Location stored) {
             access.requireS3Access(stored);
         } else if (input instanceof Input.Output output) {
             access.writes().requireInside(output.key(), output.path(), dir);

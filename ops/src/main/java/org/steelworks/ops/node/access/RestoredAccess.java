@@ -14,21 +14,21 @@ import org.steelworks.ops.run.inputs.InputCheck;
  * Checks the inputs that a restored run's files reference. Data that was added to the run is not among the job's listed
  * inputs, so the read roots and S3 prefixes are also allowed.
  */
-record RestoredAccess(ListedAccess job, List<S3Url> prefixes) implements InputCheck {
+record RestoredAccess(ApprovedInputsCheck job, List<S3Url> prefixes) implements InputCheck {
     @Override
     public void require(Input input) {
         if (input instanceof Input.Read read) {
             Optional<HubName> model = HubName.ofSnapshot(read.path()).filter(name -> Files.notExists(read.path()));
             Optional<S3Url> url = S3Cache.fromEnvironment().url(read.path());
             if (url.isPresent()) {
-                require(new Input.Stored(read.key(), url.get(), false));
+                require(new Input.S3Location(read.key(), url.get(), false));
             } else if (model.isPresent()) {
                 // This is a path in the previous machine's hub cache, so check it as a hub model.
                 job.require(new Input.HubModel(read.key(), model.get()));
             } else if (!job.links().allows(read.path())) {
                 throw refused(input, read.path(), AccessSettings.READ_ROOTS);
             }
-        } else if (input instanceof Input.Stored stored && !stored.writes()) {
+        } else if (input instanceof Input.S3Location stored && !stored.writes()) {
             if (prefixes.stream().noneMatch(prefix -> prefix.contains(stored.url()))) {
                 throw refused(input, stored.url(), AccessSettings.S3_READ_PREFIXES);
             }

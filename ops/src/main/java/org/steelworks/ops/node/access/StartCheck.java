@@ -12,7 +12,8 @@ import org.steelworks.ops.run.inputs.InputResolver;
  * Resolves a job's recipe again when the job starts. Throws an {@link IOException} if the recipe references an input
  * that was not approved at submission.
  */
-record StartCheck(String recipe, Path dir, ListedAccess listed, HubSettings hub) implements ChildTask<JobInputs> {
+record StartCheck(String recipe, Path dir, ApprovedInputsCheck listed, HubSettings hub)
+        implements ChildTask<JobInputs> {
     @Override
     public ChildTask.Kind kind() {
         return ChildTask.Kind.REQUEST;
@@ -26,7 +27,8 @@ record StartCheck(String recipe, Path dir, ListedAccess listed, HubSettings hub)
     @Override
     public JobInputs run(TaskProgress progress) throws IOException {
         try {
-            return RecipeAccess.translateErrors(() -> new InputResolver(listed, hub, progress).resolveStored(recipe, dir));
+            return RecipeAccess.translateErrors(
+                    () -> new InputResolver(listed, hub, progress).resolveStored(recipe, dir));
         } catch (AccessRefused e) {
             throw new IOException(e.getMessage() + ". " + e.hint(), e);
         }

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Set;
 import org.steelworks.core.hub.HubException;
 import org.steelworks.core.hub.HubName;
-import org.steelworks.core.recipe.RecipeUse;
+import org.steelworks.core.recipe.RecipeResource;
 import org.steelworks.core.s3.S3Cache;
 import org.steelworks.core.s3.S3Url;
 import org.steelworks.ops.node.access.AccessRefused.Kind;
@@ -100,22 +100,22 @@ public final class TokenAccess {
         S3Cache.fromEnvironment()
                 .url(path)
                 .ifPresentOrElse(
-                        url -> requireS3Access(new Input.Stored(key, url, false)), () -> reads.require(key, path));
+                        url -> requireS3Access(new Input.S3Location(key, url, false)), () -> reads.require(key, path));
     }
 
-    void requireS3Access(Input.Stored s3Input) {
+    void requireS3Access(Input.S3Location s3Input) {
         List<S3Url> prefixes = s3Input.writes() ? settings.s3WritePrefixes() : settings.s3ReadPrefixes();
         if (prefixes.stream().noneMatch(prefix -> prefix.contains(s3Input.url()))) {
             throw new AccessRefused(
                     Kind.FORBIDDEN,
-                    s3Input.key() + ": the token '" + tokenName + "' may not " + (s3Input.writes() ? "write to " : "read ")
-                            + s3Input.url(),
+                    s3Input.key() + ": the token '" + tokenName + "' may not "
+                            + (s3Input.writes() ? "write to " : "read ") + s3Input.url(),
                     "Ask an administrator to add the prefix to "
                             + (s3Input.writes() ? AccessSettings.S3_WRITE_PREFIXES : AccessSettings.S3_READ_PREFIXES));
         }
     }
 
-    void requireProgram(RecipeUse.Program program) {
+    void requireProgram(RecipeResource.Program program) {
         if (!settings.rewardCommands().contains(program.written())
                 || !settings.rewardCommands().contains(program.resolved())) {
             ArrayNode words = JsonNodeFactory.instance.arrayNode();

@@ -10,7 +10,7 @@ record ClusterPage(Html html, Words words) {
 
     static String render(Language language, ClusterSnapshot snapshot, PageRequest request) {
         Words words = new Words(language);
-        return new Frame(language, "/ui/cluster").live(words.translate("cluster.title"), html -> {
+        return new PageLayout(language, "/ui/cluster").live(words.translate("cluster.title"), html -> {
             html.element("h1", words.translate("cluster.title"));
             new AlertSection(html, words, snapshot).renderAll();
             new ClusterPage(html, words).renderTableOfContents(snapshot);

@@ -42,7 +42,8 @@ public final class ComparisonFile {
         html.close("head").open("body").open("main").element("h1", title);
         ComparisonSections sections = new ComparisonSections(html, words);
         sections.renderHeadings(
-                modelHeading(comparison.firstModel(), comparison.first()), modelHeading(comparison.secondModel(), comparison.second()));
+                modelHeading(comparison.firstModel(), comparison.first()),
+                modelHeading(comparison.secondModel(), comparison.second()));
         sections.tasks(comparison);
         html.open("section").element("h2", words.translate("compare.questions"));
         html.element(

@@ -31,9 +31,9 @@ record ComparisonPage(Words words, Html html, JobView job, ComparisonOptions opt
             JobView job,
             ClusterSnapshot snapshot,
             ComparisonOptions options,
-            Comparisons comparisons) {
+            ComparisonCache comparisons) {
         Words words = new Words(language);
-        return new Frame(language, path(job) + options.query()).live(words.translate("compare.title"), html -> {
+        return new PageLayout(language, path(job) + options.query()).live(words.translate("compare.title"), html -> {
             html.element("h1", words.translate("compare.title"));
             ComparisonPage page = new ComparisonPage(words, html, job, options);
             Optional<JobView> other = snapshot.jobs().stream()
@@ -101,7 +101,7 @@ record ComparisonPage(Words words, Html html, JobView job, ComparisonOptions opt
         html.open("section", "id", "questions", "data-section", "").close("section");
     }
 
-    private void compare(JobView other, Comparisons comparisons) {
+    private void compare(JobView other, ComparisonCache comparisons) {
         try {
             Optional<ResultFiles> first = EvalScores.files(Path.of(job.dir()));
             Optional<ResultFiles> second = EvalScores.files(Path.of(other.dir()));

@@ -40,7 +40,11 @@ record ComparisonSections(Html html, Words words) {
         }
         html.element("p", words.translate("compare.chance"), "class", "note");
         if (!comparison.differences().isEmpty()) {
-            html.element("p", words.translate("compare.unlike", joinDifferences(comparison.differences())), "class", "reason");
+            html.element(
+                    "p",
+                    words.translate("compare.unlike", joinDifferences(comparison.differences())),
+                    "class",
+                    "reason");
         }
         for (Reason remark : comparison.remarks()) {
             html.open("p", "class", "reason").raw(words.reason(remark)).close("p");

@@ -65,11 +65,11 @@ public final class Dashboard {
     private final ClusterStateSource state;
     private final RunCurves curves;
     private final HistoryRoutes history;
-    private final RunFamilies families = new RunFamilies();
+    private final ForkCache families = new ForkCache();
     private final Tokens tokens;
     private final boolean tls;
     private final Executor blockingExecutor;
-    private final Comparisons comparisons = new Comparisons();
+    private final ComparisonCache comparisons = new ComparisonCache();
     private final OperatorTables operators = new OperatorTables();
 
     /**
@@ -209,7 +209,7 @@ public final class Dashboard {
                         job.trains() ? List.of() : operators.of(job.id(), Path.of(job.dir())),
                         scoreCurves(job),
                         request,
-                        completions(job, AnswersSection.Options.of(call.query())),
+                        completions(job, CompletionsSection.Options.of(call.query())),
                         families.tree(job, snapshot));
         };
     }
@@ -238,10 +238,11 @@ public final class Dashboard {
 
     private String renderRunComparison(Call call, JobView job, ClusterSnapshot snapshot) {
         List<JobView> jobs = new ArrayList<>(List.of(job));
-        String[] ids = call.query().getOrDefault(RunsPage.WITH_PARAMETER, "").split(",", -1);
+        String[] ids =
+                call.query().getOrDefault(RunComparisonPage.WITH_PARAMETER, "").split(",", -1);
         if (ids.length >= LineChart.MAX_CURVES) {
             throw ErrorCode.MALFORMED.exception(
-                    "so many runs do not fit into one chart", "Compare at most " + LineChart.MAX_CURVES);
+                    "there are too many runs for one chart", "Compare at most " + LineChart.MAX_CURVES);
         }
         for (String id : ids) {
             jobs.add(snapshot.jobs().stream()
@@ -251,7 +252,7 @@ public final class Dashboard {
                             "there is no training job '" + id + "' to compare with", "Choose one on the run's page")));
         }
         try {
-            return RunsPage.render(
+            return RunComparisonPage.render(
                     Language.of(call),
                     jobs,
                     jobs.stream().map(curves::points).toList(),
@@ -274,12 +275,13 @@ public final class Dashboard {
         return job.trains() ? read(job, List.of(), dir -> ScoreCurve.of(ScoresFile.read(dir))) : List.of();
     }
 
-    private static Completions completions(JobView job, AnswersSection.Options options) {
+    private static Completions completions(JobView job, CompletionsSection.Options options) {
         return job.trains()
                 ? read(
                         job,
                         Completions.NONE,
-                        dir -> Completions.read(dir, options.step(), options.verdict(), AnswersSection.MAX_COMPLETIONS))
+                        dir -> Completions.read(
+                                dir, options.step(), options.verdict(), CompletionsSection.MAX_COMPLETIONS))
                 : Completions.NONE;
     }
 

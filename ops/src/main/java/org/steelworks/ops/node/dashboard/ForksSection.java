@@ -37,7 +37,7 @@ record ForksSection(Html html, Words words) {
                     "a",
                     words.translate("forks.compare_all"),
                     "href",
-                    RunsPage.path(current, others),
+                    RunComparisonPage.path(current, others),
                     "class",
                     "button");
         }
@@ -49,13 +49,14 @@ record ForksSection(Html html, Words words) {
         html.open("li", "data-row", job.id().value()).open("div");
         html.element(
                 "a",
-                RunsPage.label(job),
+                RunComparisonPage.label(job),
                 "href",
                 "/ui/runs/" + job.id(),
                 "aria-current",
                 job.id().equals(current.id()) ? "page" : null);
         html.raw(words.badge(job.state()));
-        String forkPointText = tree.step() == null ? "" : words.translate("forks.from", Words.count(tree.step())) + " · ";
+        String forkPointText =
+                tree.step() == null ? "" : words.translate("forks.from", Words.count(tree.step())) + " · ";
         html.element("span", forkPointText + words.translate("forks.now", Words.count(job.step())), "class", "note");
         html.close("div");
         if (!tree.children().isEmpty()) {
@@ -111,9 +112,11 @@ record ForksSection(Html html, Words words) {
                 "/ui/runs/" + job.id() + "/compare",
                 "method",
                 "get");
-        html.open("label").text(words.translate("runs.with") + " ").open("select", "name", RunsPage.WITH_PARAMETER);
+        html.open("label")
+                .text(words.translate("runs.with") + " ")
+                .open("select", "name", RunComparisonPage.WITH_PARAMETER);
         others.forEach(other -> html.element(
-                "option", RunsPage.label(other), "value", other.id().value()));
+                "option", RunComparisonPage.label(other), "value", other.id().value()));
         html.close("select").close("label");
         html.element("button", words.translate("compare.go"), "type", "submit").close("form");
     }

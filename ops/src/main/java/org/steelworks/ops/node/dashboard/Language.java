@@ -79,7 +79,8 @@ enum Language {
 
     /** Translates a reason with its details. */
     String translate(Reason reason) {
-        return reason.render(code -> reasonTemplates.getProperty(code.key(), code.english()), translate("reason.separator"));
+        return reason.render(
+                code -> reasonTemplates.getProperty(code.key(), code.english()), translate("reason.separator"));
     }
 
     Set<String> keys() {

@@ -15,7 +15,7 @@ final class LoginPage {
      */
     static String render(Language language, Path tokenFile, String redirectPath, boolean tokenRejected) {
         Words words = new Words(language);
-        return new Frame(language, "/ui/login").renderStatic(words.translate("login.title"), html -> {
+        return new PageLayout(language, "/ui/login").renderStatic(words.translate("login.title"), html -> {
             html.open("section", "class", "login panel").element("h1", words.translate("login.title"));
             html.element("p", words.translate("login.how"), "class", "note");
             html.open("pre")

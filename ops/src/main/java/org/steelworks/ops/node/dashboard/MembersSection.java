@@ -115,7 +115,8 @@ record MembersSection(Html html, Words words, Sections sections) {
     }
 
     private static String usageMeter(long used, long total, String prefix) {
-        return Words.capacityMeter((double) used / total, prefix + ByteSize.format(used) + " / " + ByteSize.format(total));
+        return Words.capacityMeter(
+                (double) used / total, prefix + ByteSize.format(used) + " / " + ByteSize.format(total));
     }
 
     private static String disks(NodeFigures node) {
@@ -154,7 +155,11 @@ record MembersSection(Html html, Words words, Sections sections) {
         long total = devices.stream().mapToLong(NodeFigures.Device::memoryTotal).sum();
         return Words.utilizationMeter(
                 utilization.getAverage(),
-                words.translate("node.devices", devices.size(), Math.round(100 * utilization.getMin()), percent(utilization.getMax()))
+                words.translate(
+                                "node.devices",
+                                devices.size(),
+                                Math.round(100 * utilization.getMin()),
+                                percent(utilization.getMax()))
                         + ", " + ByteSize.format(used) + " / " + ByteSize.format(total));
     }
 }

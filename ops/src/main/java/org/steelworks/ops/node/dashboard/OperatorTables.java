@@ -7,7 +7,7 @@ import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.id.JobId;
-import org.steelworks.core.io.RecentMap;
+import org.steelworks.core.io.LruMap;
 import org.steelworks.ops.node.metrics.OperatorCounts;
 
 /**
@@ -27,7 +27,7 @@ final class OperatorTables {
         }
     }
 
-    private final Map<JobId, JobCounts> jobs = new RecentMap<>(MAX_JOBS);
+    private final Map<JobId, JobCounts> jobs = new LruMap<>(MAX_JOBS);
 
     /**
      * Returns the most recent counts that were read successfully. A persistent failure is logged only once, because

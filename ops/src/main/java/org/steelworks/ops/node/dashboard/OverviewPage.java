@@ -16,7 +16,7 @@ final class OverviewPage {
 
     static String render(Language language, ClusterSnapshot snapshot, PageRequest request) {
         Words words = new Words(language);
-        return new Frame(language, "/").live(words.translate("overview.title"), html -> {
+        return new PageLayout(language, "/").live(words.translate("overview.title"), html -> {
             html.element("h1", words.translate("overview.title"));
             new AlertSection(html, words, snapshot).renderAll();
             Sections sections = new Sections(html, words);

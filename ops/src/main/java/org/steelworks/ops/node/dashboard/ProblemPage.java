@@ -17,7 +17,7 @@ final class ProblemPage {
     static String render(Language language, String path, Problem problem, String requestId) {
         Words words = new Words(language);
         String title = words.translate(problem.status() == NOT_FOUND ? "problem.missing" : "problem.failed");
-        return new Frame(language, path).renderStatic(title, html -> {
+        return new PageLayout(language, path).renderStatic(title, html -> {
             html.open("section", "class", "login panel").element("h1", title);
             html.element("p", problem.detail(), "class", "reason bad");
             html.element("p", problem.hint());

@@ -88,7 +88,7 @@ final class RunPage {
             ForkTree forkTree) {
         Words words = new Words(language);
         String path = "/ui/runs/" + job.id();
-        return new Frame(language, path).live(job.name(), html -> {
+        return new PageLayout(language, path).live(job.name(), html -> {
             RunPage page = new RunPage(words, job, snapshot, points, events, html);
             new AlertSection(html, words, snapshot).renderForJob(job);
             page.renderHeader();
@@ -105,7 +105,8 @@ final class RunPage {
             }
             page.renderTiles();
             page.renderCharts(scores);
-            new AnswersSection(html, words).of(job.id(), AnswersSection.Options.of(request.query()), completions);
+            new CompletionsSection(html, words)
+                    .of(job.id(), CompletionsSection.Options.of(request.query()), completions);
             new ForksSection(html, words).render(job, forkTree, snapshot);
             page.renderTimeline();
             List<WorkerView> workers = snapshot.workers().stream()
@@ -129,7 +130,7 @@ final class RunPage {
             Map<String, Map<String, Double>> scores,
             PageRequest request) {
         Words words = new Words(language);
-        return new Frame(language, "/ui/runs/" + job.id()).live(job.name(), html -> {
+        return new PageLayout(language, "/ui/runs/" + job.id()).live(job.name(), html -> {
             RunPage page = new RunPage(words, job, snapshot, List.of(), events, html);
             new AlertSection(html, words, snapshot).renderForJob(job);
             page.renderHeader();
@@ -153,7 +154,7 @@ final class RunPage {
             List<VerifiedPart> verdicts,
             PageRequest request) {
         Words words = new Words(language);
-        return new Frame(language, "/ui/runs/" + job.id()).live(job.name(), html -> {
+        return new PageLayout(language, "/ui/runs/" + job.id()).live(job.name(), html -> {
             RunPage page = new RunPage(words, job, snapshot, List.of(), events, html);
             new AlertSection(html, words, snapshot).renderForJob(job);
             page.renderHeader();
@@ -310,7 +311,8 @@ final class RunPage {
         sections.tile(
                 words.translate("tile.left"), Sections.timeLeft(snapshot, job), words.translate("tile.left.under"));
         sections.tile(words.translate("tile.loss"), Words.number(loss, 4), words.translate("tile.loss.under"));
-        sections.tile(words.translate("tile.rate"), Words.number(tokensPerSecond, 0), words.translate("tile.rate.under"));
+        sections.tile(
+                words.translate("tile.rate"), Words.number(tokensPerSecond, 0), words.translate("tile.rate.under"));
         sections.tile(
                 words.translate("tile.workers"),
                 Integer.toString(job.workers()),

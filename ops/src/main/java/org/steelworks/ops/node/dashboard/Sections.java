@@ -230,7 +230,8 @@ record Sections(Html html, Words words) {
         }
         html.element(
                 "span",
-                words.translate("pages.here", page.number(), Words.count(page.pageCount()), Words.count(page.totalRows())));
+                words.translate(
+                        "pages.here", page.number(), Words.count(page.pageCount()), Words.count(page.totalRows())));
         if (page.number() < page.pageCount()) {
             html.element(
                     "a",

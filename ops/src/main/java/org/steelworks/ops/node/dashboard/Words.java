@@ -240,7 +240,15 @@ record Words(Language language) {
         }
         Instant instant = Instant.ofEpochMilli(ms);
         return new Html()
-                .element("time", TIME.format(instant), "datetime", instant.toString(), "title", TIME.format(instant), "data-age", "")
+                .element(
+                        "time",
+                        TIME.format(instant),
+                        "datetime",
+                        instant.toString(),
+                        "title",
+                        TIME.format(instant),
+                        "data-age",
+                        "")
                 .toString();
     }
 

@@ -19,7 +19,7 @@ import org.steelworks.core.io.Daemons;
 import org.steelworks.core.io.Futures;
 import org.steelworks.core.io.Resources;
 import org.steelworks.core.job.JobScheduler;
-import org.steelworks.ops.node.access.Access;
+import org.steelworks.ops.node.access.AccessControl;
 import org.steelworks.ops.node.metrics.Meters;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.node.status.ClusterStateSource;
@@ -55,7 +55,7 @@ public final class ApiRoutes {
             Path nodeDir,
             Tokens tokens,
             RecipeCheck check,
-            Access access,
+            AccessControl access,
             Uploads uploads) {
         this.state = state;
         this.meters = meters;
@@ -63,7 +63,7 @@ public final class ApiRoutes {
         Executor blocking = system.dispatchers().lookup(DispatcherSelector.blocking());
         // requests that wait for a child process must not occupy the dispatcher of the job scheduler
         Executor threadPerRequest = work -> Daemons.start("steel-request", work);
-        Confinement accessGuard = new Confinement(access, jobs, threadPerRequest);
+        AccessGuard accessGuard = new AccessGuard(access, jobs, threadPerRequest);
         SubmitRoute submit = new SubmitRoute(jobs, nodeDir, check, accessGuard, threadPerRequest);
         endpoints.addAll(new JobRoutes(jobs, submit, accessGuard, blocking).endpoints());
         this.history = new HistoryRoutes(jobs, submit, accessGuard, blocking);

@@ -23,10 +23,10 @@ final class DataRoutes {
     private static final Duration SHARD_READ_TIMEOUT = Duration.ofHours(2);
 
     private final JobClient jobs;
-    private final Confinement accessGuard;
-    private final SlowChanges changes = new SlowChanges();
+    private final AccessGuard accessGuard;
+    private final AsyncChangeTracker changes = new AsyncChangeTracker();
 
-    DataRoutes(JobClient jobs, Confinement accessGuard) {
+    DataRoutes(JobClient jobs, AccessGuard accessGuard) {
         this.accessGuard = accessGuard;
         this.jobs = jobs;
     }

@@ -31,7 +31,7 @@ public final class HistoryRoutes {
 
     private final JobClient jobs;
     private final SubmitRoute submit;
-    private final Confinement accessGuard;
+    private final AccessGuard accessGuard;
     private final Executor blocking;
     private final ChildTasks tasks;
 
@@ -44,7 +44,7 @@ public final class HistoryRoutes {
      */
     public record Samples(JobView job, long step, int offset, int total, long lastStep, List<Sample> samples) {}
 
-    HistoryRoutes(JobClient jobs, SubmitRoute submit, Confinement accessGuard, Executor blocking) {
+    HistoryRoutes(JobClient jobs, SubmitRoute submit, AccessGuard accessGuard, Executor blocking) {
         this.jobs = jobs;
         this.submit = submit;
         this.accessGuard = accessGuard;

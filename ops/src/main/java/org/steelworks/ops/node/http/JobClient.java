@@ -125,7 +125,8 @@ record JobClient(ActorRef<JobScheduler.Command> scheduler, ActorSystem<?> system
      *
      * @param key the submission's idempotency key, or null
      */
-    CompletionStage<Optional<JobAnswer>> findByIdempotencyKey(String key, Function<ActorRef<JobAnswer>, JobScheduler.Submit> submit) {
+    CompletionStage<Optional<JobAnswer>> findByIdempotencyKey(
+            String key, Function<ActorRef<JobAnswer>, JobScheduler.Submit> submit) {
         if (key == null) {
             return CompletableFuture.completedFuture(Optional.empty());
         }

@@ -54,7 +54,8 @@ record JobList(JobClient jobs) {
             List<JobView> all, JobId cursor, boolean newestFirst, Set<JobState> states, int limit, String query) {
         long from = cursor == null ? 0 : submissionNumber(cursor);
         List<JobView> matching = new ArrayList<>(all.stream()
-                .filter(job -> from == 0 || (newestFirst ? submissionNumber(job.id()) < from : submissionNumber(job.id()) > from))
+                .filter(job -> from == 0
+                        || (newestFirst ? submissionNumber(job.id()) < from : submissionNumber(job.id()) > from))
                 .filter(job -> states.contains(job.state()))
                 .toList());
         if (newestFirst) {

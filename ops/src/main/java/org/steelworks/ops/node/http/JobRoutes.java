@@ -21,7 +21,7 @@ import org.steelworks.ops.jobs.eval.VerifyFolder;
 import org.steelworks.ops.run.replay.VerifiedPart;
 
 /** Routes that submit, list, get, stop, resume, scale, reprioritize and delete jobs. */
-record JobRoutes(JobClient jobs, SubmitRoute submit, Confinement accessGuard, Executor blocking) {
+record JobRoutes(JobClient jobs, SubmitRoute submit, AccessGuard accessGuard, Executor blocking) {
     private static final Logger LOG = LoggerFactory.getLogger(JobRoutes.class);
     private static final String JOBS = "/api/v1/jobs";
 

@@ -5,7 +5,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import org.steelworks.core.io.RecentMap;
+import org.steelworks.core.io.LruMap;
 import org.steelworks.core.job.JobView;
 import org.steelworks.ops.run.curves.MetricsHistory;
 import org.steelworks.ops.run.curves.StepMetrics;
@@ -14,7 +14,7 @@ import org.steelworks.ops.run.curves.StepMetrics;
 public final class RunCurves {
     private static final int MAX_OPEN = 64;
 
-    private final Map<String, MetricsHistory> histories = new RecentMap<>(MAX_OPEN);
+    private final Map<String, MetricsHistory> histories = new LruMap<>(MAX_OPEN);
 
     /** Returns a run's current step metrics, downsampled if there are many. */
     public List<StepMetrics> points(JobView job) {

@@ -27,15 +27,15 @@ final class RunFileReader {
     private RunFileReader() {}
 
     /** A range of bytes, the offset after it, and the file's size. */
-    record Part(byte[] bytes, long next, long size) {}
+    record Chunk(byte[] bytes, long next, long size) {}
 
     /** A line without its terminator, and the offset of the next line. */
     record Line(String text, long nextOffset) {}
 
     /** Reads at most {@code limit} bytes. Returns no bytes if the file is missing or ends before the offset. */
-    static Part read(Path file, long offset, int limit) {
+    static Chunk read(Path file, long offset, int limit) {
         if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
-            return new Part(new byte[0], offset, 0);
+            return new Chunk(new byte[0], offset, 0);
         }
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
             long size = channel.size();
@@ -43,7 +43,7 @@ final class RunFileReader {
                     ? new byte[0]
                     : Channels.newInputStream(channel.position(offset))
                             .readNBytes((int) Math.min(limit, size - offset));
-            return new Part(bytes, offset + bytes.length, size);
+            return new Chunk(bytes, offset + bytes.length, size);
         } catch (IOException e) {
             throw new UncheckedIOException(file + " cannot be read", e);
         }
@@ -54,7 +54,7 @@ final class RunFileReader {
      * so that it cannot block the following lines.
      */
     static List<Line> lines(Path file, long offset, int limit) {
-        Part chunk = read(file, offset, limit);
+        Chunk chunk = read(file, offset, limit);
         List<Line> lines = new ArrayList<>();
         int start = 0;
         for (int i = 0; i < chunk.bytes().length; i++) {

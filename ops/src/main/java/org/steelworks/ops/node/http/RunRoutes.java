@@ -59,7 +59,7 @@ final class RunRoutes {
         return jobs.job(call.job())
                 .thenApplyAsync(
                         job -> {
-                            RunFileReader.Part part =
+                            RunFileReader.Chunk part =
                                     RunFileReader.read(Path.of(job.dir(), RunFileReader.LOG), offset, limit);
                             return Responses.bytes(200, ContentTypes.TEXT_PLAIN_UTF8, part.bytes())
                                     .addHeader(RawHeader.create("X-Next-Offset", Long.toString(part.next())))
@@ -110,7 +110,8 @@ final class RunRoutes {
                             Executor delayedExecutor = CompletableFuture.delayedExecutor(
                                     POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS, blockingExecutor);
                             return CompletableFuture.supplyAsync(
-                                    () -> Optional.of(Pair.create(cursor, List.<EventStream.Event>of())), delayedExecutor);
+                                    () -> Optional.of(Pair.create(cursor, List.<EventStream.Event>of())),
+                                    delayedExecutor);
                         },
                         blockingExecutor);
     }

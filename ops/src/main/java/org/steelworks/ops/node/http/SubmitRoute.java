@@ -27,7 +27,8 @@ import org.steelworks.ops.node.access.AllowedRecipe;
  *
  * @param nodeDir the folder against which relative paths of inline recipes are resolved
  */
-record SubmitRoute(JobClient jobs, Path nodeDir, RecipeCheck check, Confinement confinement, Executor blockingExecutor) {
+record SubmitRoute(
+        JobClient jobs, Path nodeDir, RecipeCheck check, AccessGuard confinement, Executor blockingExecutor) {
     private static final Set<String> FIELDS = Set.of("recipe", "folder", "dir", "name", "priority");
     /** A submit may wait for several child processes. Clients wait for 60 s. */
     private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(55);
@@ -104,7 +105,8 @@ record SubmitRoute(JobClient jobs, Path nodeDir, RecipeCheck check, Confinement 
                                                 .exception()
                                         : new CompletionException(Futures.cause(refusal));
                             })
-                            .thenComposeAsync(allowed -> send(request, allowed, priorSubmission.isPresent()), blockingExecutor);
+                            .thenComposeAsync(
+                                    allowed -> send(request, allowed, priorSubmission.isPresent()), blockingExecutor);
                 });
     }
 

@@ -43,7 +43,7 @@ final class TokenDatabase {
 
     /** An operation on a database connection. */
     @FunctionalInterface
-    private interface Work<T> {
+    private interface SqlOperation<T> {
         T execute(Connection connection) throws SQLException;
     }
 
@@ -150,7 +150,7 @@ final class TokenDatabase {
         }
     }
 
-    private <T> T withConnection(Work<T> work) throws SQLException {
+    private <T> T withConnection(SqlOperation<T> work) throws SQLException {
         Properties login = new Properties();
         login.setProperty("user", database.user());
         login.setProperty("password", database.password());

@@ -27,7 +27,7 @@ record TokenRoutes(Tokens tokens, Executor blockingExecutor) {
 
     /** An operation that blocks on the disk and the database. */
     @FunctionalInterface
-    private interface Work {
+    private interface BlockingHandler {
         HttpResponse handle() throws IOException;
     }
 
@@ -78,7 +78,7 @@ record TokenRoutes(Tokens tokens, Executor blockingExecutor) {
                 () -> Responses.json(200, json(tokens.revoke(call.params().get("id")))));
     }
 
-    private CompletionStage<HttpResponse> runBlocking(Work handler) {
+    private CompletionStage<HttpResponse> runBlocking(BlockingHandler handler) {
         return CompletableFuture.supplyAsync(
                 () -> {
                     try {

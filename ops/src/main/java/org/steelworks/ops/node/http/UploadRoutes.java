@@ -25,12 +25,12 @@ import org.steelworks.core.id.JobId;
 import org.steelworks.core.io.Daemons;
 import org.steelworks.ops.run.files.UploadId;
 import org.steelworks.ops.transfer.upload.LocalFiles;
-import org.steelworks.ops.transfer.upload.UploadCopies;
 import org.steelworks.ops.transfer.upload.UploadManifest;
+import org.steelworks.ops.transfer.upload.UploadReferences;
 import org.steelworks.ops.transfer.upload.UploadRefused;
+import org.steelworks.ops.transfer.upload.UploadReplicator;
 import org.steelworks.ops.transfer.upload.UploadState;
 import org.steelworks.ops.transfer.upload.UploadStore;
-import org.steelworks.ops.transfer.upload.UploadUsers;
 import org.steelworks.ops.transfer.upload.Uploads;
 
 /**
@@ -51,19 +51,19 @@ final class UploadRoutes {
     private static final Executor THREADS = Executors.newCachedThreadPool(Daemons.named("upload"));
 
     @FunctionalInterface
-    private interface Work {
+    private interface BlockingHandler {
         ObjectNode respond(Call call) throws IOException;
     }
 
     private final Map<String, AtomicInteger> requests = new ConcurrentHashMap<>();
     private final ActorSystem<?> system;
     private final UploadStore store;
-    private final UploadUsers users;
-    private final UploadCopies copies;
+    private final UploadReferences users;
+    private final UploadReplicator copies;
     private final Tokens tokens;
-    private final Confinement confinement;
+    private final AccessGuard confinement;
 
-    UploadRoutes(Uploads uploads, Tokens tokens, Confinement confinement) {
+    UploadRoutes(Uploads uploads, Tokens tokens, AccessGuard confinement) {
         this.system = uploads.references().system();
         this.store = uploads.store();
         this.users = uploads.references();
@@ -81,7 +81,7 @@ final class UploadRoutes {
                 Endpoint.delete(UPLOADS + "/{id}", Role.SUBMITTER, blocking(this::remove)));
     }
 
-    private Endpoint.Handler blocking(Work handler) {
+    private Endpoint.Handler blocking(BlockingHandler handler) {
         return call -> {
             AtomicInteger openRequests = requests.computeIfAbsent(namespace(call), key -> new AtomicInteger());
             if (openRequests.incrementAndGet() > REQUESTS_PER_TOKEN) {
@@ -89,12 +89,13 @@ final class UploadRoutes {
                 throw ErrorCode.UNAVAILABLE.exception(
                         "this token has " + REQUESTS_PER_TOKEN + " open upload requests", "Try again later");
             }
-            CompletionStage<HttpResponse> responseFuture = CompletableFuture.supplyAsync(() -> respond(handler, call), THREADS);
+            CompletionStage<HttpResponse> responseFuture =
+                    CompletableFuture.supplyAsync(() -> respond(handler, call), THREADS);
             return responseFuture.whenComplete((response, failure) -> openRequests.decrementAndGet());
         };
     }
 
-    private static HttpResponse respond(Work handler, Call call) {
+    private static HttpResponse respond(BlockingHandler handler, Call call) {
         try {
             return Responses.json(200, handler.respond(call));
         } catch (UploadRefused e) {
@@ -192,8 +193,8 @@ final class UploadRoutes {
         Path path = JsonBody.absolute(call.query().get("path"));
         return confinement
                 .check(call, () -> true, access -> access.reads().allows(path))
-                .thenCompose(allowed ->
-                        blocking(sameCall -> describePath(sameCall, path, allowed)).handle(call));
+                .thenCompose(allowed -> blocking(sameCall -> describePath(sameCall, path, allowed))
+                        .handle(call));
     }
 
     private ObjectNode describePath(Call call, Path path, boolean allowed) {
@@ -220,7 +221,7 @@ final class UploadRoutes {
         Map<UploadId, List<JobId>> jobsByUpload = usage.uploads().isEmpty() ? Map.of() : users.find();
         ObjectNode result = object().put("quota_bytes", quota(call)).put("used_bytes", usage.bytes());
         ArrayNode list = result.putArray("uploads");
-        for (UploadStore.Stored upload : usage.uploads()) {
+        for (UploadStore.UploadSummary upload : usage.uploads()) {
             List<JobId> jobs = jobsByUpload.getOrDefault(upload.upload(), List.of());
             String expires = upload.lastUse()
                     .plus(store.settings().expireAfter())

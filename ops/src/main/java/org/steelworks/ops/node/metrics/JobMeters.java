@@ -78,7 +78,8 @@ public final class JobMeters extends AbstractBehavior<JobMeters.Command> {
             Long since = queuedSinceMs.remove(id);
             boolean unseen = previousState == null && job.submittedMs() >= startedMs;
             if (job.state().active() && (since != null || unseen)) {
-                meters.recordQueueTime(Math.max(0, job.changedMs() - (since == null ? job.submittedMs() : since)) / 1000.0);
+                meters.recordQueueTime(
+                        Math.max(0, job.changedMs() - (since == null ? job.submittedMs() : since)) / 1000.0);
             }
         }
         if (job.state().active()) {

@@ -57,7 +57,7 @@ public final class Meters implements StepListener {
     private final Map<String, Goodput> goodputByJob = new ConcurrentHashMap<>();
     private final Map<String, Double> nativeArrays = new ConcurrentHashMap<>();
     private final Map<String, ActorView> previousViews = new HashMap<>();
-    private final Map<Tags, Work> processingByRole = new HashMap<>();
+    private final Map<Tags, ProcessingTotals> processingByRole = new HashMap<>();
     private final AtomicReference<PeerSuspicion> peers = new AtomicReference<>();
 
     /** Tracks goodput: the fraction of a run's time spent on steps that were kept. */
@@ -80,7 +80,7 @@ public final class Meters implements StepListener {
     }
 
     /** The message count and processing time of the actors of one role. */
-    private static final class Work {
+    private static final class ProcessingTotals {
         private long count;
         private double seconds;
     }
@@ -343,8 +343,8 @@ public final class Meters implements StepListener {
     /** Adds an actor's work since the last scrape, so that the total of its role never decreases. */
     private void recordWork(Tags tags, ActorView actor) {
         ActorView before = previousViews.put(actor.node() + actor.path(), actor);
-        Work sum = processingByRole.computeIfAbsent(tags, key -> {
-            Work created = new Work();
+        ProcessingTotals sum = processingByRole.computeIfAbsent(tags, key -> {
+            ProcessingTotals created = new ProcessingTotals();
             FunctionTimer.builder(
                             "steel.actor.processing",
                             created,

@@ -35,7 +35,7 @@ final class SlotProcess {
 
     record Start() implements Command {}
 
-    record NotUp(long incarnation) implements Command {}
+    record StartupTimeout(long incarnation) implements Command {}
 
     record ReattachAgain() implements Command {}
 
@@ -166,10 +166,10 @@ final class SlotProcess {
         long watchedIncarnation = incarnation;
         context.pipeToSelf(
                 process.onExit(), (code, failure) -> new Ended(watchedIncarnation, failure == null ? code : -1));
-        timers.startSingleTimer(STARTUP_TIMER, new NotUp(watchedIncarnation), STARTUP_TIMEOUT);
+        timers.startSingleTimer(STARTUP_TIMER, new StartupTimeout(watchedIncarnation), STARTUP_TIMEOUT);
     }
 
-    void adopt(KeptWorkers.Kept kept) {
+    void adopt(RetainedWorkers.RetainedWorker kept) {
         process = kept.process();
         processActorPath = kept.actor();
         incarnation = process.incarnation();
@@ -215,7 +215,7 @@ final class SlotProcess {
         }
     }
 
-    void onStartupTimeout(NotUp timeout) {
+    void onStartupTimeout(StartupTimeout timeout) {
         if (process != null && process.incarnation() == timeout.incarnation() && processRef == null) {
             kill(ReasonCode.NOT_UP.of(STARTUP_TIMEOUT.toSeconds()));
         }
@@ -295,13 +295,15 @@ final class SlotProcess {
      * Hands a running process over to the slot's next actor. Kills the process instead if it was never up or is being
      * killed.
      */
-    void handOver(KeptWorkers kept, SlotClaim claim) {
+    void handOver(RetainedWorkers kept, SlotClaim claim) {
         if (processActorPath == null || !killReason.isEmpty()) {
             terminate();
             return;
         }
         kept.keep(
-                worker.slot(), new KeptWorkers.Kept(process, processActorPath, starts, claim.setup(), claim.usesCopies()));
+                worker.slot(),
+                new RetainedWorkers.RetainedWorker(
+                        process, processActorPath, starts, claim.setup(), claim.usesCopies()));
     }
 
     void terminate() {

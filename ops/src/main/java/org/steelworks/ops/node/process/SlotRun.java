@@ -48,7 +48,7 @@ final class SlotRun {
     private final RunCopies copies;
     private final SlotTransfers transfers;
     private final Runnable onStatusChanged;
-    private final MemoryKills memoryKills = new MemoryKills();
+    private final OomKillTracker memoryKills = new OomKillTracker();
     private GpuFaults gpuFaults = new GpuFaults();
     /**
      * The process's last report of unreachable peers, or null. It becomes the slot's failure if a run releases the slot
@@ -92,7 +92,7 @@ final class SlotRun {
     }
 
     /** Continues the run of the slot's previous actor. */
-    void adopt(KeptWorkers.Kept retained) {
+    void adopt(RetainedWorkers.RetainedWorker retained) {
         claim.resume(retained.setup(), retained.elsewhere());
         if (claim.usesCopies()) {
             copies.retain(claim.run(), worker);
@@ -108,7 +108,8 @@ final class SlotRun {
         timers.cancel(ENTER_TIMER);
         timers.cancel(LIVENESS_TIMER);
         boolean oomKilled = !killed && ended.wasOomKilled(exitCode);
-        Reason refusal = oomKilled ? memoryKills.recordKill(claim.run(), ended.uptimeMs(System.nanoTime())) : Reason.NONE;
+        Reason refusal =
+                oomKilled ? memoryKills.recordKill(claim.run(), ended.uptimeMs(System.nanoTime())) : Reason.NONE;
         ended.gpuFault(exitCode).ifPresent(gpu -> gpuFaults.recordFault(gpu, reason, claim.run(), System.nanoTime()));
         claim.reportExit(ended.incarnation(), reason, !killed && WorkerProcess.isCrash(exitCode));
         reportRefusal(refusal);
@@ -275,7 +276,8 @@ final class SlotRun {
             openProgress = report.progress();
             return;
         }
-        if (!enterRunAnswered && (message instanceof WorkerProtocol.Offered || message instanceof WorkerProtocol.Refused)) {
+        if (!enterRunAnswered
+                && (message instanceof WorkerProtocol.Offered || message instanceof WorkerProtocol.Refused)) {
             enterRunAnswered = true;
             timers.cancel(ENTER_TIMER);
         }
@@ -286,7 +288,8 @@ final class SlotRun {
             context.pipeToSelf(transfers.send(part), (done, failure) -> new Sent(part, failure));
         } else if (message instanceof WorkerProtocol.Notified notified
                 && notified.notice() instanceof StepNotice.Heartbeat heartbeat) {
-            claim.forwardToCoordinator(new WorkerProtocol.Notified(notified.run(), member, transfers.adjustHeartbeat(heartbeat)));
+            claim.forwardToCoordinator(
+                    new WorkerProtocol.Notified(notified.run(), member, transfers.adjustHeartbeat(heartbeat)));
         } else {
             claim.forwardToCoordinator(message);
         }

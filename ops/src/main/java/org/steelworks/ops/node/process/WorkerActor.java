@@ -26,7 +26,7 @@ import org.steelworks.ops.transfer.copy.RunCopies;
  * or has failed repeatedly.
  *
  * <p>Starting a process blocks briefly, so spawn this actor on the blocking dispatcher. When the actor stops, a running
- * process is handed to the next actor through {@link KeptWorkers}. A restart of the actor kills the process.
+ * process is handed to the next actor through {@link RetainedWorkers}. A restart of the actor kills the process.
  */
 public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     private static final Duration DRAIN_RETRY_INTERVAL = Duration.ofMillis(250);
@@ -40,7 +40,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
                     FromProcess,
                     SlotProcess.Ended,
                     SlotProcess.Start,
-                    SlotProcess.NotUp,
+                    SlotProcess.StartupTimeout,
                     SlotProcess.ReattachAgain,
                     SlotRun.EnterAgain,
                     SlotRun.Fetched,
@@ -68,7 +68,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
         void changed(SlotStatus status);
     }
 
-    private final KeptWorkers retainedWorkers;
+    private final RetainedWorkers retainedWorkers;
     private final WorkerId worker;
     private final StatusListener listener;
     private final TimerScheduler<Command> timers;
@@ -81,7 +81,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     static Behavior<Command> create(
             WorkerSettings settings,
             WorkerStreams streams,
-            KeptWorkers retainedWorkers,
+            RetainedWorkers retainedWorkers,
             RunCopies copies,
             int slot,
             boolean drained,
@@ -89,14 +89,24 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
             Clock clock,
             StatusListener listener) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> new WorkerActor(
-                context, settings, streams, retainedWorkers, copies, slot, drained, schedule, clock, listener, timers)));
+                context,
+                settings,
+                streams,
+                retainedWorkers,
+                copies,
+                slot,
+                drained,
+                schedule,
+                clock,
+                listener,
+                timers)));
     }
 
     private WorkerActor(
             ActorContext<Command> context,
             WorkerSettings settings,
             WorkerStreams streams,
-            KeptWorkers retainedWorkers,
+            RetainedWorkers retainedWorkers,
             RunCopies copies,
             int slot,
             boolean drained,
@@ -118,7 +128,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
                 context, timers, worker, settings, streams, inbox, schedule, clock, new ProcessEvents());
         this.run = new SlotRun(context, timers, worker, process, claim, copies, this::report);
         register();
-        KeptWorkers.Kept keptProcess = retainedWorkers.take(slot);
+        RetainedWorkers.RetainedWorker keptProcess = retainedWorkers.take(slot);
         if (keptProcess == null) {
             process.start();
         } else {
@@ -141,7 +151,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
                 .onMessage(FromProcess.class, wrapper -> handle(() -> onFromProcess(wrapper.message())))
                 .onMessage(SlotProcess.Ended.class, ended -> handle(() -> process.onEnded(ended)))
                 .onMessage(SlotProcess.Start.class, start -> handle(process::start))
-                .onMessage(SlotProcess.NotUp.class, timeout -> handle(() -> process.onStartupTimeout(timeout)))
+                .onMessage(SlotProcess.StartupTimeout.class, timeout -> handle(() -> process.onStartupTimeout(timeout)))
                 .onMessage(SlotProcess.ReattachAgain.class, again -> handle(process::reattach))
                 .onMessage(SlotRun.EnterAgain.class, again -> handle(run::onEnterAgain))
                 .onMessage(SlotRun.Fetched.class, fetched -> handle(() -> run.onFetched(fetched)))

@@ -25,7 +25,7 @@ public final class WorkerProcess {
     private final long logOffset;
     private final long incarnation;
     private final long startedNs;
-    private final long oomKillsAtStart = MemoryKills.kernelKillCount();
+    private final long oomKillsAtStart = OomKillTracker.kernelKillCount();
 
     private WorkerProcess(
             ChildProcess process, WorkerCommand command, long logOffset, long incarnation, long startedNs) {
@@ -103,7 +103,7 @@ public final class WorkerProcess {
      * the same.
      */
     boolean wasOomKilled(int exitCode) {
-        return exitCode == SIGNAL_EXIT_BASE + SIGKILL && MemoryKills.kernelKillCount() > oomKillsAtStart;
+        return exitCode == SIGNAL_EXIT_BASE + SIGKILL && OomKillTracker.kernelKillCount() > oomKillsAtStart;
     }
 
     /** Returns the GPU error that ended the process, if that was the cause. */

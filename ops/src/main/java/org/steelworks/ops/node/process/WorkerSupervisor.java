@@ -29,7 +29,7 @@ import org.steelworks.ops.transfer.copy.RunCopies;
 /**
  * Owns the worker slots of a node. Waits until the workers left over from the node's previous process have exited, and
  * then starts one {@link WorkerActor} per slot. When the supervisor stops, those actors stop too and leave their
- * processes in {@link KeptWorkers}.
+ * processes in {@link RetainedWorkers}.
  *
  * <p>Writes the pid file, so spawn it on the blocking dispatcher.
  */
@@ -45,15 +45,15 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
 
     private record Changed(SlotStatus status) implements Command {}
 
-    private record OldGone(Throwable failure) implements Command {}
+    private record LeftoversExited(Throwable failure) implements Command {}
 
-    private record KillOld() implements Command {}
+    private record KillLeftovers() implements Command {}
 
     private record ControlRequest(WorkerControl.Wish request) implements Command {}
 
     private final WorkerSettings settings;
     private final WorkerStreams streams;
-    private final KeptWorkers retainedWorkers;
+    private final RetainedWorkers retainedWorkers;
     private final RestartSchedule schedule;
     private final Clock clock;
     private final Consumer<SlotStatus> statusListener;
@@ -77,7 +77,7 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
     public static Behavior<Command> create(
             WorkerSettings settings,
             WorkerStreams streams,
-            KeptWorkers retainedWorkers,
+            RetainedWorkers retainedWorkers,
             Clock clock,
             Consumer<SlotStatus> statusListener) {
         return create(settings, streams, retainedWorkers, RestartSchedule.DEFAULT, clock, statusListener);
@@ -86,19 +86,19 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
     static Behavior<Command> create(
             WorkerSettings settings,
             WorkerStreams streams,
-            KeptWorkers retainedWorkers,
+            RetainedWorkers retainedWorkers,
             RestartSchedule schedule,
             Clock clock,
             Consumer<SlotStatus> statusListener) {
-        return Behaviors.setup(context -> Behaviors.withTimers(
-                timers -> new WorkerSupervisor(context, settings, streams, retainedWorkers, schedule, clock, statusListener, timers)));
+        return Behaviors.setup(context -> Behaviors.withTimers(timers -> new WorkerSupervisor(
+                context, settings, streams, retainedWorkers, schedule, clock, statusListener, timers)));
     }
 
     private WorkerSupervisor(
             ActorContext<Command> context,
             WorkerSettings settings,
             WorkerStreams streams,
-            KeptWorkers retainedWorkers,
+            RetainedWorkers retainedWorkers,
             RestartSchedule schedule,
             Clock clock,
             Consumer<SlotStatus> statusListener,
@@ -113,7 +113,9 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
         this.statusListener = statusListener;
         this.timers = timers;
         this.pids = new PidFile(settings.dir());
-        pids.alive().stream().filter(process -> !retainedWorkers.has(process.pid())).forEach(leftovers::add);
+        pids.alive().stream()
+                .filter(process -> !retainedWorkers.has(process.pid()))
+                .forEach(leftovers::add);
         this.copies = new RunCopies(context.getSystem(), settings.dir().resolve("copies"), retainedWorkers.anyInRun());
         this.drainMarker = new DrainMark(settings.dir());
         this.drained = drainMarker.isSet();
@@ -128,8 +130,8 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
     @Override
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
-                .onMessage(OldGone.class, this::onLeftoversExited)
-                .onMessage(KillOld.class, this::onKillLeftovers)
+                .onMessage(LeftoversExited.class, this::onLeftoversExited)
+                .onMessage(KillLeftovers.class, this::onKillLeftovers)
                 .onMessage(Changed.class, this::onChanged)
                 .onMessage(KillWorker.class, this::onKillWorker)
                 .onMessage(ControlRequest.class, this::onControlRequest)
@@ -146,11 +148,11 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
         }
         CompletionStage<Void> gone = CompletableFuture.allOf(
                 leftovers.stream().map(ProcessHandle::onExit).toArray(CompletableFuture[]::new));
-        getContext().pipeToSelf(gone, (done, failure) -> new OldGone(failure));
-        timers.startSingleTimer(new KillOld(), LEFTOVER_EXIT_TIMEOUT);
+        getContext().pipeToSelf(gone, (done, failure) -> new LeftoversExited(failure));
+        timers.startSingleTimer(new KillLeftovers(), LEFTOVER_EXIT_TIMEOUT);
     }
 
-    private Behavior<Command> onKillLeftovers(KillOld timeout) {
+    private Behavior<Command> onKillLeftovers(KillLeftovers timeout) {
         for (ProcessHandle process : leftovers) {
             if (process.isAlive()) {
                 getContext()
@@ -162,7 +164,7 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
         return this;
     }
 
-    private Behavior<Command> onLeftoversExited(OldGone gone) {
+    private Behavior<Command> onLeftoversExited(LeftoversExited gone) {
         timers.cancelAll();
         leftovers.clear();
         for (int slot = 0; slot < settings.slots(); slot++) {
@@ -225,7 +227,8 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
             boolean allIdle =
                     statuses.values().stream().allMatch(status -> status.run().isEmpty());
             leave.replyTo()
-                    .tell(new WorkerControl.Answer(allIdle, allIdle ? "no worker is in a run" : "workers are still in runs"));
+                    .tell(new WorkerControl.Answer(
+                            allIdle, allIdle ? "no worker is in a run" : "workers are still in runs"));
         }
         return this;
     }

@@ -145,7 +145,14 @@ final class AlertRule {
                 kind = Kind.DISK_LOW;
             }
             if (kind != null) {
-                add(kind, node.node(), node.atMs(), Reason.NONE, node.node(), disk.path(), ByteSize.format(disk.free()));
+                add(
+                        kind,
+                        node.node(),
+                        node.atMs(),
+                        Reason.NONE,
+                        node.node(),
+                        disk.path(),
+                        ByteSize.format(disk.free()));
             }
         }
     }
@@ -158,7 +165,7 @@ final class AlertRule {
         }
     }
 
-    private void slow(SlowWorkers.Slow slow) {
+    private void slow(SlowWorkers.Straggler slow) {
         if (slow.worker() == null || slow.worker().isEmpty()) {
             add(Kind.DATA_SLOW, slow.job(), slow.sinceMs(), slow.reason(), slow.job());
         } else {
@@ -235,7 +242,12 @@ final class AlertRule {
 
     private void checkCheckpoints(JobView job, RunFacts run) {
         if (run.checkpointsFailingSinceMs() != 0) {
-            add(Kind.CHECKPOINTS_FAIL, job, run.checkpointsFailingSinceMs(), run.checkpointFailure(), job.step() - run.checkpointStep());
+            add(
+                    Kind.CHECKPOINTS_FAIL,
+                    job,
+                    run.checkpointsFailingSinceMs(),
+                    run.checkpointFailure(),
+                    job.step() - run.checkpointStep());
             return;
         }
         boolean checkpointOverdue = run.checkpointEvery() == 0

@@ -31,7 +31,7 @@ record ClusterFacts(
         List<WorkerView> workers,
         Map<String, Integer> workerExits,
         List<RefusedWorkers.Refused> refusedWorkers,
-        List<SlowWorkers.Slow> slowWorkers,
+        List<SlowWorkers.Straggler> slowWorkers,
         Map<String, FailingMirrors.Failure> mirrors,
         Iterable<JobView> jobs,
         Map<String, RunFacts> runs) {

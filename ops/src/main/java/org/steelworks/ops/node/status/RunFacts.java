@@ -34,7 +34,7 @@ public record RunFacts(
         long checkpointEvery,
         long checkpointsFailingSinceMs,
         Reason checkpointFailure,
-        RunSigns progressSignals) {
+        ProgressSignals progressSignals) {
     private static final double SMOOTHING = 0.2;
     /** Reasons that describe progress rather than a wait. */
     private static final List<ReasonCode> PROGRESS_REASONS =
@@ -43,7 +43,7 @@ public record RunFacts(
     private static final Pattern NUMBERS = Pattern.compile("[0-9]+");
 
     static RunFacts initial(long nowMs) {
-        return new RunFacts(nowMs, 0, 0, Double.NaN, 0, 0, 0, 0, 0, Reason.NONE, RunSigns.NONE);
+        return new RunFacts(nowMs, 0, 0, Double.NaN, 0, 0, 0, 0, 0, Reason.NONE, ProgressSignals.NONE);
     }
 
     /**
@@ -71,7 +71,7 @@ public record RunFacts(
                     checkpointEvery,
                     job.state().active() ? checkpointsFailingSinceMs : 0,
                     checkpointFailure,
-                    job.state().active() ? progressSignals : RunSigns.NONE);
+                    job.state().active() ? progressSignals : ProgressSignals.NONE);
         }
         boolean isFirstStep = lastStepAtMs == 0;
         if (!isFirstStep && job.step() == step) {
@@ -106,7 +106,7 @@ public record RunFacts(
                 checkpointEvery,
                 checkpointsFailingSinceMs,
                 checkpointFailure,
-                job.step() == step ? progressSignals : RunSigns.NONE);
+                job.step() == step ? progressSignals : ProgressSignals.NONE);
     }
 
     /** Returns the facts updated with an event of the run. */

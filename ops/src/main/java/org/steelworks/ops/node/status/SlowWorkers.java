@@ -8,13 +8,13 @@ import org.steelworks.core.reason.Reason;
 
 /** Tracks the stragglers of each run: slow workers, or a slow feed. Confined to the board's thread. */
 final class SlowWorkers {
-    private final Map<String, Slow> stragglers = new TreeMap<>();
+    private final Map<String, Straggler> stragglers = new TreeMap<>();
 
     /**
      * @param worker the worker's id, or null or empty for the feed
      * @param sinceMs when the slowness was detected
      */
-    record Slow(String job, String worker, Reason reason, long sinceMs) {}
+    record Straggler(String job, String worker, Reason reason, long sinceMs) {}
 
     /**
      * A new generation clears a run's stragglers. Workers that are still slow are detected again within a few steps.
@@ -23,7 +23,7 @@ final class SlowWorkers {
         switch (event.type()) {
             case "generation" -> forgetJob(event.job());
             case "slow", "data_slow" ->
-                stragglers.put(key(event), new Slow(event.job(), event.worker(), event.reason(), event.timeMs()));
+                stragglers.put(key(event), new Straggler(event.job(), event.worker(), event.reason(), event.timeMs()));
             case "steady", "data_steady" -> stragglers.remove(key(event));
             default -> {
                 // Other events do not concern speed.
@@ -39,7 +39,7 @@ final class SlowWorkers {
         stragglers.values().removeIf(slow -> slow.job().equals(job));
     }
 
-    List<Slow> current() {
+    List<Straggler> current() {
         return new ArrayList<>(stragglers.values());
     }
 }

@@ -90,7 +90,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
 
     private record Boards(Set<ActorRef<Command>> actors) implements Command {}
 
-    private record Share() implements Command {}
+    private record BroadcastRoster() implements Command {}
 
     /** The members as this board's node sees them. Only sent locally. */
     public record MembersChanged(ClusterView view) implements Command {}
@@ -102,7 +102,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
     /** A timer tick that re-evaluates the alerts, because some are caused by the absence of updates. */
     private record Tick() implements Command {}
 
-    private record Noticed(SchedulerNotice notice) implements Command {}
+    private record SchedulerNoticeReceived(SchedulerNotice notice) implements Command {}
 
     private record Unsubscribe(ActorRef<StatusChange> subscriber) implements Command {}
 
@@ -150,7 +150,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
         receptionist.tell(Receptionist.register(KEY, context.getSelf()));
         ActorRef<JobView> jobViews = context.messageAdapter(JobView.class, JobChanged::new);
         receptionist.tell(Receptionist.register(JobScheduler.WATCHERS, jobViews));
-        ActorRef<SchedulerNotice> notices = context.messageAdapter(SchedulerNotice.class, Noticed::new);
+        ActorRef<SchedulerNotice> notices = context.messageAdapter(SchedulerNotice.class, SchedulerNoticeReceived::new);
         receptionist.tell(Receptionist.register(JobScheduler.NOTICES, notices));
     }
 
@@ -158,7 +158,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
     public static Behavior<Command> create(Clock clock, String node, Path dir) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
             timers.startTimerWithFixedDelay(new Tick(), TICK_INTERVAL);
-            timers.startTimerWithFixedDelay(new Share(), ROSTER_BROADCAST_INTERVAL);
+            timers.startTimerWithFixedDelay(new BroadcastRoster(), ROSTER_BROADCAST_INTERVAL);
             return new StatusBoard(context, clock, node, dir);
         }));
     }
@@ -182,8 +182,8 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
                 .onMessage(NodesKnown.class, this::onRosterBatch)
                 .onMessage(Dismiss.class, this::onDismiss)
                 .onMessage(Boards.class, this::onBoards)
-                .onMessage(Share.class, share -> broadcastRoster())
-                .onMessage(Noticed.class, this::onSchedulerNotice)
+                .onMessage(BroadcastRoster.class, share -> broadcastRoster())
+                .onMessage(SchedulerNoticeReceived.class, this::onSchedulerNotice)
                 .onMessage(MembersChanged.class, this::onMembersChanged)
                 .onMessage(GetSnapshot.class, this::onGetSnapshot)
                 .onMessage(Subscribe.class, this::onSubscribe)
@@ -285,7 +285,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
         return this;
     }
 
-    private Behavior<Command> onSchedulerNotice(Noticed message) {
+    private Behavior<Command> onSchedulerNotice(SchedulerNoticeReceived message) {
         SchedulerNotice notice = message.notice();
         String node = members.members().stream()
                 .filter(member -> member.address().equals(notice.node()))

@@ -24,8 +24,9 @@ final class CheckpointSink implements SnapshotSink {
     }
 
     @Override
-    public Part write(long step, List<Bucket> buckets, Lender lender) throws IOException {
-        BucketGroup group = writer.write(step, member, buckets, (bucket, use) -> lender.withBucket(bucket, use::accept));
+    public Part write(long step, List<Bucket> buckets, BucketProvider lender) throws IOException {
+        BucketGroup group =
+                writer.write(step, member, buckets, (bucket, use) -> lender.withBucket(bucket, use::accept));
         List<SavedBucket> saved = new ArrayList<>();
         for (BucketEntry entry : group.entries()) {
             saved.add(new SavedBucket(entry.bucket().ordinal(), entry.positions(), entry.checksums()));

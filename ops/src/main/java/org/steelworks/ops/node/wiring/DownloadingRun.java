@@ -13,14 +13,14 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.steelworks.core.hub.HubException;
 import org.steelworks.core.hub.HubName;
-import org.steelworks.core.hub.HubUse;
+import org.steelworks.core.hub.HubReference;
 import org.steelworks.core.job.DownloadRequest;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunUpdate;
 import org.steelworks.ops.remote.hub.Hub;
 import org.steelworks.ops.remote.hub.HubProgress;
 import org.steelworks.ops.remote.hub.HubSettings;
-import org.steelworks.ops.run.data.DataAnswers;
+import org.steelworks.ops.run.data.DataChangeReplies;
 
 /**
  * Downloads a job's hub models, and then starts the actual run as its child. The download uses a dedicated thread, and
@@ -78,7 +78,7 @@ final class DownloadingRun extends AbstractBehavior<DownloadingRun.Message> {
                 self.tell(new Progress(message));
             }
         });
-        for (HubUse use : request.models()) {
+        for (HubReference use : request.models()) {
             try {
                 hub.fetch(use.name(), use.part());
             } catch (HubException e) {
@@ -110,7 +110,7 @@ final class DownloadingRun extends AbstractBehavior<DownloadingRun.Message> {
             pendingScale = workers;
         } else if (command instanceof RunCommand.ChangeData change) {
             change.replyTo()
-                    .tell(DataAnswers.refused(
+                    .tell(DataChangeReplies.refused(
                             new IOException("the job is still downloading its model: ask again once it runs")));
         } else if (!ended) {
             end(new RunUpdate.Stopped(request.step()));

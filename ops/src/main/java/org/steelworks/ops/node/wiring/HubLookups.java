@@ -20,7 +20,7 @@ import org.apache.pekko.actor.typed.TypedActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.steelworks.core.hub.HubException;
 import org.steelworks.core.hub.HubModels;
-import org.steelworks.core.hub.HubUse;
+import org.steelworks.core.hub.HubReference;
 import org.steelworks.core.io.Daemons;
 import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobOwner;
@@ -67,7 +67,7 @@ final class HubLookups extends BehaviorInterceptor<Command, Command> {
     }
 
     /** Looks up the models, and returns whether their configurations reached the cache in time. Blocks. */
-    static boolean ensureCached(List<HubUse> hubReferences, HubSettings settings) {
+    static boolean ensureCached(List<HubReference> hubReferences, HubSettings settings) {
         return withTimeout(LOOKUP_TIMEOUT, () -> refusal(new Hub(settings, HubProgress.NONE), hubReferences)
                         .isEmpty())
                 .join()
@@ -84,7 +84,7 @@ final class HubLookups extends BehaviorInterceptor<Command, Command> {
     public Behavior<Command> aroundReceive(
             TypedActorContext<Command> context, Command command, ReceiveTarget<Command> scheduler) {
         if (command instanceof Submit submit && !lookedUp.remove(submit)) {
-            List<HubUse> hubReferences =
+            List<HubReference> hubReferences =
                     RunRecipes.reader().hubNames(submit.recipe(), submit.recipeName(), Path.of(submit.folder()));
             if (!hubReferences.isEmpty()) {
                 lookUp(submit, hubReferences, context.asJava().getSelf());
@@ -94,7 +94,7 @@ final class HubLookups extends BehaviorInterceptor<Command, Command> {
         return scheduler.apply(context, command);
     }
 
-    private void lookUp(Submit submit, List<HubUse> hubReferences, ActorRef<Command> self) {
+    private void lookUp(Submit submit, List<HubReference> hubReferences, ActorRef<Command> self) {
         HubSettings hubSettings = JobOwner.isConfined(submit.owner()) ? settings.anonymous() : settings;
         var unused = withTimeout(timeout, () -> refusal(new Hub(hubSettings, HubProgress.NONE), hubReferences))
                 .thenApply(answer -> answer.orElseGet(
@@ -107,8 +107,8 @@ final class HubLookups extends BehaviorInterceptor<Command, Command> {
                 }));
     }
 
-    private static Optional<JobAnswer.Refused> refusal(HubModels hub, List<HubUse> hubReferences) {
-        for (HubUse reference : hubReferences) {
+    private static Optional<JobAnswer.Refused> refusal(HubModels hub, List<HubReference> hubReferences) {
+        for (HubReference reference : hubReferences) {
             try {
                 hub.pin(reference);
             } catch (HubException e) {

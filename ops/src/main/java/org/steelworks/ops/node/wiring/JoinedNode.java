@@ -18,7 +18,7 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.steelworks.core.aeron.DataPlaneLost;
-import org.steelworks.core.aeron.MediaDriverRefused;
+import org.steelworks.core.aeron.MediaDriverStartException;
 import org.steelworks.core.node.JoinRefusals;
 import org.steelworks.core.node.Node;
 import org.steelworks.core.node.NodeSettings;
@@ -26,7 +26,7 @@ import org.steelworks.data.clean.actor.UnitHost;
 import org.steelworks.data.clean.actor.UnitProcesses;
 import org.steelworks.ops.jobs.eval.EvalHost;
 import org.steelworks.ops.node.metrics.Meters;
-import org.steelworks.ops.node.process.KeptWorkers;
+import org.steelworks.ops.node.process.RetainedWorkers;
 import org.steelworks.ops.node.process.WorkerControl;
 import org.steelworks.ops.node.process.WorkerSettings;
 import org.steelworks.ops.node.process.WorkerStreams;
@@ -48,9 +48,9 @@ public final class JoinedNode implements AutoCloseable {
 
     private final Node node;
     private final NodeFeed feed;
-    private final KeptWorkers keptWorkers;
+    private final RetainedWorkers keptWorkers;
 
-    private JoinedNode(Node node, NodeFeed feed, KeptWorkers keptWorkers) {
+    private JoinedNode(Node node, NodeFeed feed, RetainedWorkers keptWorkers) {
         this.keptWorkers = keptWorkers;
         this.node = node;
         this.feed = feed;
@@ -69,13 +69,14 @@ public final class JoinedNode implements AutoCloseable {
             feed = NodeFeed.start(config, settings, slots(config, settings));
             NodeFeed started = feed;
             WorkerStreams streams = new WorkerStreams();
-            KeptWorkers keptWorkers = new KeptWorkers();
+            RetainedWorkers keptWorkers = new RetainedWorkers();
             return new JoinedNode(
                     Node.start(
-                            settings, incarnation -> guardian(config, settings, started, streams, keptWorkers, incarnation)),
+                            settings,
+                            incarnation -> guardian(config, settings, started, streams, keptWorkers, incarnation)),
                     feed,
                     keptWorkers);
-        } catch (IllegalStateException | UncheckedIOException | MediaDriverRefused | DataPlaneLost e) {
+        } catch (IllegalStateException | UncheckedIOException | MediaDriverStartException | DataPlaneLost e) {
             if (feed != null) {
                 feed.close();
             }
@@ -92,7 +93,7 @@ public final class JoinedNode implements AutoCloseable {
             NodeSettings settings,
             NodeFeed feed,
             WorkerStreams streams,
-            KeptWorkers keptWorkers,
+            RetainedWorkers keptWorkers,
             int incarnation) {
         return Behaviors.setup(context -> {
             Clock clock = Clock.systemUTC();
@@ -121,7 +122,7 @@ public final class JoinedNode implements AutoCloseable {
                     context.spawn(workers, "workers", props);
                 } else {
                     // The cluster refused this node, so avoid starting worker processes for every join attempt.
-                    context.spawn(OnceMember.of(workers, "workers", props), "workers-later");
+                    context.spawn(SpawnOnMemberUp.of(workers, "workers", props), "workers-later");
                 }
             }
             return Behaviors.empty();
@@ -133,7 +134,7 @@ public final class JoinedNode implements AutoCloseable {
             NodeSettings settings,
             NodeFeed feed,
             WorkerStreams streams,
-            KeptWorkers keptWorkers,
+            RetainedWorkers keptWorkers,
             Clock clock,
             ActorRef<BoardBroadcaster.Command> broadcaster,
             int incarnation) {

@@ -29,14 +29,14 @@ import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.aeron.DataPlaneLost;
-import org.steelworks.core.aeron.MediaDriverRefused;
+import org.steelworks.core.aeron.MediaDriverStartException;
 import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.node.Node;
 import org.steelworks.core.node.NodeSettings;
 import org.steelworks.ops.node.http.HttpServer;
 import org.steelworks.ops.node.http.Tokens;
-import org.steelworks.ops.node.process.KeptWorkers;
+import org.steelworks.ops.node.process.RetainedWorkers;
 import org.steelworks.ops.node.process.WorkerStreams;
 import org.steelworks.ops.node.process.WorkerSupervisor;
 import org.steelworks.ops.platform.child.TaskSettings;
@@ -82,7 +82,7 @@ public final class LocalNode implements AutoCloseable {
 
     private final NodeFeed feed;
     private final Node node;
-    private final KeptWorkers retainedWorkers;
+    private final RetainedWorkers retainedWorkers;
     private final Tokens tokens;
     private final SlotTracker slots;
     private final AtomicReference<Started> started;
@@ -97,7 +97,7 @@ public final class LocalNode implements AutoCloseable {
     private LocalNode(
             NodeFeed feed,
             Node node,
-            KeptWorkers retainedWorkers,
+            RetainedWorkers retainedWorkers,
             Tokens tokens,
             SlotTracker slots,
             AtomicReference<Started> started) {
@@ -136,12 +136,13 @@ public final class LocalNode implements AutoCloseable {
                             "the node did not start within " + START_TIMEOUT.toSeconds()
                                     + " s: is this machine very busy?",
                             e));
-        } catch (IllegalStateException | UncheckedIOException | MediaDriverRefused | DataPlaneLost e) {
+        } catch (IllegalStateException | UncheckedIOException | MediaDriverStartException | DataPlaneLost e) {
             throw closeAfterFailure(openResources, new NodeFailure(e.getMessage(), e));
         }
     }
 
-    private static LocalNode start(Options options, Config config, NodeSettings settings, Deque<AutoCloseable> openResources)
+    private static LocalNode start(
+            Options options, Config config, NodeSettings settings, Deque<AutoCloseable> openResources)
             throws IOException, InterruptedException, ExecutionException, TimeoutException {
         NodeFeed feed = NodeFeed.start(config, settings, options.slots());
         openResources.push(feed);
@@ -149,7 +150,7 @@ public final class LocalNode implements AutoCloseable {
         CompletableFuture<Started> ready = new CompletableFuture<>();
         AtomicReference<Started> started = new AtomicReference<>();
         SlotTracker slots = new SlotTracker(options.slots());
-        KeptWorkers retainedWorkers = new KeptWorkers();
+        RetainedWorkers retainedWorkers = new RetainedWorkers();
         openResources.push(retainedWorkers);
         NodeGuardian guardian = new NodeGuardian(
                 options,

@@ -14,7 +14,7 @@ import org.apache.pekko.stream.Materializer;
 import org.steelworks.core.io.Futures;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.node.NodeSettings;
-import org.steelworks.ops.node.access.Access;
+import org.steelworks.ops.node.access.AccessControl;
 import org.steelworks.ops.node.dashboard.Dashboard;
 import org.steelworks.ops.node.http.ApiRoutes;
 import org.steelworks.ops.node.http.AuditLog;
@@ -31,10 +31,10 @@ import org.steelworks.ops.platform.child.ChildTask;
 import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.transfer.download.DownloadHost;
 import org.steelworks.ops.transfer.standby.UploadPeers;
-import org.steelworks.ops.transfer.upload.UploadCopies;
+import org.steelworks.ops.transfer.upload.UploadReferences;
+import org.steelworks.ops.transfer.upload.UploadReplicator;
 import org.steelworks.ops.transfer.upload.UploadSettings;
 import org.steelworks.ops.transfer.upload.UploadStore;
-import org.steelworks.ops.transfer.upload.UploadUsers;
 import org.steelworks.ops.transfer.upload.Uploads;
 
 /** Starts the HTTP servers for a node's API and dashboard. */
@@ -65,7 +65,7 @@ final class NodeApi {
             Config config,
             NodeSettings settings,
             Tokens tokens,
-            Access access,
+            AccessControl access,
             ClusterStateSource state,
             ActorRef<JobScheduler.Command> scheduler,
             Meters meters) {
@@ -82,8 +82,8 @@ final class NodeApi {
         tokens.startSyncing(settings.jobs().database(), settings.name(), system);
         Uploads uploads = new Uploads(
                 store,
-                new UploadUsers(system, scheduler),
-                settings.jobs().replicated() ? UploadPeers.start(system, store) : UploadCopies.NONE);
+                new UploadReferences(system, scheduler),
+                settings.jobs().replicated() ? UploadPeers.start(system, store) : UploadReplicator.NONE);
         uploads.sweepRegularly();
         ChildTasks tasks = ChildTasks.of(system);
         tasks.keepWarm(ChildTask.Kind.REQUEST);
@@ -109,8 +109,8 @@ final class NodeApi {
             Dashboard dashboard = new Dashboard(
                     system, state, curves, api.history(), tokens, http.tls().isPresent());
             bound = bound.thenCompose(boundServers -> bind(system, http, routes, dashboard, tokens, audit)
-                    .thenApply(server ->
-                            Stream.concat(boundServers.stream(), Stream.of(server)).toList()));
+                    .thenApply(server -> Stream.concat(boundServers.stream(), Stream.of(server))
+                            .toList()));
         }
         return bound;
     }

@@ -41,7 +41,7 @@ record NodeFeed(MediaDriverOwner driver, FeedAgent agent) implements AutoCloseab
      * Starts the media driver and the feed agent.
      *
      * @param workers the number of workers on this machine
-     * @throws org.steelworks.core.aeron.MediaDriverRefused if the driver's folder cannot be used
+     * @throws org.steelworks.core.aeron.MediaDriverStartException if the driver's folder cannot be used
      */
     static NodeFeed start(Config config, NodeSettings settings, int workers) {
         AeronSettings aeron = AeronSettings.from(config);

@@ -58,7 +58,8 @@ public final class NodeFile {
                             file + ": the key " + key + " is missing; every node of a cluster sets its own");
                 }
             }
-            Config overrides = fileConfig.withValue(
+            Config overrides = fileConfig
+                    .withValue(
                             DIR,
                             ConfigValueFactory.fromAnyRef(file.toAbsolutePath()
                                     .resolveSibling(fileConfig.getString(DIR))
@@ -220,7 +221,9 @@ public final class NodeFile {
     public String description() {
         return settings.name() + " " + new TreeSet<>(settings.roles()) + " at " + settings.host()
                 + (settings.port() == 0 ? ", a free port" : ":" + settings.port())
-                + (mergedConfig.getString(NodeSettings.BIND).isEmpty() ? "" : ", listens at " + mergedConfig.getString(NodeSettings.BIND))
+                + (mergedConfig.getString(NodeSettings.BIND).isEmpty()
+                        ? ""
+                        : ", listens at " + mergedConfig.getString(NodeSettings.BIND))
                 + (settings.seedNodes().isEmpty() ? "" : ", joins " + String.join(", ", settings.seedNodes()));
     }
 }

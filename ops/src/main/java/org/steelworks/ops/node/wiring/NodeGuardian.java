@@ -24,28 +24,28 @@ import org.steelworks.data.feed.RunFeeder;
 import org.steelworks.ops.jobs.eval.EvalHost;
 import org.steelworks.ops.jobs.prepare.ChildUnits;
 import org.steelworks.ops.jobs.train.TrainingLauncher;
-import org.steelworks.ops.node.access.Access;
+import org.steelworks.ops.node.access.AccessControl;
 import org.steelworks.ops.node.access.AccessSettings;
 import org.steelworks.ops.node.http.Tokens;
+import org.steelworks.ops.node.metrics.DeadLetterCounter;
 import org.steelworks.ops.node.metrics.JobMeters;
-import org.steelworks.ops.node.metrics.LetterCounter;
 import org.steelworks.ops.node.metrics.Meters;
 import org.steelworks.ops.node.metrics.PeerSuspicion;
 import org.steelworks.ops.node.metrics.RemoteTraffic;
-import org.steelworks.ops.node.process.KeptWorkers;
+import org.steelworks.ops.node.process.RetainedWorkers;
 import org.steelworks.ops.node.process.WorkerSettings;
 import org.steelworks.ops.node.process.WorkerStreams;
 import org.steelworks.ops.node.process.WorkerSupervisor;
 import org.steelworks.ops.node.status.ActorHealthReporter;
 import org.steelworks.ops.node.status.BoardBroadcaster;
-import org.steelworks.ops.node.status.NodeReader;
+import org.steelworks.ops.node.status.ResourceSampler;
 import org.steelworks.ops.node.status.StatusBoard;
 import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.platform.child.TaskSettings;
 import org.steelworks.ops.platform.health.ActorHealth;
 import org.steelworks.ops.platform.version.ProductVersion;
 import org.steelworks.ops.remote.hub.HubSettings;
-import org.steelworks.ops.run.files.Copies;
+import org.steelworks.ops.run.files.Replication;
 import org.steelworks.ops.run.files.RunFiles;
 import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.transfer.standby.CatchUp;
@@ -67,7 +67,7 @@ record NodeGuardian(
         NodeFeed feed,
         Tokens tokens,
         WorkerStreams streams,
-        KeptWorkers retainedWorkers,
+        RetainedWorkers retainedWorkers,
         SlotTracker slots,
         AtomicBoolean deferResume,
         CompletableFuture<LocalNode.Started> ready,
@@ -81,9 +81,9 @@ record NodeGuardian(
     }
 
     private void start(ActorContext<Void> context, int incarnation) {
-        Access access;
+        AccessControl access;
         try {
-            access = new Access(
+            access = new AccessControl(
                     AccessSettings.from(config, settings.dir(), settings.jobs().dir()),
                     HubSettings.ofProcess(),
                     ChildTasks.of(context.getSystem()));
@@ -96,7 +96,7 @@ record NodeGuardian(
         Meters meters = new Meters();
         ActorHealth health = new ActorHealth(settings.name(), clock);
         context.spawn(ActorHealthReporter.create(health), "actor-health");
-        context.spawn(LetterCounter.create(meters), "letters");
+        context.spawn(DeadLetterCounter.create(meters), "letters");
         ActorRef<StatusBoard.Command> board = context.spawn(
                 health.monitored(
                         StatusBoard.Command.class,
@@ -114,7 +114,8 @@ record NodeGuardian(
                 job -> jobMeters.tell(new JobMeters.PreprocessingProgressed(job)),
                 meters,
                 clock);
-        context.spawn(resourceReporter(config, settings, clock, broadcaster), "node-reader", DispatcherSelector.blocking());
+        context.spawn(
+                resourceReporter(config, settings, clock, broadcaster), "node-reader", DispatcherSelector.blocking());
         context.spawn(
                 MembershipWatcher.create(context.spawn(
                         Behaviors.<ClusterView>receiveMessage(view -> {
@@ -133,7 +134,7 @@ record NodeGuardian(
                         })),
                 "workers",
                 DispatcherSelector.blocking().withMailboxFromConfig(ActorHealth.MAILBOX));
-        RunFeeder.OwnNode feeds = new RunFeeder.OwnNode(
+        RunFeeder.LocalNode feeds = new RunFeeder.LocalNode(
                 context.spawn(feed.feedHostBehavior(config, settings, health), "feed-host", ActorHealth.props()),
                 settings.name(),
                 NodeFeed.isJoinable(settings));
@@ -146,7 +147,9 @@ record NodeGuardian(
                 health,
                 settings.jobs().database().shared() ? RunFiles.LOCK_WAIT_SHARED : RunFiles.LOCK_WAIT,
                 startReplication(context, standbyTracker),
-                settings.jobs().replicated() ? new CatchUp(system, settings.jobs().dir(), standbyTracker) : run -> {});
+                settings.jobs().replicated()
+                        ? new CatchUp(system, settings.jobs().dir(), standbyTracker)
+                        : run -> {});
         ActorRef<JobScheduler.Command> scheduler = JobScheduler.singleton(
                 system,
                 JobScheduler.create(
@@ -182,9 +185,9 @@ record NodeGuardian(
     }
 
     /** Sets up the replication of runs between control nodes that do not share a jobs folder. */
-    private Function<Path, Copies> startReplication(ActorContext<Void> context, StandbyTracker standbyTracker) {
+    private Function<Path, Replication> startReplication(ActorContext<Void> context, StandbyTracker standbyTracker) {
         if (!settings.jobs().replicated()) {
-            return run -> Copies.NONE;
+            return run -> Replication.NONE;
         }
         Path dir = settings.jobs().dir();
         context.spawn(JobsFolderHost.create(dir, standbyTracker), JobsFolderHost.NAME, DispatcherSelector.blocking());
@@ -197,10 +200,10 @@ record NodeGuardian(
      * Creates the actor that reports this machine's resource usage to all boards. Also adds the node's name to later
      * log lines.
      */
-    static Behavior<NodeReader.Command> resourceReporter(
+    static Behavior<ResourceSampler.Command> resourceReporter(
             Config config, NodeSettings settings, Clock clock, ActorRef<BoardBroadcaster.Command> broadcaster) {
         System.setProperty("steel.log.node", settings.name());
-        return NodeReader.create(
+        return ResourceSampler.create(
                 settings.name(),
                 settings.dir(),
                 config.getInt("steel.cluster.control-nodes"),

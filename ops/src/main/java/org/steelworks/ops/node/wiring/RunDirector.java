@@ -18,14 +18,15 @@ import org.steelworks.ops.jobs.eval.VerifyJob;
 import org.steelworks.ops.jobs.pipeline.PipelineJob;
 import org.steelworks.ops.jobs.prepare.PrepareJob;
 import org.steelworks.ops.jobs.train.TrainingLauncher;
-import org.steelworks.ops.node.access.Access;
+import org.steelworks.ops.node.access.AccessControl;
 import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.remote.hub.HubSettings;
 import org.steelworks.ops.run.data.StoppedRunData;
 import org.steelworks.ops.run.inputs.ReadRecipe;
 
 /** Launches the actor that matches a recipe's kind. */
-record RunDirector(TrainingLauncher.NodeServices services, Access access, ChildTasks tasks) implements RunLauncher {
+record RunDirector(TrainingLauncher.NodeServices services, AccessControl access, ChildTasks tasks)
+        implements RunLauncher {
 
     @Override
     public Behavior<RunCommand> launch(RunRequest request) {

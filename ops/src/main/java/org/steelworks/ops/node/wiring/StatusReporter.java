@@ -13,7 +13,7 @@ import org.steelworks.ops.node.process.SlotStatus;
 import org.steelworks.ops.node.status.RunEvent;
 import org.steelworks.ops.node.status.StatusBoard;
 import org.steelworks.ops.node.status.WorkerView;
-import org.steelworks.ops.run.files.RunNews;
+import org.steelworks.ops.run.files.RunObservation;
 
 /** Converts the reports of runs and worker slots into status board updates and metrics. Thread-safe. */
 final class StatusReporter {
@@ -31,7 +31,7 @@ final class StatusReporter {
     /** When each run's recent steps were decided. A checkpoint's duration is measured from its step. */
     private final Map<String, NavigableMap<Long, Long>> stepTimes = new ConcurrentHashMap<>();
 
-    /** @param progressListener receives a job's id on each {@link RunNews.JobNotice} report, such as preprocessing progress */
+    /** @param progressListener receives a job's id on each {@link RunObservation.JobNotice} report, such as preprocessing progress */
     StatusReporter(Consumer<StatusBoard.Update> board, Consumer<String> progressListener, Meters meters, Clock clock) {
         this.board = board;
         this.progressListener = progressListener;
@@ -40,18 +40,18 @@ final class StatusReporter {
     }
 
     /** Handles a report from a run on this node. */
-    void run(RunNews update) {
-        if (update instanceof RunNews.Noticed noticed) {
+    void run(RunObservation update) {
+        if (update instanceof RunObservation.EventLogged noticed) {
             notice(noticed);
-        } else if (update instanceof RunNews.JobNotice report) {
+        } else if (update instanceof RunObservation.JobNotice report) {
             onJobReport(report);
 
-        } else if (update instanceof RunNews.Stepped stepped) {
+        } else if (update instanceof RunObservation.StepRecorded stepped) {
             recordStepTime(stepped.run().value(), stepped.progress().step());
         }
     }
 
-    private void notice(RunNews.Noticed noticed) {
+    private void notice(RunObservation.EventLogged noticed) {
         RunNotice notice = noticed.notice();
         boolean hasRecoveryTime = !Double.isNaN(notice.recoverySeconds());
         if (hasRecoveryTime) {
@@ -89,9 +89,9 @@ final class StatusReporter {
         }
     }
 
-    private void onJobReport(RunNews.JobNotice report) {
+    private void onJobReport(RunObservation.JobNotice report) {
         progressListener.accept(report.run().value());
-        if (!report.type().equals(RunNews.JobNotice.PROGRESS)) {
+        if (!report.type().equals(RunObservation.JobNotice.PROGRESS)) {
             board.accept(new StatusBoard.RunHappened(new RunEvent(
                     report.time().toEpochMilli(),
                     report.run().value(),

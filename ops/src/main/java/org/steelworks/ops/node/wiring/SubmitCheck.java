@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.concurrent.CancellationException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.steelworks.core.hub.HubUse;
+import org.steelworks.core.hub.HubReference;
 import org.steelworks.core.job.RecipeSource;
 import org.steelworks.core.node.NodeSettings;
 import org.steelworks.core.recipe.Recipe;
@@ -41,7 +41,7 @@ record SubmitCheck(ChildTasks tasks, ShardCopies copies, MissingFilesRule rule, 
 
     @Override
     public RecipeCheck.Result check(String text, String name, Path folder, boolean confined) throws IOException {
-        List<HubUse> models = RunRecipes.reader().hubNames(text, name, folder);
+        List<HubReference> models = RunRecipes.reader().hubNames(text, name, folder);
         if (!models.isEmpty() && !HubLookups.ensureCached(models, confined ? hub.anonymous() : hub)) {
             return NO_FINDINGS;
         }
@@ -52,7 +52,9 @@ record SubmitCheck(ChildTasks tasks, ShardCopies copies, MissingFilesRule rule, 
             return NO_FINDINGS;
         }
         RecipeCheck.Result result = rule.decide(RecipeFiles.missing(recipe, copies::localPath));
-        return result.missing().isEmpty() ? new RecipeCheck.Result(List.of(), result.unchecked(), survey(recipe)) : result;
+        return result.missing().isEmpty()
+                ? new RecipeCheck.Result(List.of(), result.unchecked(), survey(recipe))
+                : result;
     }
 
     private List<JsonNode> survey(Recipe recipe) throws IOException {

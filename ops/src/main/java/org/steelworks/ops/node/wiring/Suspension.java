@@ -35,8 +35,8 @@ record Suspension(LocalNode node, Consumer<String> console) {
         }
         List<JobView> activeTrainingJobs = activeTrainingJobs();
         if (!activeTrainingJobs.isEmpty()) {
-            console.accept(
-                    "Saving the last decided step of " + joinedIds(activeTrainingJobs) + "; a second signal exits immediately");
+            console.accept("Saving the last decided step of " + joinedIds(activeTrainingJobs)
+                    + "; a second signal exits immediately");
         }
         List<JobId> unfinished = suspend();
         long lastHealthyNs = System.nanoTime();
@@ -52,7 +52,9 @@ record Suspension(LocalNode node, Consumer<String> console) {
     }
 
     private Stream<JobView> stillActive(List<JobId> unfinished) {
-        return unfinished.isEmpty() ? Stream.empty() : activeTrainingJobs().stream().filter(job -> unfinished.contains(job.id()));
+        return unfinished.isEmpty()
+                ? Stream.empty()
+                : activeTrainingJobs().stream().filter(job -> unfinished.contains(job.id()));
     }
 
     private boolean isLastControlNode() {

@@ -26,11 +26,11 @@ import org.steelworks.gpu.state.SnapshotSink;
 import org.steelworks.gpu.state.StateSource;
 import org.steelworks.gpu.tensor.DeviceFault;
 import org.steelworks.gpu.worker.OtherLibtorchNeeded;
+import org.steelworks.gpu.worker.WorkerDependencies;
 import org.steelworks.gpu.worker.WorkerEngine;
-import org.steelworks.gpu.worker.WorkerParts;
 import org.steelworks.ops.node.process.ProcessLimits;
 import org.steelworks.ops.node.process.WorkerProcess;
-import org.steelworks.ops.run.finetune.AnswerJudge;
+import org.steelworks.ops.run.finetune.CompletionScorer;
 import org.steelworks.ops.run.replay.RunStateSource;
 import sun.misc.Signal;
 import sun.misc.SignalHandler;
@@ -97,7 +97,7 @@ public final class WorkerMain {
                 options.settings(),
                 AeronSettings.from(config),
                 options.aeron(),
-                new Parts(),
+                new Dependencies(),
                 report -> node.get().tell(report),
                 onFatalError);
         WorkerProtocol.Up up =
@@ -163,7 +163,7 @@ public final class WorkerMain {
     }
 
     /** Supplies the engine's state source, reward function and checkpoint sink. */
-    private static final class Parts implements WorkerParts {
+    private static final class Dependencies implements WorkerDependencies {
         @Override
         public StateSource source(RunSetup setup) {
             return new RunStateSource(setup);
@@ -171,7 +171,7 @@ public final class WorkerMain {
 
         @Override
         public RewardFunction rewardFunction(RunSetup setup) {
-            return AnswerJudge.of(setup);
+            return CompletionScorer.of(setup);
         }
 
         @Override

@@ -116,7 +116,7 @@ public final class TaskMain implements TaskProgress {
 
     @Override
     public void sendPartialResult(Object value) {
-        send(new TaskMessage.Part(value));
+        send(new TaskMessage.PartialResult(value));
     }
 
     @Override

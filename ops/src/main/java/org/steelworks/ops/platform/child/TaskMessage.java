@@ -8,7 +8,7 @@ sealed interface TaskMessage {
 
     record Progress(Reason reason) implements TaskMessage {}
 
-    record Part(Object value) implements TaskMessage {}
+    record PartialResult(Object value) implements TaskMessage {}
 
     record Note(String sentence) implements TaskMessage {}
 

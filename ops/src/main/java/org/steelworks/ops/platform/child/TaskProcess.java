@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.io.ChildProcess;
 import org.steelworks.core.io.Daemons;
-import org.steelworks.ops.platform.machine.MachineText;
 import org.steelworks.ops.platform.machine.OomScore;
+import org.steelworks.ops.platform.machine.SystemStatsParser;
 import org.steelworks.ops.platform.machine.WorkerJvm;
 
 /** A child JVM that runs one task at a time. The thread that waits for the task also watches the child's memory. */
@@ -172,7 +172,7 @@ final class TaskProcess {
                 activity = next.text();
             } else if (message instanceof TaskMessage.Progress progress) {
                 listener.progress(progress.reason());
-            } else if (message instanceof TaskMessage.Part part) {
+            } else if (message instanceof TaskMessage.PartialResult part) {
                 listener.onPartialResult(part.value());
             } else if (message instanceof TaskMessage.Note note) {
                 LOG.info("{}", note.sentence());
@@ -208,7 +208,7 @@ final class TaskProcess {
     /** Heap and native memory. Mapped files do not count, because the kernel can drop their pages. */
     private long usedMb() {
         String status = readProcFile("status");
-        return (MachineText.memory(status, "RssAnon") + MachineText.memory(status, "VmSwap")) >> 20;
+        return (SystemStatsParser.memory(status, "RssAnon") + SystemStatsParser.memory(status, "VmSwap")) >> 20;
     }
 
     private String readProcFile(String file) {

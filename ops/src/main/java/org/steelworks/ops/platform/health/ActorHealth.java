@@ -77,7 +77,17 @@ public final class ActorHealth {
 
         public ActorView view(String path, int mailbox, long oldestMs) {
             return new ActorView(
-                    path, role, node, state(), mailbox, restarts, lastMessageMs, failure, oldestMs, handled, busyNs / 1e9);
+                    path,
+                    role,
+                    node,
+                    state(),
+                    mailbox,
+                    restarts,
+                    lastMessageMs,
+                    failure,
+                    oldestMs,
+                    handled,
+                    busyNs / 1e9);
         }
 
         private ActorView.State state() {

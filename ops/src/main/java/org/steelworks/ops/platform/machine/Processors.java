@@ -1,6 +1,6 @@
 package org.steelworks.ops.platform.machine;
 
-import org.steelworks.gpu.kernel.DeviceFacts;
+import org.steelworks.gpu.kernel.DeviceFingerprint;
 import org.steelworks.gpu.tensor.CudaDriver;
 import org.steelworks.gpu.tensor.DeviceMissingException;
 import org.steelworks.gpu.tensor.GpuSetup;
@@ -18,7 +18,7 @@ public record Processors(boolean cpuBf16, int gpus, int gpuCapability, long gpuM
 
     /** Detects the capabilities without loading libtorch or allocating GPU memory. */
     public static Processors read() {
-        boolean bf16 = DeviceFacts.hasNativeBf16(Placement.HOST);
+        boolean bf16 = DeviceFingerprint.hasNativeBf16(Placement.HOST);
         Processors cpu = new Processors(bf16, 0, 0, 0);
         GpuSetup setup = GpuSetup.detect();
         try {

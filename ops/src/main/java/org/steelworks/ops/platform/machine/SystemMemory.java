@@ -27,8 +27,8 @@ public record SystemMemory(long total, long available) {
     /** Reads {@code proc} and {@code sys} below {@code root}. */
     static SystemMemory read(Path root) {
         String meminfo = text(root.resolve("proc/meminfo"));
-        SystemMemory memory =
-                new SystemMemory(MachineText.memory(meminfo, "MemTotal"), MachineText.memory(meminfo, "MemAvailable"));
+        SystemMemory memory = new SystemMemory(
+                SystemStatsParser.memory(meminfo, "MemTotal"), SystemStatsParser.memory(meminfo, "MemAvailable"));
         for (String line : text(root.resolve("proc/self/cgroup")).lines().toList()) {
             // hierarchy, controllers (none in version 2), path
             String[] fields = line.split(":", 3);

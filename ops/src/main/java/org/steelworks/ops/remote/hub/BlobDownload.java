@@ -17,7 +17,7 @@ import java.util.function.LongConsumer;
 import org.steelworks.core.hub.HubException;
 import org.steelworks.core.io.Disk;
 import org.steelworks.ops.remote.hub.HubHttp.Response;
-import org.steelworks.ops.remote.hub.HubHttp.Transient;
+import org.steelworks.ops.remote.hub.HubHttp.RetryableException;
 
 /**
  * Downloads one file into the cache. The data goes to a partial file ({@link PartialFiles}) from which a later attempt
@@ -33,13 +33,13 @@ final class BlobDownload {
     private static final int LOCK_TIMEOUT_FACTOR = 20;
 
     /** Requests the file's bytes from an offset. The response has the status 200 or 206. */
-    interface Content {
-        Response open(long offset) throws HubException, Transient;
+    interface RangeRequest {
+        Response open(long offset) throws HubException, RetryableException;
     }
 
     private final HubSettings settings;
     private final HubHttp http;
-    private final Content rangeRequest;
+    private final RangeRequest rangeRequest;
     private final Path blob;
     private final Path lockFile;
     private final RemoteFile file;
@@ -52,7 +52,7 @@ final class BlobDownload {
     BlobDownload(
             HubSettings settings,
             HubHttp http,
-            Content rangeRequest,
+            RangeRequest rangeRequest,
             Path blob,
             Path lockFile,
             RemoteFile file,
@@ -143,7 +143,7 @@ final class BlobDownload {
             while (out.size() < file.size()) {
                 try {
                     receive(out);
-                } catch (Transient e) {
+                } catch (RetryableException e) {
                     if (out.size() > maxBytesReceived) {
                         maxBytesReceived = out.size();
                         retries.resetFailures();
@@ -156,7 +156,7 @@ final class BlobDownload {
     }
 
     /** Reads one response into the file. */
-    private void receive(FileChannel out) throws IOException, Transient {
+    private void receive(FileChannel out) throws IOException, RetryableException {
         long offset = out.size();
         try (Response response = rangeRequest.open(offset)) {
             if (response.status() == 200) {
@@ -179,7 +179,7 @@ final class BlobDownload {
         }
     }
 
-    private int read(Response response, byte[] buffer, long offset) throws Transient {
+    private int read(Response response, byte[] buffer, long offset) throws RetryableException {
         try {
             int count = response.body().read(buffer);
             if (count < 0) {

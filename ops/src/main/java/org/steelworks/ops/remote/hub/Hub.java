@@ -17,7 +17,7 @@ import org.steelworks.core.hub.HubException.Kind;
 import org.steelworks.core.hub.HubModels;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubPart;
-import org.steelworks.core.hub.HubUse;
+import org.steelworks.core.hub.HubReference;
 import org.steelworks.core.recipe.ModelConfigReader;
 
 /**
@@ -65,7 +65,7 @@ public final class Hub implements HubModels {
     }
 
     @Override
-    public HubName pin(HubUse use) throws HubException {
+    public HubName pin(HubReference use) throws HubException {
         return resolve(use.name(), use.part(), false);
     }
 
@@ -182,7 +182,9 @@ public final class Hub implements HubModels {
         for (String name : names) {
             Path file = folder(model).resolve(name);
             long localSize = Files.isRegularFile(file) ? Files.size(file) : -1;
-            if (localSize < 0 || localSize != commit.cachedMetadata(name).map(RemoteFile::size).orElse(localSize)) {
+            if (localSize < 0
+                    || localSize
+                            != commit.cachedMetadata(name).map(RemoteFile::size).orElse(localSize)) {
                 missing.add(commit.metadata(name));
             }
         }

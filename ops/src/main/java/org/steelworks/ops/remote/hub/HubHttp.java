@@ -32,12 +32,12 @@ final class HubHttp {
     }
 
     /** A failure that is worth retrying. */
-    static final class Transient extends Exception {
+    static final class RetryableException extends Exception {
         final HubException failure;
         /** The delay that the server requested, or zero. */
         final Duration retryAfter;
 
-        Transient(HubException failure, Duration retryAfter) {
+        RetryableException(HubException failure, Duration retryAfter) {
             super(failure);
             this.failure = failure.asTemporary();
             this.retryAfter = retryAfter;
@@ -95,12 +95,12 @@ final class HubHttp {
     }
 
     /** Builds the error for a connection that broke while reading {@code resource}. */
-    Transient connectionLost(String resource, IOException e) {
-        return new Transient(
+    RetryableException connectionLost(String resource, IOException e) {
+        return new RetryableException(
                 new HubException(
                         Kind.FAILED,
-                        "the connection to " + hostAndPort() + " broke during the download of " + resource + " (" + cause(e)
-                                + ")",
+                        "the connection to " + hostAndPort() + " broke during the download of " + resource + " ("
+                                + cause(e) + ")",
                         "run the command again to resume it, or set " + origin.variable() + " to a mirror"),
                 Duration.ZERO);
     }
@@ -117,11 +117,11 @@ final class HubHttp {
      * @param from the start offset for a range request, or 0
      * @return a response with any status except 408, 429 and 5xx
      */
-    Response send(String method, String path, long from) throws HubException, Transient {
+    Response send(String method, String path, long from) throws HubException, RetryableException {
         return send(method, URI.create(endpoint + path), from);
     }
 
-    Response send(String method, URI initialUri, long from) throws HubException, Transient {
+    Response send(String method, URI initialUri, long from) throws HubException, RetryableException {
         URI address = initialUri;
         for (int redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
             Response response = sendOnce(method, address, from);
@@ -152,10 +152,12 @@ final class HubHttp {
 
     private HubException badRedirect() {
         return new HubException(
-                Kind.FAILED, hostAndPort() + " redirects in a circle or to an invalid address", "check " + origin.variable());
+                Kind.FAILED,
+                hostAndPort() + " redirects in a circle or to an invalid address",
+                "check " + origin.variable());
     }
 
-    private Response sendOnce(String method, URI address, long from) throws HubException, Transient {
+    private Response sendOnce(String method, URI address, long from) throws HubException, RetryableException {
         ProxyChoice proxy = ProxyChoice.of(settings, address);
         boolean connected = false;
         try {
@@ -194,7 +196,7 @@ final class HubHttp {
             if (!hasResponded && (!connected || e instanceof SocketTimeoutException)) {
                 throw e instanceof UnknownHostException ? failure : failure.asTemporary();
             }
-            throw new Transient(failure, Duration.ZERO);
+            throw new RetryableException(failure, Duration.ZERO);
         }
     }
 
@@ -242,7 +244,7 @@ final class HubHttp {
         return connection;
     }
 
-    private Response throwIfRetryable(Response response, URI address) throws Transient {
+    private Response throwIfRetryable(Response response, URI address) throws RetryableException {
         int status = response.status();
         if (status != 408 && status != 429 && status < 500) {
             return response;
@@ -251,7 +253,7 @@ final class HubHttp {
             Duration wait = Retries.requestedDelay(
                     response.header("Retry-After"), status == 429 ? response.header("RateLimit") : "");
             String retryHint = "try again " + (wait.isZero() ? "later" : "in " + wait.toSeconds() + " s");
-            throw new Transient(
+            throw new RetryableException(
                     status == 429
                             ? new HubException(
                                     Kind.FAILED,

@@ -74,7 +74,8 @@ public record HubSettings(Map<String, String> environment, Duration firstPause) 
 
     /** The hub's address, without a trailing slash. */
     URI endpoint() throws HubException {
-        String text = firstNonBlank("HF_ENDPOINT").orElse("https://huggingface.co").replaceFirst("/+$", "");
+        String text =
+                firstNonBlank("HF_ENDPOINT").orElse("https://huggingface.co").replaceFirst("/+$", "");
         try {
             URI endpoint = new URI(text);
             if (endpoint.getHost() == null || !HubHttp.isHttp(endpoint)) {

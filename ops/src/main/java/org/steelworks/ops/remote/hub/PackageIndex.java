@@ -13,7 +13,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.steelworks.core.hub.HubException;
 import org.steelworks.ops.remote.hub.HubHttp.Response;
-import org.steelworks.ops.remote.hub.HubHttp.Transient;
+import org.steelworks.ops.remote.hub.HubHttp.RetryableException;
 
 /** Downloads files with known checksums from a Python package index (PEP 503). Not thread-safe. */
 public final class PackageIndex {
@@ -35,8 +35,10 @@ public final class PackageIndex {
         this.settings = settings;
         this.setting = setting;
         Matcher credentials = CREDENTIALS.matcher(address);
-        Optional<String> login = credentials.find() ? Optional.of(basicAuthHeader(credentials.group(1))) : Optional.empty();
-        URI urlWithoutCredentials = httpAddress(URI.create(""), credentials.replaceFirst("").replaceFirst("/+$", ""))
+        Optional<String> login =
+                credentials.find() ? Optional.of(basicAuthHeader(credentials.group(1))) : Optional.empty();
+        URI urlWithoutCredentials = httpAddress(
+                        URI.create(""), credentials.replaceFirst("").replaceFirst("/+$", ""))
                 .orElseThrow(() -> failure(
                         setting + " is not an http or https address",
                         "correct it, and percent-encode special characters in a password"));
@@ -75,13 +77,13 @@ public final class PackageIndex {
         while (true) {
             try (Response response = get(page, wheel, 0)) {
                 return link(response, wheel).orElseThrow(() -> notOffered(wheel, ""));
-            } catch (Transient e) {
+            } catch (RetryableException e) {
                 retries.backOff(e);
             }
         }
     }
 
-    private Optional<URI> link(Response page, String wheel) throws Transient {
+    private Optional<URI> link(Response page, String wheel) throws RetryableException {
         try {
             URI base = URI.create(page.connection().getURL().toString());
             return LINK.matcher(new String(page.body().readNBytes(MAX_PAGE_BYTES), StandardCharsets.UTF_8))
@@ -115,7 +117,7 @@ public final class PackageIndex {
                 .run();
     }
 
-    private Response get(URI address, String wheel, long from) throws HubException, Transient {
+    private Response get(URI address, String wheel, long from) throws HubException, RetryableException {
         Response response = http.send("GET", address, from);
         int status = response.status();
         if (status == 200 || status == 206) {

@@ -29,7 +29,8 @@ record ProxyChoice(Proxy proxy, PasswordAuthentication login) {
         Optional<String> configured =
                 settings.firstNonBlank(variable, variable.toUpperCase(Locale.ROOT), "all_proxy", "ALL_PROXY");
         String noProxyEntries = settings.firstNonBlank("no_proxy", "NO_PROXY").orElse("");
-        if (configured.isEmpty() || Stream.of(noProxyEntries.split("[,\\s]+")).anyMatch(entry -> matchesNoProxy(entry, target))) {
+        if (configured.isEmpty()
+                || Stream.of(noProxyEntries.split("[,\\s]+")).anyMatch(entry -> matchesNoProxy(entry, target))) {
             return new ProxyChoice(Proxy.NO_PROXY, null);
         }
         Matcher address = ADDRESS.matcher(configured.get());

@@ -15,7 +15,7 @@ import org.steelworks.core.hub.HubException;
 import org.steelworks.core.hub.HubModels;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubPart;
-import org.steelworks.core.hub.HubUse;
+import org.steelworks.core.hub.HubReference;
 
 /**
  * Fetches the hub models that a run pinned by commit. Contacts the hub only for files that are no longer cached.
@@ -30,7 +30,7 @@ public final class RecordedModels implements HubModels {
     }
 
     @Override
-    public HubName pin(HubUse use) throws HubException {
+    public HubName pin(HubReference use) throws HubException {
         try {
             return Hub.cacheOnly(settings).pin(use);
         } catch (HubException notCached) {

@@ -15,7 +15,7 @@ import org.steelworks.core.hub.HubException;
 import org.steelworks.core.hub.HubException.Kind;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.ops.remote.hub.HubHttp.Response;
-import org.steelworks.ops.remote.hub.HubHttp.Transient;
+import org.steelworks.ops.remote.hub.HubHttp.RetryableException;
 
 /** One commit of a repository, as the hub describes it. Not thread-safe. */
 final class RemoteCommit {
@@ -29,7 +29,7 @@ final class RemoteCommit {
     private HubName name;
 
     private interface Request<T> {
-        T send() throws HubException, Transient;
+        T send() throws HubException, RetryableException;
     }
 
     /**
@@ -47,7 +47,7 @@ final class RemoteCommit {
         JsonNode info;
         try {
             info = retry ? withRetries(() -> json(path)) : json(path);
-        } catch (Transient e) {
+        } catch (RetryableException e) {
             throw e.failure;
         }
         name = requested.withRevision(info.path("sha").asText());
@@ -57,7 +57,8 @@ final class RemoteCommit {
         if (requested.pinned() && !requested.equals(name)) {
             throw new HubException(
                     Kind.FAILED,
-                    http.hostAndPort() + " offers commit " + name.revision() + " in place of the one that was asked for",
+                    http.hostAndPort() + " offers commit " + name.revision()
+                            + " in place of the one that was asked for",
                     "set HF_ENDPOINT to a hub that has that commit");
         }
         info.path("siblings").forEach(entry -> addFileEntry(entry, "rfilename", "blobId", "sha256"));
@@ -114,12 +115,12 @@ final class RemoteCommit {
             if (response.status() >= 400) {
                 throw httpError(response, file);
             }
-        } catch (Transient e) {
+        } catch (RetryableException e) {
             throw e.failure;
         }
     }
 
-    private Optional<RemoteFile> head(String file) throws HubException, Transient {
+    private Optional<RemoteFile> head(String file) throws HubException, RetryableException {
         try (Response response = http.send("HEAD", path(file), 0)) {
             if (response.status() == 401 || response.status() == 403) {
                 throw httpError(response, file);
@@ -140,7 +141,7 @@ final class RemoteCommit {
      * Requests a file from offset {@code from}. The status is 206 for that range, 200 for the whole file, or 416 if the
      * range is unsatisfiable.
      */
-    Response content(String file, long from) throws HubException, Transient {
+    Response content(String file, long from) throws HubException, RetryableException {
         Response response = http.send("GET", path(file), from);
         if (response.status() == 200 || (from > 0 && (response.status() == 206 || response.status() == 416))) {
             return response;
@@ -154,7 +155,7 @@ final class RemoteCommit {
         return "/" + name.repository() + "/resolve/" + name.revision() + "/" + file;
     }
 
-    private JsonNode json(String path) throws HubException, Transient {
+    private JsonNode json(String path) throws HubException, RetryableException {
         try (Response response = http.send("GET", path, 0)) {
             if (response.status() != 200) {
                 throw httpError(response, "");
@@ -183,7 +184,7 @@ final class RemoteCommit {
         while (true) {
             try {
                 return request.send();
-            } catch (Transient e) {
+            } catch (RetryableException e) {
                 retries.backOff(e);
             }
         }
@@ -207,7 +208,8 @@ final class RemoteCommit {
             return new HubException(
                     Kind.DENIED,
                     "the model is gated",
-                    "request access on its page at " + http.hostAndPort() + "/" + name.repository() + ", then " + tokenHint);
+                    "request access on its page at " + http.hostAndPort() + "/" + name.repository() + ", then "
+                            + tokenHint);
         }
         if (code.equals("RevisionNotFound")) {
             return new HubException(
@@ -222,7 +224,8 @@ final class RemoteCommit {
                             + (name.revision().isEmpty() ? "" : " and revision"),
                     "check the spelling, and for a private model " + tokenHint);
         }
-        String reason = http.hostAndPort() + " refuses " + (file.isEmpty() ? "the request" : file) + " (HTTP " + status + ")";
+        String reason =
+                http.hostAndPort() + " refuses " + (file.isEmpty() ? "the request" : file) + " (HTTP " + status + ")";
         return denied
                 ? new HubException(Kind.DENIED, reason, "if the model is gated or private, " + tokenHint)
                 : new HubException(Kind.FAILED, reason, "try again later, or set HF_ENDPOINT to another hub");

@@ -51,7 +51,7 @@ final class Retries {
     }
 
     /** Waits until the next attempt is due, or throws the failure if there will be no retry. */
-    void backOff(HubHttp.Transient failed) throws HubException {
+    void backOff(HubHttp.RetryableException failed) throws HubException {
         if (++failures >= MAX_ATTEMPTS || failed.retryAfter.compareTo(MAX_RETRY_DELAY) > 0) {
             throw failed.failure;
         }

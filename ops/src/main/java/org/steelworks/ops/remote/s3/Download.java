@@ -26,7 +26,8 @@ record Download(Requests requests, S3Object object, Path target, long partBytes,
         Files.createDirectories(target.toAbsolutePath().getParent());
         PartialFile partial = new PartialFile(object, target, partBytes);
         BitSet completedParts = partial.resume();
-        try (FileChannel file = FileChannel.open(partial.dataFile(), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+        try (FileChannel file =
+                FileChannel.open(partial.dataFile(), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
             Parallel.run(partial.partCount(), Requests.MAX_CONCURRENT, part -> {
                 AtomicLong position = new AtomicLong(part * partBytes);
                 long end = Math.min(object.bytes(), position.get() + partBytes);

@@ -108,7 +108,8 @@ final class Requests implements AutoCloseable {
                 .useEnvironmentVariableValues(!loopback)
                 .useSystemPropertyValues(!loopback)
                 .build());
-        settings.firstVariable("AWS_CA_BUNDLE").ifPresent(bundle -> builder.tlsTrustManagersProvider(() -> trustManagers(bundle)));
+        settings.firstVariable("AWS_CA_BUNDLE")
+                .ifPresent(bundle -> builder.tlsTrustManagersProvider(() -> trustManagers(bundle)));
         return builder;
     }
 
@@ -168,8 +169,8 @@ final class Requests implements AutoCloseable {
                     throw e;
                 }
                 LOG.debug("Retrying after: {}", e.getMessage());
-                long maxBackoffNs =
-                        Math.min(MAX_BACKOFF.toNanos(), (settings.initialBackoff().toNanos() << Math.min(failures, 16)) / 2);
+                long maxBackoffNs = Math.min(
+                        MAX_BACKOFF.toNanos(), (settings.initialBackoff().toNanos() << Math.min(failures, 16)) / 2);
                 pause(ThreadLocalRandom.current().nextLong(maxBackoffNs / 2, maxBackoffNs + 1));
             }
         }
@@ -216,7 +217,9 @@ final class Requests implements AutoCloseable {
 
     private static void pause(long nanos) {
         long deadlineNs = System.nanoTime() + nanos;
-        for (long remainingNs = nanos; remainingNs > 0 && !Thread.currentThread().isInterrupted(); remainingNs = deadlineNs - System.nanoTime()) {
+        for (long remainingNs = nanos;
+                remainingNs > 0 && !Thread.currentThread().isInterrupted();
+                remainingNs = deadlineNs - System.nanoTime()) {
             LockSupport.parkNanos(remainingNs);
         }
     }

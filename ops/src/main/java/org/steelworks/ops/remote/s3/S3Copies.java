@@ -32,7 +32,7 @@ import org.steelworks.ops.remote.hub.BlobLock;
 public final class S3Copies implements AutoCloseable {
     private final Supplier<S3Settings> settings;
     private final S3Cache cache;
-    private final CacheRecords metadata;
+    private final CacheMetadata metadata;
     private final S3Progress progress;
     private final Map<S3Url, List<S3Object>> listings = new HashMap<>();
     private S3Storage storage;
@@ -45,14 +45,14 @@ public final class S3Copies implements AutoCloseable {
     S3Copies(Supplier<S3Settings> settings, S3Cache cache, S3Progress progress) {
         this.settings = settings;
         this.cache = cache;
-        this.metadata = new CacheRecords(cache);
+        this.metadata = new CacheMetadata(cache);
         this.progress = progress;
     }
 
     /** Whether the cache has every object from the inputs' last listings. Sends no request. */
     public static boolean areComplete(List<S3Input> inputs) throws IOException {
         for (S3Input input : inputs) {
-            if (!new CacheRecords(S3Cache.fromEnvironment()).isComplete(input)) {
+            if (!new CacheMetadata(S3Cache.fromEnvironment()).isComplete(input)) {
                 return false;
             }
         }
@@ -167,7 +167,9 @@ public final class S3Copies implements AutoCloseable {
             if (Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) {
                 paths.addAll(Disk.list(path));
             } else if (Files.exists(path)
-                    && !(listed.containsKey(path) ? metadata.isCurrent(listed.get(path)) : partialFiles.contains(path))) {
+                    && !(listed.containsKey(path)
+                            ? metadata.isCurrent(listed.get(path))
+                            : partialFiles.contains(path))) {
                 Files.deleteIfExists(path);
             }
         }

@@ -16,7 +16,11 @@ import java.util.stream.Stream;
  * @param partBytes the part size of a transfer; S3 requires at least 5 MiB
  */
 public record S3Settings(
-        Map<String, String> environment, int maxAttempts, Duration initialBackoff, Duration idleTimeout, long partBytes) {
+        Map<String, String> environment,
+        int maxAttempts,
+        Duration initialBackoff,
+        Duration idleTimeout,
+        long partBytes) {
 
     public static S3Settings ofEnvironment() {
         return of(System.getenv());
@@ -56,7 +60,9 @@ public record S3Settings(
     Optional<URI> endpoint() {
         Optional<String> configured = firstVariable("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL");
         if (configured.isPresent()
-                && !configured.get().matches("https?://([A-Za-z0-9.-]+|\\[[0-9a-fA-F:]+])(:[0-9]{1,5})?(/[\\w./~-]*)?")) {
+                && !configured
+                        .get()
+                        .matches("https?://([A-Za-z0-9.-]+|\\[[0-9a-fA-F:]+])(:[0-9]{1,5})?(/[\\w./~-]*)?")) {
             throw new IllegalArgumentException(
                     "AWS_ENDPOINT_URL is not the URL of a server: write https://HOST or http://HOST:PORT, without credentials");
         }

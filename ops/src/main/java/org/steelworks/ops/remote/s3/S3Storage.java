@@ -72,7 +72,8 @@ public final class S3Storage implements AutoCloseable {
                             .continuationToken(token)));
             for (var entry : page.contents()) {
                 if (!entry.key().endsWith("/")) {
-                    objects.add(object(validatedUrl(folder, entry.key()), entry.size(), entry.eTag(), entry.lastModified()));
+                    objects.add(object(
+                            validatedUrl(folder, entry.key()), entry.size(), entry.eTag(), entry.lastModified()));
                 }
             }
             if (objects.size() > MAX_OBJECTS) {

@@ -56,7 +56,8 @@ final class SdkFailures {
                         server + " has no bucket " + url.bucket(),
                         "Create the bucket, or check its name and AWS_ENDPOINT_URL");
             case "InvalidAccessKeyId", "SignatureDoesNotMatch", "ExpiredToken", "InvalidToken" ->
-                new S3Failure(Kind.DENIED, url, server + " does not accept the credentials" + statusText, CREDENTIALS_HINT);
+                new S3Failure(
+                        Kind.DENIED, url, server + " does not accept the credentials" + statusText, CREDENTIALS_HINT);
             case "RequestTimeTooSkewed" ->
                 new S3Failure(
                         Kind.REFUSED, url, "this machine's clock differs from that of " + server, "Set the clock");

@@ -46,8 +46,8 @@ record Upload(Requests requests, Path path, FileChannel file, S3Url url, LongCon
         long partBytes = Math.max(minPartBytes, (length + MAX_PARTS - 1) / MAX_PARTS);
         CompletedPart[] parts = new CompletedPart[(int) ((length + partBytes - 1) / partBytes)];
         String uploadToken = UUID.randomUUID().toString();
-        String uploadId = requests.send(url, client -> client.createMultipartUpload(
-                        create -> create.bucket(url.bucket()).key(url.key()).metadata(Map.of(UPLOAD_TOKEN_KEY, uploadToken)))
+        String uploadId = requests.send(url, client -> client.createMultipartUpload(create ->
+                        create.bucket(url.bucket()).key(url.key()).metadata(Map.of(UPLOAD_TOKEN_KEY, uploadToken)))
                 .uploadId());
         try {
             Parallel.run(
@@ -144,7 +144,8 @@ record Upload(Requests requests, Path path, FileChannel file, S3Url url, LongCon
                 }
                 try {
                     int count = file.read(
-                            ByteBuffer.wrap(bytes, from, (int) Math.min(maxBytes, length - bytesRead)), offset + bytesRead);
+                            ByteBuffer.wrap(bytes, from, (int) Math.min(maxBytes, length - bytesRead)),
+                            offset + bytesRead);
                     if (count < 0) {
                         throw new EOFException("the file became shorter during its upload");
                     }

@@ -32,7 +32,8 @@ final class WatchedHttp implements SdkHttpClient {
 
     WatchedHttp(SdkHttpClient http, Duration idleTimeout) {
         this.http = http;
-        var unused = timer.scheduleWithFixedDelay(() -> check(idleTimeout), CHECK_INTERVAL_MS, CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS);
+        var unused = timer.scheduleWithFixedDelay(
+                () -> check(idleTimeout), CHECK_INTERVAL_MS, CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS);
     }
 
     private void check(Duration idleTimeout) {

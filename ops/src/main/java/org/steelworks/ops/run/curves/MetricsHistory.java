@@ -12,12 +12,13 @@ import org.steelworks.checkpoint.store.DirectoryStore;
 
 /** Reads a run's {@code metrics.jsonl} and keeps downsampled curves in bounded memory. Thread-safe. */
 public final class MetricsHistory {
-    private record State(long position, long unreadable, ThinnedSteps.State steps, ThinnedSteps.State validated) {}
+    private record State(
+            long position, long unreadable, StepDownsampler.State steps, StepDownsampler.State validated) {}
 
     private final Bookmark bookmark;
     private final MetricsTail tail;
-    private final ThinnedSteps steps = new ThinnedSteps();
-    private final ThinnedSteps validated = new ThinnedSteps();
+    private final StepDownsampler steps = new StepDownsampler();
+    private final StepDownsampler validated = new StepDownsampler();
     /** The newest line if it was skipped without parsing, otherwise null. */
     private byte[] skippedLine;
 

@@ -66,7 +66,13 @@ public final class StepMetricsJson {
         int last = from + length - VALIDATION_KEY_PREFIX.length;
         for (int i = from; i <= last; i++) {
             if (bytes[i] == VALIDATION_KEY_PREFIX[0]
-                    && Arrays.equals(bytes, i, i + VALIDATION_KEY_PREFIX.length, VALIDATION_KEY_PREFIX, 0, VALIDATION_KEY_PREFIX.length)) {
+                    && Arrays.equals(
+                            bytes,
+                            i,
+                            i + VALIDATION_KEY_PREFIX.length,
+                            VALIDATION_KEY_PREFIX,
+                            0,
+                            VALIDATION_KEY_PREFIX.length)) {
                 return true;
             }
         }

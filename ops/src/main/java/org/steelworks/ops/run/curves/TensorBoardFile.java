@@ -44,8 +44,8 @@ public final class TensorBoardFile implements AutoCloseable {
             if (Files.notExists(path)) {
                 FileChannel channel = FileChannel.open(path, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
                 TensorBoardFile file = new TensorBoardFile(channel, clock);
-                Message event =
-                        new Message().fixed64(1, clock.millis() / 1000.0).text(3, "brain.Event:2");
+                ProtoMessage event =
+                        new ProtoMessage().fixed64(1, clock.millis() / 1000.0).text(3, "brain.Event:2");
                 file.record(event.bytes());
                 return file;
             }
@@ -83,10 +83,10 @@ public final class TensorBoardFile implements AutoCloseable {
 
     /** Writes scalars of a step, by tag. */
     public void writeScalars(long step, Map<String, Double> values) throws IOException {
-        Message summary = new Message();
-        values.forEach(
-                (tag, value) -> summary.message(1, new Message().text(1, tag).fixed32(2, value.floatValue())));
-        record(new Message()
+        ProtoMessage summary = new ProtoMessage();
+        values.forEach((tag, value) ->
+                summary.message(1, new ProtoMessage().text(1, tag).fixed32(2, value.floatValue())));
+        record(new ProtoMessage()
                 .fixed64(1, clock.millis() / 1000.0)
                 .varint(2, step)
                 .message(5, summary)
@@ -116,37 +116,37 @@ public final class TensorBoardFile implements AutoCloseable {
     }
 
     /** A minimal protobuf encoder for the four wire types that events use. */
-    private static final class Message {
+    private static final class ProtoMessage {
         private final ByteArrayOutputStream out = new ByteArrayOutputStream();
 
-        Message fixed64(int field, double value) {
+        ProtoMessage fixed64(int field, double value) {
             tag(field, 1);
             return littleEndian(Double.doubleToLongBits(value), Double.BYTES);
         }
 
-        Message fixed32(int field, float value) {
+        ProtoMessage fixed32(int field, float value) {
             tag(field, 5);
             return littleEndian(Float.floatToIntBits(value), Float.BYTES);
         }
 
-        private Message littleEndian(long bits, int bytes) {
+        private ProtoMessage littleEndian(long bits, int bytes) {
             for (int i = 0; i < bytes; i++) {
                 out.write((int) (bits >>> (8 * i)));
             }
             return this;
         }
 
-        Message varint(int field, long value) {
+        ProtoMessage varint(int field, long value) {
             tag(field, 0);
             writeVarint(value);
             return this;
         }
 
-        Message text(int field, String value) {
+        ProtoMessage text(int field, String value) {
             return bytes(field, value.getBytes(StandardCharsets.UTF_8));
         }
 
-        Message message(int field, Message value) {
+        ProtoMessage message(int field, ProtoMessage value) {
             return bytes(field, value.bytes());
         }
 
@@ -154,7 +154,7 @@ public final class TensorBoardFile implements AutoCloseable {
             return out.toByteArray();
         }
 
-        private Message bytes(int field, byte[] value) {
+        private ProtoMessage bytes(int field, byte[] value) {
             tag(field, 2);
             writeVarint(value.length);
             out.writeBytes(value);

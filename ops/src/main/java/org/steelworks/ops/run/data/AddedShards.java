@@ -10,9 +10,9 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.feed.ShardRequest;
 import org.steelworks.data.growth.Addition;
 import org.steelworks.data.growth.ListedShard;
+import org.steelworks.data.shard.CandidateShards;
 import org.steelworks.data.shard.PackedWith;
 import org.steelworks.data.shard.ShardCopies;
-import org.steelworks.data.shard.ShardOffer;
 import org.steelworks.data.shard.format.InvalidShard;
 import org.steelworks.ops.platform.child.ChildTask;
 import org.steelworks.ops.platform.child.ChildTasks;
@@ -24,7 +24,7 @@ import org.steelworks.ops.run.files.RunDataFile;
  *
  * @param offer the open shards; the caller closes them unless a {@link RunData} takes ownership
  */
-public record AddedShards(ShardOffer offer, Addition addition) implements AutoCloseable {
+public record AddedShards(CandidateShards offer, Addition addition) implements AutoCloseable {
 
     /**
      * Opens and validates the shards. Blocks while they are read from disk.
@@ -43,10 +43,11 @@ public record AddedShards(ShardOffer offer, Addition addition) implements AutoCl
         List<Path> sources = new ArrayList<>(folders);
         spec.data().validation().forEach(source -> sources.add(Path.of(source.path())));
         sources.addAll(paths);
-        ShardOffer offer = ShardOffer.open(paths, folders, request.expectation());
+        CandidateShards offer = CandidateShards.open(paths, folders, request.expectation());
         try {
             return new AddedShards(
-                    offer, addition(spec, data, added, offer.listShards(), PackedWith.of(sources), ChildTasks.IN_PROCESS));
+                    offer,
+                    addition(spec, data, added, offer.listShards(), PackedWith.of(sources), ChildTasks.IN_PROCESS));
         } catch (IOException | RuntimeException e) {
             offer.close();
             throw e;

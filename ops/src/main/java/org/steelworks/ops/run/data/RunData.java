@@ -2,7 +2,7 @@ package org.steelworks.ops.run.data;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.ledger.DataLedger;
@@ -120,9 +120,10 @@ public final class RunData implements AutoCloseable {
     }
 
     /** Returns the metadata for a checkpoint after the given step. */
-    public CheckpointFacts checkpointMetadata(long step, long appliedSteps, ModelSpec model, Fingerprint fingerprint) {
+    public CheckpointMetadata checkpointMetadata(
+            long step, long appliedSteps, ModelSpec model, Fingerprint fingerprint) {
         long nextSample = step * feed().globalBatch();
-        return new CheckpointFacts(
+        return new CheckpointMetadata(
                 recipeDigest(),
                 fingerprint,
                 step,

@@ -31,7 +31,7 @@ import org.steelworks.data.shard.format.InvalidShard;
 import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.run.files.RunDataFile;
 import org.steelworks.ops.run.files.RunFolder;
-import org.steelworks.ops.run.files.ShardTrust;
+import org.steelworks.ops.run.files.ShardIntegrityTracker;
 
 /**
  * The coordinator's view of a run's data: the shard list, the data ledger and the digests. The shards themselves may be
@@ -101,7 +101,8 @@ public final class RunDataState {
     /** Replaces S3 cache paths with their S3 names, because each node has its own cache. */
     private static List<DataSpec.ShardSource> withPortablePaths(List<DataSpec.ShardSource> sets) {
         return sets.stream()
-                .map(set -> new DataSpec.ShardSource(S3Cache.fromEnvironment().toPortableName(set.path()), set.weight()))
+                .map(set ->
+                        new DataSpec.ShardSource(S3Cache.fromEnvironment().toPortableName(set.path()), set.weight()))
                 .toList();
     }
 
@@ -191,10 +192,10 @@ public final class RunDataState {
      * @param node the node that feeds the run
      * @param repaired the damage that this node found earlier
      */
-    public ShardTrust.Setup shardSetup(String node, List<ShardDamage> repaired) {
+    public ShardIntegrityTracker.Setup shardSetup(String node, List<ShardDamage> repaired) {
         List<ShardEntry> validation =
                 listing.validation() == null ? List.of() : new BlockTable(listing.validation()).shards();
-        return new ShardTrust.Setup(
+        return new ShardIntegrityTracker.Setup(
                 spec.data().order(), spec.train().seed(), spec.train().steps(), validation, node, repaired);
     }
 
@@ -267,7 +268,8 @@ public final class RunDataState {
         Map<String, String> digestByPath = new TreeMap<>();
         List<DataSpec.ShardSource> train = spec.data().train();
         for (int set = 0; set < train.size(); set++) {
-            digestByPath.put(train.get(set).path(), initialLedger.sets().get(set).toCanonicalJson());
+            digestByPath.put(
+                    train.get(set).path(), initialLedger.sets().get(set).toCanonicalJson());
         }
         List<DataSpec.ShardSource> validation = spec.data().validation();
         for (int set = 0; set < validation.size(); set++) {

@@ -41,7 +41,8 @@ record SetNames(List<DataSpec.ShardSource> sets) {
     String describe() {
         List<String> entries = new ArrayList<>();
         for (int index = 0; index < sets.size(); index++) {
-            entries.add(index + ": " + S3Cache.fromEnvironment().toPortableName(sets.get(index).path()));
+            entries.add(index + ": "
+                    + S3Cache.fromEnvironment().toPortableName(sets.get(index).path()));
         }
         return String.join(", ", entries);
     }

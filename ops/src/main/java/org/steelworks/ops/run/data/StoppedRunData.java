@@ -38,7 +38,7 @@ public final class StoppedRunData {
                     CompletionStage<JobAnswer> result =
                             ChildTasks.of(context.getSystem()).start(task(request));
                     context.pipeToSelf(
-                            result, (answer, failure) -> failure == null ? answer : DataAnswers.refused(failure));
+                            result, (answer, failure) -> failure == null ? answer : DataChangeReplies.refused(failure));
                     return Behaviors.receiveMessage(answer -> {
                         request.change().replyTo().tell((JobAnswer) answer);
                         return Behaviors.stopped();
@@ -75,7 +75,7 @@ public final class StoppedRunData {
         @Override
         public JobAnswer run(TaskProgress progress) throws IOException {
             Files.createDirectories(dir);
-            return DataAnswers.mixed(job, mix(recipe, dir, weights));
+            return DataChangeReplies.mixed(job, mix(recipe, dir, weights));
         }
     }
 
@@ -94,7 +94,7 @@ public final class StoppedRunData {
         @Override
         public JobAnswer run(TaskProgress progress) throws IOException {
             Files.createDirectories(dir);
-            return DataAnswers.added(job, add(recipe, dir, paths, set));
+            return DataChangeReplies.added(job, add(recipe, dir, paths, set));
         }
     }
 

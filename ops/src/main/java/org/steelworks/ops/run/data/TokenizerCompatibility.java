@@ -87,8 +87,8 @@ final class TokenizerCompatibility {
                 + set.tokenizerDigest() + ")";
     }
 
-    private static String checkTokenizer(Path folder, int vocabSize, String configDescription, List<PackedWith> packingSettings)
-            throws IOException {
+    private static String checkTokenizer(
+            Path folder, int vocabSize, String configDescription, List<PackedWith> packingSettings) throws IOException {
         try (Tokenizer tokenizer = Tokenizer.open(folder)) {
             if (tokenizer.largestId() >= vocabSize) {
                 throw new InvalidShard("model.tokenizer " + folder + " has ids up to " + tokenizer.largestId()

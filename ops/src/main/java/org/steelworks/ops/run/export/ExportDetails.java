@@ -85,7 +85,8 @@ public final class ExportDetails {
      *     chapters.
      * @param resultFolders the folders to search for evaluation results of these weights
      */
-    public static ModelCard card(String title, ModelLicence licence, ModelFolder model, Path run, List<Path> resultFolders)
+    public static ModelCard card(
+            String title, ModelLicence licence, ModelFolder model, Path run, List<Path> resultFolders)
             throws IOException {
         List<String> provenance = new ArrayList<>(List.of(model.provenance()));
         Path folder = model.huggingFaceDir().isPresent() ? run : RunFolder.of(run);

@@ -20,8 +20,8 @@ import org.steelworks.checkpoint.gguf.GgufArchitecture;
 import org.steelworks.checkpoint.gguf.GgufExport;
 import org.steelworks.checkpoint.gguf.GgufType;
 import org.steelworks.checkpoint.gguf.GgufVocabulary;
+import org.steelworks.checkpoint.huggingface.InferenceDefaults;
 import org.steelworks.checkpoint.huggingface.ModelLicence;
-import org.steelworks.checkpoint.huggingface.ModelUsage;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.checkpoint.store.Store;
@@ -56,7 +56,7 @@ public record GgufFiles(Path file, Path modelfile, long bytes, List<String> note
             ModelLicence licence,
             ModelFolder model,
             Path tokenizer,
-            ModelUsage usage,
+            InferenceDefaults usage,
             GgufType type,
             Path target)
             throws IOException {
@@ -124,7 +124,8 @@ public record GgufFiles(Path file, Path modelfile, long bytes, List<String> note
         StringBuilder text = new StringBuilder("FROM \"./" + name + "\"\n");
         Optional<String> template =
                 vocabulary.chatTemplate() == null ? Optional.of("{{ .Prompt }}") : ggufTokenizer.ollamaTemplate();
-        template.ifPresent(goTemplate -> text.append("TEMPLATE \"\"\"").append(goTemplate).append("\"\"\"\n"));
+        template.ifPresent(
+                goTemplate -> text.append("TEMPLATE \"\"\"").append(goTemplate).append("\"\"\"\n"));
         vocabulary.eosTokenIds().stream()
                 .map(vocabulary.tokens()::get)
                 .filter(token -> token.kind() == GgufVocabulary.Kind.CONTROL)
@@ -182,7 +183,8 @@ public record GgufFiles(Path file, Path modelfile, long bytes, List<String> note
                     + " tokens, because llama.cpp does not apply the window");
         }
         if (!vocabulary.omittedEosTokenIds().isEmpty()) {
-            notes.add("GGUF stores three end tokens, so llama.cpp may not stop at the ids " + vocabulary.omittedEosTokenIds());
+            notes.add("GGUF stores three end tokens, so llama.cpp may not stop at the ids "
+                    + vocabulary.omittedEosTokenIds());
         }
         if (vocabulary.chatTemplate() != null && ggufTokenizer.ollamaTemplate().isEmpty()) {
             notes.add("the chat template could not be translated for Ollama: add a TEMPLATE to the Modelfile;"

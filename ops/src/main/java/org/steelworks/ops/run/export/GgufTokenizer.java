@@ -18,7 +18,7 @@ import org.steelworks.checkpoint.gguf.GgufSegmentation;
 import org.steelworks.checkpoint.gguf.GgufVocabulary;
 import org.steelworks.checkpoint.gguf.GgufVocabulary.Kind;
 import org.steelworks.checkpoint.gguf.GgufVocabulary.Token;
-import org.steelworks.checkpoint.huggingface.ModelUsage;
+import org.steelworks.checkpoint.huggingface.InferenceDefaults;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.data.finetune.example.TemplateRule;
@@ -44,7 +44,7 @@ record GgufTokenizer(GgufVocabulary vocabulary, Optional<String> ollamaTemplate,
      *
      * @throws FormatException if llama.cpp cannot reproduce the tokenizer
      */
-    static GgufTokenizer read(Path folder, ModelSpec spec, ModelUsage usage) throws IOException {
+    static GgufTokenizer read(Path folder, ModelSpec spec, InferenceDefaults usage) throws IOException {
         TokenizerDefinition definition = TokenizerDefinition.read(folder);
         if (!definition.merges().isAllPairs()) {
             throw PreTokenizerRule.unsupportedError(folder, "its merges are not all pairs of tokens without spaces");
@@ -70,13 +70,17 @@ record GgufTokenizer(GgufVocabulary vocabulary, Optional<String> ollamaTemplate,
             Optional<ChatTemplateText> chat = chatTemplate(tokenizer, usage);
             Optional<ModelTemplate> parsedTemplate = chat.flatMap(GgufTokenizer::parseTemplate);
             List<Integer> eosTokenIds = eosTokenIds(tokenizer, parsedTemplate, spec, usage);
-            int bos = promptPrefixIds.length == 1 ? promptPrefixIds[0] : fallbackBosId(tokenizer, chat, spec, eosTokenIds);
+            int bos = promptPrefixIds.length == 1
+                    ? promptPrefixIds[0]
+                    : fallbackBosId(tokenizer, chat, spec, eosTokenIds);
             String addedBos = promptPrefixIds.length == 1 ? tokens.get(bos).text() : "";
             String jinja = chat.map(GgufTokenizer::forLlamaCpp).orElse(null);
             Optional<String> ollama = parsedTemplate.flatMap(modelTemplate -> OllamaTemplate.of(
                     modelTemplate, jinja, addedBos, LocalDateTime.now(ZoneId.systemDefault()), notes::add));
             return new GgufTokenizer(
-                    new GgufVocabulary(segmentation, tokens, bos, promptPrefixIds.length == 1, eosTokenIds, jinja), ollama, notes);
+                    new GgufVocabulary(segmentation, tokens, bos, promptPrefixIds.length == 1, eosTokenIds, jinja),
+                    ollama,
+                    notes);
         }
     }
 
@@ -115,7 +119,8 @@ record GgufTokenizer(GgufVocabulary vocabulary, Optional<String> ollamaTemplate,
     }
 
     /** The template that {@code steel generate --chat} uses. */
-    private static Optional<ChatTemplateText> chatTemplate(Tokenizer tokenizer, ModelUsage usage) throws IOException {
+    private static Optional<ChatTemplateText> chatTemplate(Tokenizer tokenizer, InferenceDefaults usage)
+            throws IOException {
         Optional<ChatTemplateText> modelTemplate = tokenizer.chatTemplate();
         if (usage.chat() != null) {
             Map<String, String> specialTokens =
@@ -151,14 +156,15 @@ record GgufTokenizer(GgufVocabulary vocabulary, Optional<String> ollamaTemplate,
 
     /** Returns the end token ids, most important first, because GGUF stores only three. */
     private static List<Integer> eosTokenIds(
-            Tokenizer tokenizer, Optional<ModelTemplate> chat, ModelSpec spec, ModelUsage usage) {
+            Tokenizer tokenizer, Optional<ModelTemplate> chat, ModelSpec spec, InferenceDefaults usage) {
         Set<Integer> eosTokenIds = new LinkedHashSet<>();
         Map<String, Integer> special = tokenizer.specialTokens().byText();
         tokenizer.specialTokens().eos().ifPresent(eosTokenIds::add);
         if (usage.chat() != null) {
             eosTokenIds.add(usage.chat().endTokenId());
         }
-        chat.map(template -> new SpecialTokenMatcher(special.keySet()).leadingSpecialToken(template.assistantTurnSuffix()))
+        chat.map(template ->
+                        new SpecialTokenMatcher(special.keySet()).leadingSpecialToken(template.assistantTurnSuffix()))
                 .map(special::get)
                 .ifPresent(eosTokenIds::add);
         eosTokenIds.add(spec.eosId());
@@ -168,7 +174,9 @@ record GgufTokenizer(GgufVocabulary vocabulary, Optional<String> ollamaTemplate,
             configuredEos.forEach(id -> eosTokenIds.add(id.asInt(-1)));
         }
         tokenizer.specialTokens().pad().ifPresent(eosTokenIds::add);
-        return eosTokenIds.stream().filter(id -> id >= 0 && id < spec.vocabSize()).toList();
+        return eosTokenIds.stream()
+                .filter(id -> id >= 0 && id < spec.vocabSize())
+                .toList();
     }
 
     /**

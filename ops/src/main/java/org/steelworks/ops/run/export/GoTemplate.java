@@ -8,7 +8,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.steelworks.ops.run.export.ChatSample.Slot;
+import org.steelworks.ops.run.export.ProbeConversation.Slot;
 
 /**
  * A part of a template in Ollama's Go template language. It also computes what Ollama would write for a sample, so that a translation
@@ -50,7 +50,7 @@ record GoTemplate(String source, Function<Context, String> output) {
             context -> context.sample.role(context.turn + 1).equals("tool"));
 
     /** @param item the index of the innermost loop */
-    record Context(ChatSample sample, int turn, int item) {}
+    record Context(ProbeConversation sample, int turn, int item) {}
 
     record Condition(String source, Predicate<Context> predicate) {
         GoTemplate ifElse(GoTemplate thenBranch, GoTemplate elseBranch) {
@@ -58,8 +58,8 @@ record GoTemplate(String source, Function<Context, String> output) {
                 return thenBranch;
             }
             return new GoTemplate(
-                    "{{ if " + source + " }}" + thenBranch.source + (elseBranch.source.isEmpty() ? "" : "{{ else }}" + elseBranch.source)
-                            + "{{ end }}",
+                    "{{ if " + source + " }}" + thenBranch.source
+                            + (elseBranch.source.isEmpty() ? "" : "{{ else }}" + elseBranch.source) + "{{ end }}",
                     context -> (predicate.test(context) ? thenBranch : elseBranch).output.apply(context));
         }
     }
@@ -74,7 +74,7 @@ record GoTemplate(String source, Function<Context, String> output) {
     /** Creates a template from literal text, replacing each marker with its Go expression. */
     static GoTemplate text(String text) {
         StringBuilder source = new StringBuilder();
-        Matcher marker = ChatSample.MARKER.matcher(text);
+        Matcher marker = ProbeConversation.MARKER.matcher(text);
         int end = 0;
         while (marker.find()) {
             source.append(literal(text.substring(end, marker.start())))
@@ -83,7 +83,7 @@ record GoTemplate(String source, Function<Context, String> output) {
         }
         return new GoTemplate(
                 source + literal(text.substring(end)),
-                context -> ChatSample.MARKER.matcher(text).replaceAll(found -> {
+                context -> ProbeConversation.MARKER.matcher(text).replaceAll(found -> {
                     Slot slot = Slot.of(found.group(1));
                     return slot.marker(slot == Slot.SYSTEM ? 0 : context.item);
                 }));
@@ -124,7 +124,8 @@ record GoTemplate(String source, Function<Context, String> output) {
     /** The loop over the messages, with the variables that its body uses. */
     static GoTemplate eachMessage(GoTemplate body) {
         boolean needsUserIndices = body.source.contains(FIRST_USER.source) || body.source.contains(LAST_USER.source);
-        boolean needsPreviousRole = body.source.contains(AFTER_TOOL_RESULT.source) || body.source.contains(FIRST.source);
+        boolean needsPreviousRole =
+                body.source.contains(AFTER_TOOL_RESULT.source) || body.source.contains(FIRST.source);
         String findUsers =
                 "{{ $firstUser := -1 }}{{ $lastUser := -1 }}{{ range $i, $m := .Messages }}{{ if eq .Role \"user\" }}"
                         + "{{ if lt $firstUser 0 }}{{ $firstUser = $i }}{{ end }}{{ $lastUser = $i }}{{ end }}{{ end }}";
@@ -145,7 +146,7 @@ record GoTemplate(String source, Function<Context, String> output) {
         return new Condition(condition.source.substring(1), condition.predicate);
     }
 
-    String render(ChatSample sample) {
+    String render(ProbeConversation sample) {
         return output.apply(new Context(sample, 0, 0));
     }
 

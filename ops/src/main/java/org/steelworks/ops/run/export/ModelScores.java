@@ -121,23 +121,24 @@ final class ModelScores {
         if (!Files.isDirectory(root)) {
             return found;
         }
-        Files.walkFileTree(root, EnumSet.noneOf(java.nio.file.FileVisitOption.class), MAX_SEARCH_DEPTH, new SimpleFileVisitor<>() {
-            private int entries;
+        Files.walkFileTree(
+                root, EnumSet.noneOf(java.nio.file.FileVisitOption.class), MAX_SEARCH_DEPTH, new SimpleFileVisitor<>() {
+                    private int entries;
 
-            @Override
-            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
-                String name = file.getFileName().toString();
-                if (attributes.isRegularFile() && name.startsWith("results_") && name.endsWith(".json")) {
-                    found.add(file.toAbsolutePath().normalize());
-                }
-                return ++entries < MAX_ENTRIES ? FileVisitResult.CONTINUE : FileVisitResult.TERMINATE;
-            }
+                    @Override
+                    public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
+                        String name = file.getFileName().toString();
+                        if (attributes.isRegularFile() && name.startsWith("results_") && name.endsWith(".json")) {
+                            found.add(file.toAbsolutePath().normalize());
+                        }
+                        return ++entries < MAX_ENTRIES ? FileVisitResult.CONTINUE : FileVisitResult.TERMINATE;
+                    }
 
-            @Override
-            public FileVisitResult visitFileFailed(Path file, IOException failure) {
-                return FileVisitResult.CONTINUE;
-            }
-        });
+                    @Override
+                    public FileVisitResult visitFileFailed(Path file, IOException failure) {
+                        return FileVisitResult.CONTINUE;
+                    }
+                });
         return found;
     }
 }

@@ -4,11 +4,11 @@ import static org.steelworks.ops.run.export.GoTemplate.EMPTY;
 import static org.steelworks.ops.run.export.GoTemplate.LAST;
 import static org.steelworks.ops.run.export.GoTemplate.join;
 import static org.steelworks.ops.run.export.GoTemplate.text;
-import static org.steelworks.ops.run.export.SampleText.commonPrefix;
-import static org.steelworks.ops.run.export.SampleText.commonSuffix;
-import static org.steelworks.ops.run.export.SampleText.require;
-import static org.steelworks.ops.run.export.SampleText.withoutPrefix;
-import static org.steelworks.ops.run.export.SampleText.withoutSuffix;
+import static org.steelworks.ops.run.export.RenderedSample.commonPrefix;
+import static org.steelworks.ops.run.export.RenderedSample.commonSuffix;
+import static org.steelworks.ops.run.export.RenderedSample.require;
+import static org.steelworks.ops.run.export.RenderedSample.withoutPrefix;
+import static org.steelworks.ops.run.export.RenderedSample.withoutSuffix;
 
 import java.time.LocalDateTime;
 import java.util.ArrayList;
@@ -17,8 +17,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.regex.Pattern;
-import org.steelworks.ops.run.export.ChatSample.Slot;
 import org.steelworks.ops.run.export.GoTemplate.Condition;
+import org.steelworks.ops.run.export.ProbeConversation.Slot;
 import org.steelworks.text.chat.ModelTemplate;
 import org.steelworks.text.chat.template.value.RefusedConversation;
 import org.steelworks.text.chat.template.value.UnknownConstruct;
@@ -30,9 +30,9 @@ import org.steelworks.text.chat.template.value.UnknownConstruct;
  */
 final class OllamaTemplate {
 
-    private static final ChatSample PLAIN = new ChatSample("uau", false, 0);
+    private static final ProbeConversation PLAIN = new ProbeConversation("uau", false, 0);
     /** A probe with two tools, which reveals the separator between tool definitions. */
-    private static final ChatSample WITH_TOOLS = new ChatSample("uau", false, 2);
+    private static final ProbeConversation WITH_TOOLS = new ProbeConversation("uau", false, 2);
 
     private static final List<String> CHECKED_CHATS = List.of("u", "uau", "uauauau");
     private static final List<String> CHECKED_CALLS = List.of("ucr", "ubr", "udrr", "ucrcr", "uaucr", "udrraubrau");
@@ -54,20 +54,22 @@ final class OllamaTemplate {
         this.bos = bos;
         this.now = now;
         this.includeTools = includeTools;
-        supportsSystem = tryRender(new ChatSample("u", true, 0))
+        supportsSystem = tryRender(new ProbeConversation("u", true, 0))
                 .filter(prompt -> prompt.text().contains(Slot.SYSTEM.marker(0)))
                 .isPresent();
 
-        SampleText chat = prompt(PLAIN.withTurns("uauau"));
+        RenderedSample chat = prompt(PLAIN.withTurns("uauau"));
         String userToAssistant = chat.user(0).textUntil(chat.assistant(1));
-        userSuffix =
-                commonPrefix(userToAssistant, render(PLAIN.withTurns("u"), false).user(0).after());
+        userSuffix = commonPrefix(
+                userToAssistant, render(PLAIN.withTurns("u"), false).user(0).after());
         assistantPrefix = withoutPrefix(userToAssistant, userSuffix);
 
         String assistantToUser = chat.assistant(1).textUntil(chat.user(2));
         String rest = withoutPrefix(
                 assistantToUser,
-                commonPrefix(assistantToUser, render(PLAIN.withTurns("ua"), false).assistant(1).after()));
+                commonPrefix(
+                        assistantToUser,
+                        render(PLAIN.withTurns("ua"), false).assistant(1).after()));
         // Text that does not precede the first user message is treated as part of the preceding assistant turn's
         // suffix.
         userPrefix = chat.user(0).before().contains(rest)
@@ -93,7 +95,7 @@ final class OllamaTemplate {
                 String source = translation.translate();
                 translation.omissions(jinja).forEach(notes);
                 return Optional.of(source);
-            } catch (RefusedConversation | UnknownConstruct | SampleText.Mismatch e) {
+            } catch (RefusedConversation | UnknownConstruct | RenderedSample.Mismatch e) {
                 // Translation may still succeed without tool support.
             }
         }
@@ -123,7 +125,8 @@ final class OllamaTemplate {
         // Omit the suffix of a final assistant message, because Ollama continues generating it.
         GoTemplate assistant = join(
                 GoTemplate.FIRST.ifElse(
-                        GoTemplate.SYSTEM.ifElse(leadingAssistantPrefix(supportsSystem), leadingAssistantPrefix(false)), text(assistantPrefix)),
+                        GoTemplate.SYSTEM.ifElse(leadingAssistantPrefix(supportsSystem), leadingAssistantPrefix(false)),
+                        text(assistantPrefix)),
                 text(Slot.ANSWER.marker(0)),
                 LAST.ifElse(EMPTY, text(assistantSuffix)));
         GoTemplate translated = join(
@@ -133,9 +136,11 @@ final class OllamaTemplate {
                         request -> withToolLoop(preamble(request))),
                 GoTemplate.eachMessage(join(
                         GoTemplate.forRole("user", user),
-                        GoTemplate.forRole("assistant", includeTools ? GoTemplate.CALLS.ifElse(toolCallTemplate(), assistant) : assistant),
+                        GoTemplate.forRole(
+                                "assistant",
+                                includeTools ? GoTemplate.CALLS.ifElse(toolCallTemplate(), assistant) : assistant),
                         GoTemplate.forRole("tool", includeTools ? toolResultTemplate() : EMPTY))));
-        require(!ChatSample.hasUnmarkedValue(translated.source()));
+        require(!ProbeConversation.hasUnmarkedValue(translated.source()));
         check(translated, CHECKED_CHATS, 0);
         if (includeTools) {
             require(prompt(WITH_TOOLS).hasTools());
@@ -147,8 +152,9 @@ final class OllamaTemplate {
 
     private void check(GoTemplate translated, List<String> conversations, int toolCount) {
         for (String turns : conversations) {
-            for (ChatSample sample :
-                    List.of(new ChatSample(turns, false, toolCount), new ChatSample(turns, supportsSystem, toolCount))) {
+            for (ProbeConversation sample : List.of(
+                    new ProbeConversation(turns, false, toolCount),
+                    new ProbeConversation(turns, supportsSystem, toolCount))) {
                 tryRender(sample)
                         .ifPresent(expected -> require(translated.render(sample).equals(expected.text())));
             }
@@ -156,14 +162,15 @@ final class OllamaTemplate {
     }
 
     /** Builds a fragment that branches on whether the request has tools and a system message. */
-    private GoTemplate branchOnRequest(Condition hasTools, Condition hasSystem, Function<ChatSample, GoTemplate> part) {
-        Function<ChatSample, GoTemplate> bySystem = sample -> hasSystem.ifElse(
-                part.apply(new ChatSample(sample.turns(), supportsSystem, sample.tools())), part.apply(sample));
+    private GoTemplate branchOnRequest(
+            Condition hasTools, Condition hasSystem, Function<ProbeConversation, GoTemplate> part) {
+        Function<ProbeConversation, GoTemplate> bySystem = sample -> hasSystem.ifElse(
+                part.apply(new ProbeConversation(sample.turns(), supportsSystem, sample.tools())), part.apply(sample));
         return hasTools.ifElse(bySystem.apply(includeTools ? WITH_TOOLS : PLAIN), bySystem.apply(PLAIN));
     }
 
     /** Returns the text before the first user message's prefix. */
-    private String preamble(ChatSample request) {
+    private String preamble(ProbeConversation request) {
         String start = prompt(request).user(0).before();
         return start.contains(userPrefix) ? start.substring(0, start.lastIndexOf(userPrefix)) : start;
     }
@@ -172,7 +179,7 @@ final class OllamaTemplate {
      * Builds the prefix of a user message. Llama inserts the system prompt or the tools into the first user message,
      * and Mistral into the last.
      */
-    private GoTemplate userPrefixTemplate(ChatSample request) {
+    private GoTemplate userPrefixTemplate(ProbeConversation request) {
         String first = withoutPrefix(prompt(request).user(0).before(), preamble(request));
         GoTemplate earlier = GoTemplate.FIRST_USER.ifElse(withToolLoop(first), text(userPrefix));
         String last = secondUserPrefix(request);
@@ -187,7 +194,7 @@ final class OllamaTemplate {
      * if the template does not support that case.
      */
     private GoTemplate leadingAssistantPrefix(boolean afterSystem) {
-        ChatSample sample = new ChatSample("au", afterSystem, 0);
+        ProbeConversation sample = new ProbeConversation("au", afterSystem, 0);
         String preamble = preamble(sample.withTurns(PLAIN.turns()));
         return text(tryRender(sample)
                 .filter(chat -> chat.text().contains(Slot.ANSWER.marker(0)))
@@ -197,17 +204,17 @@ final class OllamaTemplate {
                 .orElse(assistantPrefix));
     }
 
-    private String secondUserPrefix(ChatSample sample) {
-        SampleText chat = prompt(sample);
+    private String secondUserPrefix(ProbeConversation sample) {
+        RenderedSample chat = prompt(sample);
         return withoutPrefix(chat.assistant(1).textUntil(chat.user(2)), assistantSuffix);
     }
 
     private static GoTemplate withToolLoop(String part) {
-        SampleText list = new SampleText(part);
+        RenderedSample list = new RenderedSample(part);
         if (!list.hasTools()) {
             return text(part);
         }
-        SampleText.Item first = list.tool(0);
+        RenderedSample.Span first = list.tool(0);
         return join(
                 text(first.before()),
                 GoTemplate.eachTool(first.text(), first.textUntil(list.tool(1))),
@@ -215,17 +222,19 @@ final class OllamaTemplate {
     }
 
     private GoTemplate toolCallTemplate() {
-        SampleText callOnly = prompt(WITH_TOOLS.withTurns("ucr"));
-        SampleText withText = prompt(WITH_TOOLS.withTurns("ubr"));
+        RenderedSample callOnly = prompt(WITH_TOOLS.withTurns("ucr"));
+        RenderedSample withText = prompt(WITH_TOOLS.withTurns("ubr"));
         // Ollama looks for the name and a JSON object in what the model generates
-        require(callOnly.text().contains(Slot.CALL_NAME.marker(0)) && callOnly.text().contains(Slot.ARGUMENTS.marker(0)));
+        require(callOnly.text().contains(Slot.CALL_NAME.marker(0))
+                && callOnly.text().contains(Slot.ARGUMENTS.marker(0)));
         String prefix = withoutPrefix(callOnly.user(0).textUntil(callOnly.toolCall(0)), userSuffix);
         String prefixWithText = withoutPrefix(withText.user(0).textUntil(withText.toolCall(0)), userSuffix);
         // Ollama detects a tool call by its opening tag, so the tag must contain only text that the model generates.
         String generated = withoutPrefix(
                 callOnly.user(0).after(),
                 commonPrefix(callOnly.user(0).after(), prompt(PLAIN).user(2).after()));
-        String tag = commonSuffix(new SampleText(generated).toolCall(0).before(), commonSuffix(prefix, prefixWithText));
+        String tag =
+                commonSuffix(new RenderedSample(generated).toolCall(0).before(), commonSuffix(prefix, prefixWithText));
         // if a message may have only one call, each call becomes a message
         String separator = tryRender(WITH_TOOLS.withTurns("udrr"))
                 .map(twoCalls -> twoCalls.toolCall(0).textUntil(twoCalls.toolCall(1)))
@@ -237,14 +246,14 @@ final class OllamaTemplate {
     }
 
     private String toolCallSuffix() {
-        SampleText chat = prompt(WITH_TOOLS.withTurns("ucr"));
+        RenderedSample chat = prompt(WITH_TOOLS.withTurns("ucr"));
         return commonPrefix(
                 chat.toolCall(0).textUntil(chat.toolResult(2)),
                 render(WITH_TOOLS.withTurns("uc"), false).toolCall(0).after());
     }
 
     private GoTemplate toolResultTemplate() {
-        SampleText chat = prompt(WITH_TOOLS.withTurns("ucrau"));
+        RenderedSample chat = prompt(WITH_TOOLS.withTurns("ucrau"));
         String prefix = withoutPrefix(chat.toolCall(0).textUntil(chat.toolResult(2)), toolCallSuffix());
         String suffix = withoutSuffix(chat.toolResult(2).textUntil(chat.assistant(3)), assistantPrefix);
         String separator = tryRender(WITH_TOOLS.withTurns("udrr"))
@@ -259,7 +268,7 @@ final class OllamaTemplate {
     }
 
     /** Renders the prompt, or returns empty if the template rejects the conversation. */
-    private Optional<SampleText> tryRender(ChatSample sample) {
+    private Optional<RenderedSample> tryRender(ProbeConversation sample) {
         try {
             return Optional.of(prompt(sample));
         } catch (RefusedConversation e) {
@@ -267,12 +276,13 @@ final class OllamaTemplate {
         }
     }
 
-    private SampleText prompt(ChatSample sample) {
+    private RenderedSample prompt(ProbeConversation sample) {
         return render(sample, true);
     }
 
-    private SampleText render(ChatSample sample, boolean addGenerationPrompt) {
-        String output = template.render(sample.request(), addGenerationPrompt, now).toString();
-        return new SampleText(sample.withMarkers(output.startsWith(bos) ? output.substring(bos.length()) : output));
+    private RenderedSample render(ProbeConversation sample, boolean addGenerationPrompt) {
+        String output =
+                template.render(sample.request(), addGenerationPrompt, now).toString();
+        return new RenderedSample(sample.withMarkers(output.startsWith(bos) ? output.substring(bos.length()) : output));
     }
 }

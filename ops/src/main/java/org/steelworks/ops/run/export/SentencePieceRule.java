@@ -129,16 +129,19 @@ record SentencePieceRule(JsonNode definition, Path folder, Consumer<String> warn
                     "its Metaspace step splits text at spaces, and llama.cpp would join pieces across them");
             if (step.path("add_prefix_space").asBoolean(true) && !fieldEquals(step, "prepend_scheme", "never")) {
                 prepends = true;
-                warnings.accept("unlike this tokenizer, llama.cpp adds a space before a text that already starts with one"
-                        + (fieldEquals(step, "prepend_scheme", "first") ? ", and after each special token" : "")
-                        + "; send token ids to llama.cpp if a prompt must be exact");
+                warnings.accept(
+                        "unlike this tokenizer, llama.cpp adds a space before a text that already starts with one"
+                                + (fieldEquals(step, "prepend_scheme", "first") ? ", and after each special token" : "")
+                                + "; send token ids to llama.cpp if a prompt must be exact");
             }
         }
         return prepends;
     }
 
     private static boolean replacesSpaces(JsonNode step) {
-        return fieldEquals(step, "type", "Replace") && fieldEquals(step.path("pattern"), "String", " ") && fieldEquals(step, "content", METASPACE);
+        return fieldEquals(step, "type", "Replace")
+                && fieldEquals(step.path("pattern"), "String", " ")
+                && fieldEquals(step, "content", METASPACE);
     }
 
     private static boolean isMetaspace(JsonNode step) {

@@ -11,7 +11,7 @@ import org.slf4j.LoggerFactory;
 import org.steelworks.checkpoint.actor.CheckpointKeeper;
 import org.steelworks.checkpoint.bucket.BucketGroup;
 import org.steelworks.checkpoint.format.BucketEntry;
-import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.core.bucket.BucketPlan;
 import org.steelworks.core.bucket.SavedBucket;
 import org.steelworks.core.generation.Fingerprint;
@@ -31,13 +31,15 @@ final class CheckpointSaves {
     private final RunFolder folder;
     private final BucketPlan buckets;
     private final ActorRef<CheckpointKeeper.Command> keeper;
-    private final ActorRef<CheckpointKeeper.Answer> replyTo;
+    private final ActorRef<CheckpointKeeper.SaveResult> replyTo;
     private GenerationPlan plan;
     private Fingerprint fingerprint = new Fingerprint(Map.of());
     private long step = -1;
 
     CheckpointSaves(
-            RunFolder folder, ActorRef<CheckpointKeeper.Command> keeper, ActorRef<CheckpointKeeper.Answer> replyTo) {
+            RunFolder folder,
+            ActorRef<CheckpointKeeper.Command> keeper,
+            ActorRef<CheckpointKeeper.SaveResult> replyTo) {
         this.folder = folder;
         this.buckets = BucketPlan.of(ParameterTable.of(folder.model()));
         this.keeper = keeper;
@@ -97,7 +99,7 @@ final class CheckpointSaves {
         }
         step = saveStep;
         long nextSample = folder.feed().nextSample(saveStep);
-        CheckpointFacts metadata = new CheckpointFacts(
+        CheckpointMetadata metadata = new CheckpointMetadata(
                 folder.recipeDigest(),
                 fingerprint,
                 saveStep,
@@ -112,7 +114,9 @@ final class CheckpointSaves {
 
     /** Returns the members that write checkpoint parts, which are the primaries of at least one bucket. */
     private Set<String> writers() {
-        return plan.generation().checkpointWriters().stream().map(Member::toString).collect(Collectors.toSet());
+        return plan.generation().checkpointWriters().stream()
+                .map(Member::toString)
+                .collect(Collectors.toSet());
     }
 
     private BucketGroup group(WorkerProtocol.Saved saved) {

@@ -24,7 +24,7 @@ import org.steelworks.core.reward.AnsweredPrompt;
  * The files are only for inspection, so a write error does not block the run. Not thread-safe.
  */
 final class CompletionFiles {
-    /** The maximum total size of the files in bytes. See {@link KeptCompletions}. */
+    /** The maximum total size of the files in bytes. See {@link CompletionRetention}. */
     static final long MAX_BYTES = 512L << 20;
 
     private static final Logger LOG = LoggerFactory.getLogger(CompletionFiles.class);
@@ -88,7 +88,7 @@ final class CompletionFiles {
         try {
             DirectoryStore store = new DirectoryStore(dir);
             new AtomicPublish(store).file("", name(step), lines.toString().getBytes(StandardCharsets.UTF_8));
-            for (long dropped : KeptCompletions.stepsToDelete(steps(dir), maxBytes)) {
+            for (long dropped : CompletionRetention.stepsToDelete(steps(dir), maxBytes)) {
                 store.delete(name(dropped));
             }
             writeFailing = false;

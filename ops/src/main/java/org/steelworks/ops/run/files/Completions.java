@@ -21,10 +21,10 @@ import java.util.TreeMap;
  * @param counts the number of completions by verdict
  * @param shown the first completions that match the filter, in order
  */
-public record Completions(long step, Map<String, Integer> counts, List<Answer> shown) {
+public record Completions(long step, Map<String, Integer> counts, List<Completion> shown) {
 
     /** One completion. */
-    public record Answer(
+    public record Completion(
             long sample, String prompt, String text, String verdict, double reward, double advantage, int tokens) {}
 
     public Completions {
@@ -49,10 +49,10 @@ public record Completions(long step, Map<String, Integer> counts, List<Answer> s
             return NONE;
         }
         Map<String, Integer> counts = new TreeMap<>();
-        List<Answer> shown = new ArrayList<>();
+        List<Completion> shown = new ArrayList<>();
         try (BufferedReader lines = Files.newBufferedReader(dir.resolve(CompletionFiles.name(step)))) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                Answer answer = answer(JSON.readTree(line));
+                Completion answer = answer(JSON.readTree(line));
                 counts.merge(answer.verdict, 1, Integer::sum);
                 if (shown.size() < limit && (verdict.isEmpty() || verdict.equals(answer.verdict))) {
                     shown.add(answer);
@@ -65,8 +65,8 @@ public record Completions(long step, Map<String, Integer> counts, List<Answer> s
         return new Completions(step, counts, shown);
     }
 
-    private static Answer answer(JsonNode line) {
-        return new Answer(
+    private static Completion answer(JsonNode line) {
+        return new Completion(
                 line.path("sample").asLong(),
                 line.path("prompt").asText(),
                 line.path("completion").asText(),

@@ -9,16 +9,16 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.steelworks.checkpoint.catalog.CheckpointCatalog;
-import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.checkpoint.ledger.StepLedgerReader;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.recipe.FixedRecipeKeys;
+import org.steelworks.core.recipe.MixtureWeightDefault;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.recipe.TemplateDefault;
-import org.steelworks.core.recipe.WeightDefault;
 
 /** Reads, compares and replaces the recipe recorded in a run folder. Blocks on disk I/O. */
 public final class FolderRecipe {
@@ -43,10 +43,10 @@ public final class FolderRecipe {
         String digest = digestIn(steps > 0 ? recorded : "");
         if (digest == null) {
             digest = newestCheckpoint(folder.checkpoints())
-                    .map(CheckpointFacts::recipeDigest)
+                    .map(CheckpointMetadata::recipeDigest)
                     .orElse(null);
         }
-        FolderRule.Found contents = new FolderRule.Found(
+        FolderRule.FolderContents contents = new FolderRule.FolderContents(
                 folder.dir().toString(),
                 folder.checkpoints().toString(),
                 steps,
@@ -80,9 +80,10 @@ public final class FolderRecipe {
                 recipes);
     }
 
-    private static String mismatchError(Path dir, String recorded, String resolved, RecipeReader recipes) throws IOException {
+    private static String mismatchError(Path dir, String recorded, String resolved, RecipeReader recipes)
+            throws IOException {
         long steps = steps(dir);
-        FolderRule.Found contents = new FolderRule.Found(
+        FolderRule.FolderContents contents = new FolderRule.FolderContents(
                 dir.toString(),
                 dir.resolve("checkpoints").toString(),
                 steps,
@@ -95,13 +96,13 @@ public final class FolderRecipe {
      * Fills in an omitted {@code data.template} or omitted mixture weights from the run in the folder, if there is one.
      */
     public static Recipe inheritRunDefaults(Recipe recipe, Path dir, RecipeReader recipes) throws IOException {
-        String recorded = TemplateDefault.applies(recipe) || WeightDefault.applies(recipe) ? recorded(dir) : "";
+        String recorded = TemplateDefault.applies(recipe) || MixtureWeightDefault.applies(recipe) ? recorded(dir) : "";
         if (recorded.isEmpty()) {
             return recipe;
         }
         try {
             FixedRecipeKeys run = recipes.fixedKeys(recorded, RunFolder.RECIPE, dir);
-            return WeightDefault.inheritFromRun(TemplateDefault.applyRunDefault(recipe, run), run);
+            return MixtureWeightDefault.inheritFromRun(TemplateDefault.applyRunDefault(recipe, run), run);
         } catch (RecipeException e) {
             // The later comparison with the recorded recipe reports this error.
             return recipe;
@@ -128,7 +129,7 @@ public final class FolderRecipe {
                 : 0;
     }
 
-    private static Optional<CheckpointFacts> newestCheckpoint(Path checkpoints) throws IOException {
+    private static Optional<CheckpointMetadata> newestCheckpoint(Path checkpoints) throws IOException {
         return Files.isDirectory(checkpoints)
                 ? new CheckpointCatalog(new DirectoryStore(checkpoints)).newest(any -> true)
                 : Optional.empty();

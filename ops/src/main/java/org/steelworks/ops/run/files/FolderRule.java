@@ -16,7 +16,7 @@ final class FolderRule {
      * @param checkpoints the number of published checkpoints
      * @param digest their recipe digest, or null if it is not recorded
      */
-    record Found(String folder, String checkpointFolder, long steps, int checkpoints, String digest) {}
+    record FolderContents(String folder, String checkpointFolder, long steps, int checkpoints, String digest) {}
 
     private static final int SHOWN_DIGITS = 12;
 
@@ -28,7 +28,7 @@ final class FolderRule {
      * @param digest the run's recipe digest, or null to compare only the settings
      * @param differences the known differences between the two recipes' settings, one sentence each
      */
-    static String mismatchError(Found contents, String digest, List<String> differences) {
+    static String mismatchError(FolderContents contents, String digest, List<String> differences) {
         if (contents.steps() == 0 && contents.checkpoints() == 0) {
             return null;
         }

@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  * reports. Events are rare, so each is synced to disk. A write error does not stop the job: lines stay in a bounded
  * queue until the next event. Blocking, and not thread-safe.
  */
-public final class JobEventWriter implements Consumer<RunNews>, Closeable {
+public final class JobEventWriter implements Consumer<RunObservation>, Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(JobEventWriter.class);
     private static final long LOCK_WAIT_NS = TimeUnit.SECONDS.toNanos(15);
 
@@ -48,8 +48,8 @@ public final class JobEventWriter implements Consumer<RunNews>, Closeable {
     }
 
     @Override
-    public void accept(RunNews news) {
-        if (news instanceof RunNews.JobNotice event && !event.type().equals(RunNews.JobNotice.PROGRESS)) {
+    public void accept(RunObservation news) {
+        if (news instanceof RunObservation.JobNotice event && !event.type().equals(RunObservation.JobNotice.PROGRESS)) {
             events.add(EventFile.line(event.time(), event.type(), null, event.node(), -1, event.cause()));
             write();
         }

@@ -65,7 +65,8 @@ public final class ReasonJson {
 
     private static List<Reason> readAll(JsonNode array) {
         List<Reason> reasons = new ArrayList<>();
-        array.forEach(element -> reasons.add(element.isObject() ? readParts(element, "") : Reason.plain(element.asText())));
+        array.forEach(
+                element -> reasons.add(element.isObject() ? readParts(element, "") : Reason.plain(element.asText())));
         return reasons;
     }
 

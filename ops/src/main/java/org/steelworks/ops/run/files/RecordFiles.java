@@ -20,8 +20,8 @@ import org.steelworks.core.generation.Decision;
 import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
-import org.steelworks.core.run.RunPorts;
 import org.steelworks.core.run.RunProgress;
+import org.steelworks.core.run.RunStorage;
 import org.steelworks.core.run.machine.RunNotice;
 
 /**
@@ -144,14 +144,16 @@ final class RecordFiles implements Closeable {
 
     /** Whether the last recorded step lacks its validation, because the run was stopped during it. */
     boolean validationMissing() throws IOException {
-        return metrics.lastStep() == lastRecordedStep() && supersededTo == 0 && MissingValidation.isPresentIn(metricsPath);
+        return metrics.lastStep() == lastRecordedStep()
+                && supersededTo == 0
+                && ValidationPlaceholder.isPresentIn(metricsPath);
     }
 
     /** Fills in the validation result of the last metrics line, if that line is for this step and lacks one. */
     void addValidation(long step, double result) throws IOException {
         if (step == metrics.lastStep() && supersededTo == 0) {
             lock.checkNotFenced();
-            MissingValidation.fill(metricsPath, result);
+            ValidationPlaceholder.fill(metricsPath, result);
         }
     }
 
@@ -257,7 +259,7 @@ final class RecordFiles implements Closeable {
             return;
         }
         ObjectNode line = lines.metrics(step, chapter(), supersededTo);
-        if (metrics.appendStep(line, MissingValidation.reserveSpace(line))) {
+        if (metrics.appendStep(line, ValidationPlaceholder.reserveSpace(line))) {
             supersededTo = 0;
         } else if (decision.validationLoss() != null
                 && !decision.validationLoss().isNaN()) {
@@ -275,12 +277,12 @@ final class RecordFiles implements Closeable {
     }
 
     /** The outcome for a caller that waits for {@code step}, or null if the step is not durable yet. */
-    RunPorts.Outcome outcome(long step) {
+    RunStorage.Outcome outcome(long step) {
         if (mismatch != null) {
-            return new RunPorts.Differs(mismatch);
+            return new RunStorage.ReplayMismatch(mismatch);
         }
         boolean durable = latestProgress != null && latestProgress.step() >= step && reachedStep() >= step;
-        return durable ? new RunPorts.Durable(latestProgress) : null;
+        return durable ? new RunStorage.Durable(latestProgress) : null;
     }
 
     @Override

@@ -11,7 +11,7 @@ import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.generation.DataPlace;
 import org.steelworks.core.ledger.DataLedger;
-import org.steelworks.core.run.RunPorts.DataEffect;
+import org.steelworks.core.run.RunStorage.DataChangeSummary;
 import org.steelworks.data.growth.Addition;
 import org.steelworks.data.growth.DataChange;
 import org.steelworks.data.growth.DataRecord;
@@ -141,11 +141,12 @@ public final class RunDataFile {
      * @param lastRecordedStep the last step in the step ledger
      * @return a description of the changes to the data ledger
      */
-    DataEffect schedulePending(DataPlace earliest, long lastRecordedStep) throws IOException {
+    DataChangeSummary schedulePending(DataPlace earliest, long lastRecordedStep) throws IOException {
         if (!record.hasPending()) {
-            return new DataEffect("", "");
+            return new DataChangeSummary("", "");
         }
-        long step = Math.max(Math.max(earliest.step(), lastRecordedStep), record.place().step());
+        long step = Math.max(
+                Math.max(earliest.step(), lastRecordedStep), record.place().step());
         DataPlace assigned = new DataPlace(step, earliest.generation());
         List<DataRecord.Effect> effects = record.effects(assigned, initialWeights, globalBatch);
         DataRecord scheduled = record.scheduledAt(assigned);
@@ -153,7 +154,8 @@ public final class RunDataFile {
         write(scheduled);
         record = scheduled;
         ledger = updated;
-        return new DataEffect(describe(effects, Addition.class, step), describe(effects, MixtureChange.class, step));
+        return new DataChangeSummary(
+                describe(effects, Addition.class, step), describe(effects, MixtureChange.class, step));
     }
 
     private static String describe(List<DataRecord.Effect> effects, Class<? extends DataChange> kind, long step) {

@@ -36,7 +36,7 @@ public final class RunEnd {
     }
 
     private static JsonNode lastEvent(Path file) throws IOException {
-        List<String> lines = FileEnd.lines(file, TAIL_BYTES);
+        List<String> lines = FileTail.lines(file, TAIL_BYTES);
         for (int i = lines.size() - 1; i >= 0; i--) {
             try {
                 JsonNode event = JSON.readTree(lines.get(i));

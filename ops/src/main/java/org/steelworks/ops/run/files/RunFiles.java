@@ -29,8 +29,8 @@ import org.steelworks.checkpoint.actor.CheckpointKeeper;
 import org.steelworks.checkpoint.catalog.CheckpointCatalog;
 import org.steelworks.checkpoint.catalog.CheckpointFolder;
 import org.steelworks.checkpoint.catalog.CheckpointPublisher;
-import org.steelworks.checkpoint.catalog.CheckpointVerdicts;
-import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.catalog.VerificationCache;
+import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.checkpoint.policy.FlushSchedule;
 import org.steelworks.checkpoint.policy.RecoveryRule;
 import org.steelworks.checkpoint.store.AtomicPublish;
@@ -46,8 +46,8 @@ import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.reward.AnsweredPrompt;
-import org.steelworks.core.run.RunPorts;
-import org.steelworks.core.run.machine.Doubt;
+import org.steelworks.core.run.RunStorage;
+import org.steelworks.core.run.machine.PendingRollback;
 import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.data.growth.Addition;
@@ -60,7 +60,7 @@ import org.steelworks.data.growth.MixtureChange;
  *
  * <p>A step's duration in the metrics is measured by the member that reported it. See {@link StableStep}.
  */
-public final class RunFiles implements RunPorts {
+public final class RunFiles implements RunStorage {
     private static final Logger LOG = LoggerFactory.getLogger(RunFiles.class);
     /** How long to wait for a previous coordinator on this machine to release the folder. */
     public static final Duration LOCK_WAIT = Duration.ofSeconds(15);
@@ -71,12 +71,12 @@ public final class RunFiles implements RunPorts {
 
     private record Waiter(long step, CompletableFuture<Outcome> done) {}
 
-    private record Gate(long step, CompletableFuture<Long> done) {}
+    private record DurabilityWaiter(long step, CompletableFuture<Long> done) {}
 
     private final RunFolder folder;
     private final Clock clock;
     private final LongSupplier nanoTime;
-    private final Consumer<RunNews> eventListener;
+    private final Consumer<RunObservation> eventListener;
     private final Duration lockWait;
     private final FlushSchedule schedule;
     private final ScheduledExecutorService executor;
@@ -94,10 +94,10 @@ public final class RunFiles implements RunPorts {
 
     // confined to the I/O thread
     private final List<Waiter> waiters = new ArrayList<>();
-    private final List<Gate> durabilityWaiters = new ArrayList<>();
-    private final CheckpointVerdicts checkpointCheckCache = new CheckpointVerdicts();
-    private final CopyGate gate;
-    private final ShardTrust shardIntegrity;
+    private final List<DurabilityWaiter> durabilityWaiters = new ArrayList<>();
+    private final VerificationCache checkpointCheckCache = new VerificationCache();
+    private final ReplicationBarrier gate;
+    private final ShardIntegrityTracker shardIntegrity;
     private boolean runFailed;
     private RecordFiles files;
     /** Events received before the files were open. */
@@ -123,36 +123,38 @@ public final class RunFiles implements RunPorts {
      */
     public RunFiles(
             RunFolder folder,
-            ShardTrust.Setup shardSetup,
+            ShardIntegrityTracker.Setup shardSetup,
             Clock clock,
             LongSupplier nanoTime,
-            Consumer<RunNews> eventListener,
+            Consumer<RunObservation> eventListener,
             Duration lockWait,
-            Copies replication) {
+            Replication replication) {
         this(folder, shardSetup, clock, nanoTime, eventListener, lockWait, replication, FlushSchedule.DEFAULT);
     }
 
     RunFiles(
             RunFolder folder,
-            ShardTrust.Setup shardSetup,
+            ShardIntegrityTracker.Setup shardSetup,
             Clock clock,
             LongSupplier nanoTime,
-            Consumer<RunNews> eventListener,
+            Consumer<RunObservation> eventListener,
             Duration lockWait,
-            Copies replication,
+            Replication replication,
             FlushSchedule schedule) {
         this.folder = folder;
         this.clock = clock;
         this.nanoTime = nanoTime;
         this.eventListener = eventListener;
         this.lockWait = lockWait;
-        this.gate = new CopyGate(replication);
+        this.gate = new ReplicationBarrier(replication);
         this.schedule = schedule;
-        this.shardIntegrity = new ShardTrust(folder, shardSetup, clock);
+        this.shardIntegrity = new ShardIntegrityTracker(folder, shardSetup, clock);
         this.publisher = new CheckpointPublisher(
                 new DirectoryStore(folder.checkpoints()),
                 folder.retention().keepNewest(),
-                step -> folder.retention().isPermanent(step) || chapterStarts.contains(step) || shardIntegrity.protects(step));
+                step -> folder.retention().isPermanent(step)
+                        || chapterStarts.contains(step)
+                        || shardIntegrity.protects(step));
         this.catalog = publisher.catalog();
         this.completions = new CompletionFiles(folder.dir(), folder.feed().globalBatch());
         this.executor = Executors.newSingleThreadScheduledExecutor(Daemons.named("run-files-" + folder.run()));
@@ -182,7 +184,7 @@ public final class RunFiles implements RunPorts {
             }
             earlyEvents.forEach(files::add);
             earlyEvents.clear();
-            CheckpointFacts newest = newestValid();
+            CheckpointMetadata newest = newestValid();
             if (newest != null) {
                 requireSameData(newest);
             }
@@ -192,7 +194,7 @@ public final class RunFiles implements RunPorts {
             shardIntegrity.open(lock, files.lastRecordedStep(), newest == null ? 0 : newest.step());
             new AtomicPublish(new DirectoryStore(folder.dir())).file("", RunFolder.RECIPE, FolderRecipe.text(folder));
             RunTokenizer.ensureCopied(folder);
-            StartCopy.saveConfig(folder.model(), folder.dir());
+            InitialModelCopy.saveConfig(folder.model(), folder.dir());
             var unused = executor.scheduleWithFixedDelay(
                     () -> run(this::flushWhenDue), GROUP_CHECK_MS, GROUP_CHECK_MS, TimeUnit.MILLISECONDS);
             opened.complete(Done.getInstance());
@@ -213,7 +215,7 @@ public final class RunFiles implements RunPorts {
     }
 
     /** Returns the current chapter, with the newest checkpoint's fingerprint if the ledger records none. */
-    private Chapter chapter(CheckpointFacts newest) {
+    private Chapter chapter(CheckpointMetadata newest) {
         Chapter recorded = files.chapter();
         return recorded.fingerprint() == null && newest != null
                 ? new Chapter(recorded.number(), recorded.step(), newest.fingerprint(), recorded.differs())
@@ -224,7 +226,7 @@ public final class RunFiles implements RunPorts {
      * Returns the newest valid checkpoint of this recipe, or null. Reads candidates in full, so that a damaged one is
      * not counted.
      */
-    private CheckpointFacts newestValid() throws IOException {
+    private CheckpointMetadata newestValid() throws IOException {
         return catalog.newest(checkpoint ->
                         checkpoint.manifest().facts().recipeDigest().equals(folder.recipeDigest())
                                 && checkpointCheckCache.verificationError(checkpoint) == null)
@@ -235,7 +237,7 @@ public final class RunFiles implements RunPorts {
      * Checks a checkpoint against {@code data.json}. A lost or altered list of additions would give later steps the
      * wrong samples.
      */
-    private void requireSameData(CheckpointFacts metadata) throws IOException {
+    private void requireSameData(CheckpointMetadata metadata) throws IOException {
         String listed = folder.data().ledger().usedBefore(metadata.nextSample()).toCanonicalJson();
         if (!metadata.dataLedger().equals(listed)) {
             throw new IOException("checkpoint " + metadata.folder() + " in " + folder.checkpoints()
@@ -247,14 +249,14 @@ public final class RunFiles implements RunPorts {
     @Override
     public void start(Host coordinator) {
         host = coordinator;
-        ActorRef<CheckpointKeeper.Answer> answers = coordinator.spawn(answers(coordinator), "checkpoint-answers");
+        ActorRef<CheckpointKeeper.SaveResult> answers = coordinator.spawn(answers(coordinator), "checkpoint-answers");
         ActorRef<CheckpointKeeper.Command> keeper = coordinator.spawn(
-                CheckpointKeeper.create(publisher, this::durableThrough, CheckpointKeeper.Leftovers.KEEP),
+                CheckpointKeeper.create(publisher, this::durableThrough, CheckpointKeeper.TemporaryFolderPolicy.KEEP),
                 "checkpoint-keeper");
         saves = new CheckpointSaves(folder, keeper, answers);
     }
 
-    private Behavior<CheckpointKeeper.Answer> answers(Host host) {
+    private Behavior<CheckpointKeeper.SaveResult> answers(Host host) {
         return Behaviors.receiveMessage(answer -> {
             if (answer instanceof CheckpointKeeper.Published published) {
                 LOG.info(
@@ -345,7 +347,7 @@ public final class RunFiles implements RunPorts {
 
     /** An operation on the run's shard integrity state. */
     public interface ShardWork<T> {
-        T apply(ShardTrust shardIntegrity) throws IOException;
+        T apply(ShardIntegrityTracker shardIntegrity) throws IOException;
     }
 
     /** Runs the operation on the I/O thread, once the files are open. */
@@ -354,7 +356,7 @@ public final class RunFiles implements RunPorts {
     }
 
     @Override
-    public CompletionStage<DataEffect> scheduleDataChanges(DataPlace place) {
+    public CompletionStage<DataChangeSummary> scheduleDataChanges(DataPlace place) {
         return submitReplicated(() -> {
             files.requireOwner();
             return folder.data().schedulePending(place, files.lastLedgerStep());
@@ -387,7 +389,7 @@ public final class RunFiles implements RunPorts {
 
     private void add(RunNotice notice) {
         runFailed |= notice.type() == RunNotice.Type.FAILED;
-        eventListener.accept(new RunNews.Noticed(folder.run(), clock.instant(), notice));
+        eventListener.accept(new RunObservation.EventLogged(folder.run(), clock.instant(), notice));
         if (files == null) {
             earlyEvents.add(notice);
         } else {
@@ -398,7 +400,7 @@ public final class RunFiles implements RunPorts {
     private CompletionStage<Long> durableThrough(long step) {
         CompletableFuture<Long> done = new CompletableFuture<>();
         boolean accepted = run(() -> {
-            durabilityWaiters.add(new Gate(step, done));
+            durabilityWaiters.add(new DurabilityWaiter(step, done));
             flushNow();
         });
         if (!accepted) {
@@ -429,10 +431,10 @@ public final class RunFiles implements RunPorts {
             }
         }
         if (last instanceof Durable durable) {
-            eventListener.accept(new RunNews.Stepped(folder.run(), durable.progress()));
+            eventListener.accept(new RunObservation.StepRecorded(folder.run(), durable.progress()));
         }
-        for (Iterator<Gate> iterator = durabilityWaiters.iterator(); iterator.hasNext(); ) {
-            Gate gate = iterator.next();
+        for (Iterator<DurabilityWaiter> iterator = durabilityWaiters.iterator(); iterator.hasNext(); ) {
+            DurabilityWaiter gate = iterator.next();
             if (files.reachedStep() >= gate.step()) {
                 iterator.remove();
                 gate.done().complete(files.reachedStep());
@@ -459,7 +461,7 @@ public final class RunFiles implements RunPorts {
             if (checkpoint == null) {
                 return new FoundBase(recovery.lost() ? null : Base.initial(), recovery.reason());
             }
-            CheckpointFacts metadata = checkpoint.manifest().facts();
+            CheckpointMetadata metadata = checkpoint.manifest().facts();
             return new FoundBase(
                     Base.checkpoint(metadata.step(), metadata.appliedSteps(), metadata.folder()), recovery.reason());
         });
@@ -469,7 +471,7 @@ public final class RunFiles implements RunPorts {
     public CompletionStage<Chapter> beginChapter(Chapter current, Fingerprint fingerprint) {
         return submitReplicated(() -> {
             endChapter();
-            CheckpointFacts startCheckpoint = newestValid();
+            CheckpointMetadata startCheckpoint = newestValid();
             return begin(current.next(startCheckpoint == null ? 0 : startCheckpoint.step(), fingerprint));
         });
     }
@@ -484,8 +486,9 @@ public final class RunFiles implements RunPorts {
             }
             List<String> quarantined =
                     catalog.setAside(Math.max(trustedStep, folder.retention().forkStep()));
-            CheckpointFacts startCheckpoint = newestValid();
-            String fullReason = quarantined.isEmpty() ? reason : reason + "; set aside: " + String.join(", ", quarantined);
+            CheckpointMetadata startCheckpoint = newestValid();
+            String fullReason =
+                    quarantined.isEmpty() ? reason : reason + "; set aside: " + String.join(", ", quarantined);
             long step = startCheckpoint == null ? 0 : startCheckpoint.step();
             return begin(new Chapter(current.number() + 1, step, current.fingerprint(), fullReason));
         });
@@ -510,7 +513,7 @@ public final class RunFiles implements RunPorts {
      * use them.
      */
     private void setAsideSuspectCheckpoints() throws IOException {
-        Doubt rollback = shardIntegrity.pendingRollback();
+        PendingRollback rollback = shardIntegrity.pendingRollback();
         if (rollback != null) {
             files.requireOwner();
             List<String> quarantined = catalog.setAside(

@@ -88,7 +88,8 @@ public final class RunLicence {
             return ofRun(RunFolder.of(folder));
         }
         // Transformers does not download the model card or licence into the hub cache.
-        boolean cardNotDownloaded = HubName.ofSnapshot(folder).isPresent() && !Files.exists(folder.resolve(ModelLicence.CARD));
+        boolean cardNotDownloaded =
+                HubName.ofSnapshot(folder).isPresent() && !Files.exists(folder.resolve(ModelLicence.CARD));
         return Optional.of(ModelLicence.read(folder)).filter(licence -> !cardNotDownloaded || !licence.isEmpty());
     }
 

@@ -26,7 +26,7 @@ import org.steelworks.core.run.machine.RunNotice;
  * <p>A write error does not stop the run: lines stay in a bounded queue until the next event, and the log notes how
  * many were dropped. Confined to the thread that writes the run's files.
  */
-public final class RunLog implements Consumer<RunNews> {
+public final class RunLog implements Consumer<RunObservation> {
     /** The log's file name in the run folder. */
     public static final String FILE = "run.log";
 
@@ -50,13 +50,13 @@ public final class RunLog implements Consumer<RunNews> {
     }
 
     @Override
-    public void accept(RunNews event) {
-        if (event instanceof RunNews.Noticed noticed) {
+    public void accept(RunObservation event) {
+        if (event instanceof RunObservation.EventLogged noticed) {
             writePendingStep();
             enqueue(notice(noticed.time(), noticed.notice()));
-        } else if (event instanceof RunNews.JobNotice jobEvent) {
+        } else if (event instanceof RunObservation.JobNotice jobEvent) {
             enqueue(jobEvent(jobEvent));
-        } else if (event instanceof RunNews.Stepped stepped) {
+        } else if (event instanceof RunObservation.StepRecorded stepped) {
             pendingStep = stepped.progress();
             // abs, so that setting the clock back does not suspend step logging
             if (Math.abs(clock.millis() - lastStepMs) >= STEP_INTERVAL_MS) {
@@ -95,7 +95,7 @@ public final class RunLog implements Consumer<RunNews> {
         return text.toString();
     }
 
-    private static String jobEvent(RunNews.JobNotice jobEvent) {
+    private static String jobEvent(RunObservation.JobNotice jobEvent) {
         StringBuilder text = linePrefix(jobEvent.time(), jobEvent.type());
         if (!jobEvent.node().isEmpty()) {
             text.append("  node ").append(jobEvent.node());

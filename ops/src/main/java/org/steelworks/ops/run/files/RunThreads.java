@@ -7,7 +7,7 @@ import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.generation.Chapter;
 import org.steelworks.core.recipe.FixedRecipeKeys;
 import org.steelworks.core.recipe.RecipeReader;
-import org.steelworks.gpu.kernel.DeviceFacts;
+import org.steelworks.gpu.kernel.DeviceFingerprint;
 
 /**
  * The number of compute threads per worker of a stored run.
@@ -29,7 +29,7 @@ public record RunThreads(int recorded, int current) {
         Chapter newest = StepLedgerReader.chapter(new DirectoryStore(dir), "");
         String chapterThreads = newest.fingerprint() == null
                 ? null
-                : newest.fingerprint().items().get(DeviceFacts.THREADS);
+                : newest.fingerprint().items().get(DeviceFingerprint.THREADS);
         return new RunThreads(recorded, chapterThreads == null ? recorded : Integer.parseInt(chapterThreads));
     }
 

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
-import org.steelworks.core.recipe.KeptInputs;
 import org.steelworks.core.recipe.RecipeException;
+import org.steelworks.core.recipe.RunInputCopies;
 
 /**
  * Copies a run's tokenizer into the run folder at the start, so that it moves with the folder. For a run without a
@@ -16,7 +16,7 @@ import org.steelworks.core.recipe.RecipeException;
  */
 public final class RunTokenizer {
     /** The name of the copy's folder within the run folder. */
-    public static final String FOLDER = KeptInputs.TOKENIZER;
+    public static final String FOLDER = RunInputCopies.TOKENIZER;
 
     private static final List<String> FILES = List.of(
             "tokenizer.json",
@@ -48,8 +48,11 @@ public final class RunTokenizer {
      */
     public static void ensureCopied(Path source, Path dir) throws IOException {
         Path copy = dir.resolve(FOLDER);
-        if (Files.exists(copy) && !KeptInputs.hasStarted(dir) && !source.startsWith(copy) && differs(source, copy)) {
-            StartCopy.moveToBackup(copy);
+        if (Files.exists(copy)
+                && !RunInputCopies.hasStarted(dir)
+                && !source.startsWith(copy)
+                && differs(source, copy)) {
+            InitialModelCopy.moveToBackup(copy);
         }
         if (!Files.exists(copy)) {
             copy(source, dir);

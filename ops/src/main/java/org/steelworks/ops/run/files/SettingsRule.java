@@ -8,22 +8,22 @@ import org.steelworks.core.spec.TrainSpec;
 /** Warns of training settings that are valid but probably unintended. No warning stops a run. */
 public final class SettingsRule {
     /** Published recipes for full fine-tuning use 5e-6 to 1e-4 for SFT and 5e-7 to 5e-6 for DPO. */
-    private static final Rates SFT = new Rates("1e-5 to 1e-4", 2e-4, 5e-3);
+    private static final LearningRateLimits SFT = new LearningRateLimits("1e-5 to 1e-4", 2e-4, 5e-3);
 
-    private static final Rates DPO = new Rates("5e-7 to 5e-6", 2e-5, 2e-4);
+    private static final LearningRateLimits DPO = new LearningRateLimits("5e-7 to 5e-6", 2e-5, 2e-4);
 
     /**
      * An adapter starts at zero and has few parameters, so published LoRA recipes use learning rates about ten times
      * higher.
      */
-    private static final Rates LORA_SFT = new Rates("1e-4 to 1e-3", 5e-3, 5e-2);
+    private static final LearningRateLimits LORA_SFT = new LearningRateLimits("1e-4 to 1e-3", 5e-3, 5e-2);
 
-    private static final Rates LORA_DPO = new Rates("5e-6 to 5e-5", 5e-4, 5e-3);
+    private static final LearningRateLimits LORA_DPO = new LearningRateLimits("5e-6 to 5e-5", 5e-4, 5e-3);
 
     /** Toy models such as the quickstart's need higher rates: its recipes use 4e-3 for SFT and 1e-4 for DPO. */
     private static final long TOY_PARAMETERS = 10_000_000;
 
-    private record Rates(String typicalRange, double max, double toyMax) {}
+    private record LearningRateLimits(String typicalRange, double max, double toyMax) {}
 
     /**
      * One finding.
@@ -75,7 +75,7 @@ public final class SettingsRule {
         if (kind != RunKind.SFT && kind != RunKind.DPO) {
             return Optional.empty();
         }
-        Rates rates = kind == RunKind.SFT ? (lora ? LORA_SFT : SFT) : (lora ? LORA_DPO : DPO);
+        LearningRateLimits rates = kind == RunKind.SFT ? (lora ? LORA_SFT : SFT) : (lora ? LORA_DPO : DPO);
         boolean isToy = parameters < TOY_PARAMETERS;
         if (lr <= (isToy ? rates.toyMax() : rates.max())) {
             return Optional.empty();

@@ -16,7 +16,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** The content of {@code shard-checks.json}. {@link ShardTrust} owns it. */
+/** The content of {@code shard-checks.json}. {@link ShardIntegrityTracker} owns it. */
 final class ShardChecks {
     static final long NONE = -1;
 
@@ -60,7 +60,8 @@ final class ShardChecks {
                     .properties()
                     .forEach(feed -> checks.lastStepByFeedNode.put(feed.getKey(), nonNegativeLong(feed.getValue())));
             root.required("incidents").forEach(id -> checks.incidents.add(id.asText()));
-            checks.nextShardIndex = (int) Math.min(nonNegativeLong(root.required("next")), checks.verifiedThroughStep.size());
+            checks.nextShardIndex =
+                    (int) Math.min(nonNegativeLong(root.required("next")), checks.verifiedThroughStep.size());
             checks.fallbackStep = nonNegativeLong(root.required("fallback"));
             checks.nextFallbackStep = root.has("next_fallback") ? nonNegativeLong(root.get("next_fallback")) : NONE;
             checks.fallbackChosenMs = nonNegativeLong(root.required("fallback_chosen_ms"));

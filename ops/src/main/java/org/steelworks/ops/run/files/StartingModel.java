@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
-import org.steelworks.checkpoint.huggingface.ModelUsage;
+import org.steelworks.checkpoint.huggingface.InferenceDefaults;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.hub.StepName;
@@ -14,7 +14,7 @@ import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.ModelSource;
 import org.steelworks.data.finetune.example.TemplateRule;
 import org.steelworks.eval.inference.ModelFolder;
-import org.steelworks.eval.inference.TrainedPrompt;
+import org.steelworks.eval.inference.TrainedChatFormat;
 import org.steelworks.ops.remote.hub.RepositoryFiles;
 import org.steelworks.text.chat.ChatTemplate;
 import org.steelworks.text.tokens.ChatTemplateText;
@@ -33,20 +33,21 @@ public record StartingModel(
     public static StartingModel of(ModelSource model) throws IOException {
         Path configuredTokenizer = model.tokenizer() == null ? null : Path.of(model.tokenizer());
         Path init = StepName.folderOf(Path.of(model.init()));
-        boolean isRemote =
-                HubName.ofSnapshot(init).isPresent() || S3Cache.fromEnvironment().contains(init);
+        boolean isRemote = HubName.ofSnapshot(init).isPresent()
+                || S3Cache.fromEnvironment().contains(init);
         if (isRemote && !RepositoryFiles.isComplete(init, HubPart.MODEL)) {
             // recipes are read, and examples shown, before the weights are downloaded
             Path tokenizer = configuredTokenizer == null ? init : configuredTokenizer;
-            return new StartingModel(model, tokenizer, ChatTemplateText.in(tokenizer), ModelUsage.readGenerationConfig(init));
+            return new StartingModel(
+                    model, tokenizer, ChatTemplateText.in(tokenizer), InferenceDefaults.readGenerationConfig(init));
         }
         try (ModelFolder folder = ModelFolder.openMetadata(init)) {
             Path tokenizer = Optional.ofNullable(configuredTokenizer)
                     .or(folder::tokenizer)
                     .orElseThrow(() -> new InvalidTokenizer(
                             "model.init " + model.init() + " has no tokenizer: name its folder with model.tokenizer"));
-            TrainedPrompt trained =
-                    TrainedPrompt.of(folder, configuredTokenizer).orElse(null);
+            TrainedChatFormat trained =
+                    TrainedChatFormat.of(folder, configuredTokenizer).orElse(null);
             if (trained != null) {
                 return new StartingModel(model, tokenizer, Optional.of(trained.template()), trained.generation());
             }
@@ -55,7 +56,7 @@ public record StartingModel(
                     model,
                     tokenizer,
                     ChatTemplateText.in(tokenizer),
-                    files == null ? null : ModelUsage.readGenerationConfig(files));
+                    files == null ? null : InferenceDefaults.readGenerationConfig(files));
         }
     }
 

@@ -29,7 +29,7 @@ public final class EvalRewards {
     private record BuiltIn(String name, RewardRule rule) implements ExampleReward {
         @Override
         public String validationError(ObjectNode row) {
-            return new RewardKeys(name, rule).validationError(row);
+            return new ReferenceAnswerCheck(name, rule).validationError(row);
         }
 
         @Override

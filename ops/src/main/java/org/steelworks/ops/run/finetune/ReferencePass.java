@@ -6,10 +6,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import org.steelworks.checkpoint.huggingface.InferenceDefaults;
 import org.steelworks.checkpoint.huggingface.ModelCard;
 import org.steelworks.checkpoint.huggingface.ModelExport;
 import org.steelworks.checkpoint.huggingface.ModelLicence;
-import org.steelworks.checkpoint.huggingface.ModelUsage;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.digest.DigestStream;
 import org.steelworks.core.example.RowScorer;
@@ -86,7 +86,8 @@ public final class ReferencePass {
             throw new ScoresMissing(writePairsFile(model));
         }
         try (ReferenceScorer reference = new ReferenceScorer(ReferenceScorer.Settings.of(spec), model);
-                SavedScores scores = new SavedScores(folder.resolve(SCORES), reference, reference.identity())) {
+                CachingPairScorer scores =
+                        new CachingPairScorer(folder.resolve(SCORES), reference, reference.identity())) {
             return encoding.encodeTo(out, scores);
         }
     }
@@ -118,7 +119,7 @@ public final class ReferencePass {
      * without rounding.
      */
     private Path selfContainedModel(Path model) throws IOException {
-        if (TuningStart.isWholeModel(model)) {
+        if (InitialWeights.isWholeModel(model)) {
             return model;
         }
         Path exports = folder.resolve("export.tmp");
@@ -128,7 +129,7 @@ public final class ReferencePass {
             ModelCard card = new ModelCard("reference", List.of(opened.provenance()), List.of(), ModelLicence.NONE);
             new ModelExport(
                             new ModelExport.Settings(DType.F32, ModelExport.DEFAULT_SHARD_BYTES, null, card),
-                            ModelUsage.PRETRAINED)
+                            InferenceDefaults.PRETRAINED)
                     .export(opened.spec(), opened.source(), copy);
         }
         return copy;

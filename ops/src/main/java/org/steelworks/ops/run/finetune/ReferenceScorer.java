@@ -13,7 +13,7 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.eval.inference.ModelFolder;
-import org.steelworks.gpu.kernel.DeviceFacts;
+import org.steelworks.gpu.kernel.DeviceFingerprint;
 import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.kernel.KernelLibrary;
@@ -53,7 +53,7 @@ public final class ReferenceScorer implements RowScorer, AutoCloseable {
                     FlatVectors loaded = model.weights();
                     loaded.buffers().forEach(buffer -> identity.put(buffer.duplicate()));
                     identity.put(StandardCharsets.UTF_8.encode(model.spec() + " " + settings + " " + Arithmetic.NEWEST
-                            + " " + DeviceFacts.items(library)));
+                            + " " + DeviceFingerprint.items(library)));
                     return decoder.bind(loaded);
                 } catch (IOException e) {
                     throw new UncheckedIOException(e);
@@ -77,7 +77,8 @@ public final class ReferenceScorer implements RowScorer, AutoCloseable {
             int rowLength = rows.length / count;
             double[] sequenceLogProbs = new double[count];
             for (int row = 0; row < count; row += 2) {
-                MicroBatch pair = MicroBatch.ofRows(Arrays.copyOfRange(rows, row * rowLength, (row + 2) * rowLength), 2);
+                MicroBatch pair =
+                        MicroBatch.ofRows(Arrays.copyOfRange(rows, row * rowLength, (row + 2) * rowLength), 2);
                 TokenObjective.TokenScores logProbs = decoder.tokenScores(pair.withGroupSize(2), weights, () -> false);
                 sequenceLogProbs[row] = logProbs.sum(0);
                 sequenceLogProbs[row + 1] = logProbs.sum(1);

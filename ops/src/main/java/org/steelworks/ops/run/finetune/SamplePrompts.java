@@ -26,12 +26,12 @@ public final class SamplePrompts {
     private SamplePrompts() {}
 
     /**
-     * Returns the rows in the format of {@link AnswerSampler}.
+     * Returns the rows in the format of {@link RejectionSampler}.
      *
      * @throws IOException if a row has no prompt, or an answer that the reward cannot parse; the message gives the line
      */
     public static List<String> read(Path file, ObjectiveSpec.Grpo reward) throws IOException {
-        AnswerKeyRule keyRule = RewardKeys.of(reward);
+        AnswerKeyRule keyRule = ReferenceAnswerCheck.of(reward);
         List<String> lines = Files.readAllLines(file);
         List<String> rows = new ArrayList<>();
         for (int i = 0; i < lines.size(); i++) {

@@ -34,7 +34,9 @@ public final class ScoreFile implements Closeable {
         ByteBuffer saved = ByteBuffer.allocate(ENTRY_BYTES);
         boolean fullyRead = Disk.read(file, saved, pairIndex * ENTRY_BYTES);
         double[] scores = {saved.getDouble(0), saved.getDouble(Double.BYTES)};
-        return fullyRead && saved.clear().equals(entry(pairIndex, key, scores)) ? Optional.of(scores) : Optional.empty();
+        return fullyRead && saved.clear().equals(entry(pairIndex, key, scores))
+                ? Optional.of(scores)
+                : Optional.empty();
     }
 
     public void put(long pairIndex, Digest128 key, double[] scores) throws IOException {

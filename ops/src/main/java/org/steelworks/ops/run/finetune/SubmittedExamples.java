@@ -47,7 +47,7 @@ public record SubmittedExamples(Recipe recipe) implements ChildTask<List<JsonNod
                 ObjectNode report = json(ExampleSurvey.of(
                         run.examples(),
                         run.kind(),
-                        RewardKeys.of(run.objective()),
+                        ReferenceAnswerCheck.of(run.objective()),
                         TIME_BUDGET.dividedBy(stages.size()),
                         file -> progress.activity("reading " + file)));
                 reports.add(recipe.stages().isEmpty() ? report : report.put("stage", i + 1));

@@ -21,6 +21,6 @@ public final class TuningExamples {
                 spec.data().sequenceLength(),
                 start.tokenizer(),
                 start.template().orElse(null),
-                RewardKeys.of(spec.objective()));
+                ReferenceAnswerCheck.of(spec.objective()));
     }
 }

@@ -17,7 +17,7 @@ import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.StepName;
 import org.steelworks.core.io.Disk;
-import org.steelworks.core.recipe.KeptInputs;
+import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.spec.DataSpec;
 import org.steelworks.core.spec.DataSpec.ShardSource;
 import org.steelworks.core.spec.ExamplesSpec;
@@ -29,8 +29,8 @@ import org.steelworks.data.finetune.example.ExampleRows;
 import org.steelworks.data.finetune.example.RowsProgress;
 import org.steelworks.data.finetune.example.RowsReport;
 import org.steelworks.data.finetune.example.RowsRequest;
-import org.steelworks.eval.inference.TrainedPrompt;
-import org.steelworks.ops.run.data.SourcePasses;
+import org.steelworks.eval.inference.TrainedChatFormat;
+import org.steelworks.ops.run.data.SourceEpochs;
 import org.steelworks.ops.run.files.RunTokenizer;
 import org.steelworks.ops.run.files.SettingsRule;
 import org.steelworks.ops.run.files.StartingModel;
@@ -84,21 +84,23 @@ public final class TuningRun {
      * @param referenceScores the scores requested by an earlier {@link ReferencePass.ScoresMissing}, or null
      */
     public static RunSpec.Training prepare(
-            RunSpec.Training spec, Path dir, RowsProgress progress, ReferencePass.Scored referenceScores) throws IOException {
+            RunSpec.Training spec, Path dir, RowsProgress progress, ReferencePass.Scored referenceScores)
+            throws IOException {
 
         if (!spec.kind().isFineTuning()) {
-            TuningStart.copyForPretraining(spec.model(), dir);
+            InitialWeights.copyForPretraining(spec.model(), dir);
         } else if (!isPrepared(dir)) {
-            LostRows.guard(spec, dir, () -> encodeRows(spec, dir, dir.resolve(FOLDER), progress, referenceScores));
+            ReencodingGuard.guard(
+                    spec, dir, () -> encodeRows(spec, dir, dir.resolve(FOLDER), progress, referenceScores));
         }
-        TuningStart.addMissingCopy(read(spec, dir), dir);
+        InitialWeights.addMissingCopy(read(spec, dir), dir);
         return read(spec, dir);
     }
 
     /** Returns the spec of a run that is already prepared. */
     public static RunSpec.Training read(RunSpec.Training spec, Path dir) throws IOException {
         if (!spec.kind().isFineTuning()) {
-            return TuningStart.asPrepared(spec, dir);
+            return InitialWeights.asPrepared(spec, dir);
         }
         return withRows(spec, dir.resolve(FOLDER), preparation(dir));
     }
@@ -131,7 +133,7 @@ public final class TuningRun {
         write(
                 dir,
                 new Preparation(
-                        KeptInputs.initialWeights(dir).map(Path::toString).orElse(preparation.start()),
+                        RunInputCopies.initialWeights(dir).map(Path::toString).orElse(preparation.start()),
                         dir.resolve(RunTokenizer.FOLDER).toString(),
                         preparation.rows(),
                         preparation.arithmetic(),
@@ -156,7 +158,7 @@ public final class TuningRun {
     }
 
     /** Returns the number of epochs that a prepared run trains on each source file. */
-    public static SourcePasses passes(RunSpec.Training spec, Path dir) throws IOException {
+    public static SourceEpochs passes(RunSpec.Training spec, Path dir) throws IOException {
         return TuningPasses.of(spec, sampleCounts(dir));
     }
 
@@ -169,12 +171,12 @@ public final class TuningRun {
             return "";
         }
         ExampleCounts counts = preparation(dir).rows().examples();
-        SourcePasses passes = passes(spec, dir);
+        SourceEpochs passes = passes(spec, dir);
         List<String> details = Stream.of(counts.input().lines(), passes.lines(), passes.warnings())
                 .flatMap(List::stream)
                 .toList();
         return String.join("; ", counts.lines()) + warmupWarning(spec) + "\n"
-                + UntrainedEnd.warning(spec, dir)
+                + UntrainedEos.warning(spec, dir)
                         .map(warning -> formatWarning(warning) + "\n")
                         .orElse("") + String.join("\n", details);
     }
@@ -208,9 +210,10 @@ public final class TuningRun {
         RunTokenizer.ensureCopied(tokenizer, dir);
         RowsRequest request = TuningExamples.request(spec, model);
         ExampleRows.checkTemplate(request);
-        TrainedPrompt prompt = new TrainedPrompt(request.template(), model.generationConfig());
+        TrainedChatFormat prompt = new TrainedChatFormat(request.template(), model.generationConfig());
         prompt.write(dir);
-        Path initialWeights = TuningStart.weights(model, dir, spec.objective().kind() != RunKind.GRPO ? null : prompt);
+        Path initialWeights =
+                InitialWeights.weights(model, dir, spec.objective().kind() != RunKind.GRPO ? null : prompt);
         RowsReport rows;
         if (precomputesReference(spec)) {
             String reference = spec.objective().dpo().reference();
@@ -226,9 +229,12 @@ public final class TuningRun {
             rows = ExampleRows.write(
                     request, spec.data().order(), folder, (tokens, count) -> new double[count], progress);
         }
-        List<Integer> extraEosIds =
-                spec.objective().kind() != RunKind.GRPO ? List.of() : AnswerJudge.listedEnds(prompt, initialWeights);
-        write(dir, new Preparation(initialWeights.toString(), tokenizer.toString(), rows, Arithmetic.NEWEST, extraEosIds));
+        List<Integer> extraEosIds = spec.objective().kind() != RunKind.GRPO
+                ? List.of()
+                : CompletionScorer.listedEnds(prompt, initialWeights);
+        write(
+                dir,
+                new Preparation(initialWeights.toString(), tokenizer.toString(), rows, Arithmetic.NEWEST, extraEosIds));
         Disk.delete(dir.resolve(REFERENCE_STEP));
         Disk.delete(dir.resolve(ReferencePass.FOLDER));
     }
@@ -247,10 +253,10 @@ public final class TuningRun {
         long steps = steps(spec.train(), spec.examples(), preparation.rows().samples());
         return spec.withExtraEosTokenIds(preparation.listedEnds())
                 .withEncodedData(
-                        KeptInputs.initialWeights(folder.getParent())
+                        RunInputCopies.initialWeights(folder.getParent())
                                 .map(Path::toString)
                                 .orElseGet(() -> relocate(preparation.start(), spec)),
-                        KeptInputs.tokenizer(folder.getParent())
+                        RunInputCopies.tokenizer(folder.getParent())
                                 .map(Path::toString)
                                 .orElseGet(() -> relocate(preparation.tokenizer(), spec)),
                         data,

@@ -68,7 +68,9 @@ final class UntrainedRow {
         if (squaredNorm <= squaredThreshold) {
             return Optional.of("is near zero");
         }
-        return minSquaredDistance <= squaredThreshold ? Optional.of("is almost the same as that of another token") : Optional.empty();
+        return minSquaredDistance <= squaredThreshold
+                ? Optional.of("is almost the same as that of another token")
+                : Optional.empty();
     }
 
     /** Adds the difference of two rows to {@code sums}, and returns its squared norm. */

@@ -7,7 +7,7 @@ import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.data.finetune.example.RowLengths;
-import org.steelworks.gpu.plan.PacePlan;
+import org.steelworks.gpu.plan.ThroughputPlan;
 
 /**
  * The size of a run's micro-batches, for time and memory estimates.
@@ -26,7 +26,7 @@ public record Workload(
         int maxLength,
         int validationLength,
         int validationBatches,
-        PacePlan.Computed computed,
+        ThroughputPlan.ComputedFractions computed,
         List<Long> samples) {
     /** A micro-batch is padded to a multiple of 8 positions, which adds 3.5 on average. */
     private static final double MEAN_PADDING = 3.5;
@@ -46,7 +46,9 @@ public record Workload(
                 length,
                 length,
                 validates ? run.train().validateBatches() : 0,
-                grpo == null ? PacePlan.Computed.ALL : sharedPromptFractions(run, length, grpo.promptTokens(), completionTokens),
+                grpo == null
+                        ? ThroughputPlan.ComputedFractions.ALL
+                        : sharedPromptFractions(run, length, grpo.promptTokens(), completionTokens),
                 List.of());
     }
 
@@ -86,16 +88,18 @@ public record Workload(
                 padded(run, validation.expectedMaxLength(train.microBatch())),
                 (int) Math.min(train.validateBatches(), (validationRows + train.microBatch() - 1) / train.microBatch()),
                 run.objective().kind() != RunKind.DPO
-                        ? PacePlan.Computed.ALL
+                        ? ThroughputPlan.ComputedFractions.ALL
                         : sharedPromptFractions(run, length, rows.meanPromptTokens(), rows.meanAnswerTokens()),
                 rows.sourceRows());
     }
 
     /** The computed fractions of a group or pair, given its prompt length and the total length of its completions. */
-    private static PacePlan.Computed sharedPromptFractions(RunSpec.Training run, int length, double promptTokens, double completionTokens) {
+    private static ThroughputPlan.ComputedFractions sharedPromptFractions(
+            RunSpec.Training run, int length, double promptTokens, double completionTokens) {
         double padded = (double) run.objective().sequencesPerSample() * length;
         boolean sharesPrompt = !run.model().spec().feedForward().mixesPositions();
-        return new PacePlan.Computed(sharesPrompt ? (promptTokens + completionTokens) / padded : 1, completionTokens / padded);
+        return new ThroughputPlan.ComputedFractions(
+                sharesPrompt ? (promptTokens + completionTokens) / padded : 1, completionTokens / padded);
     }
 
     private static int padded(RunSpec.Training run, double length) {

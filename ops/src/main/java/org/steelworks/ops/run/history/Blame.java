@@ -25,7 +25,7 @@ import org.steelworks.ops.run.replay.StepReplay;
  * @param skip the samples that a fork should skip: the worst one, other outliers, continuations of their text in later
  *     steps, and the repeats of all these in later epochs
  */
-public record Blame(long step, List<Blamed> samples, List<Long> skip) {
+public record Blame(long step, List<ScoredSample> samples, List<Long> skip) {
 
     /** The fraction of a sample's tokens, those with the highest loss, that is highlighted. */
     private static final double HIGHLIGHT_FRACTION = 0.1;
@@ -35,7 +35,7 @@ public record Blame(long step, List<Blamed> samples, List<Long> skip) {
      *
      * @param highlightedText its text, with the highest-loss tokens between ⟦ and ⟧
      */
-    public record Blamed(Sample sample, double loss, double gradientNorm, String highlightedText) {}
+    public record ScoredSample(Sample sample, double loss, double gradientNorm, String highlightedText) {}
 
     /** Replays up to the step, scores each sample, and checks the step itself against the ledger. */
     public static Blame of(RecordedRun run, long step, Replay.Listener listener) throws IOException {
@@ -45,9 +45,9 @@ public record Blame(long step, List<Blamed> samples, List<Long> skip) {
         StepReplay replay = recorded ? StepReplay.before(run, step) : StepReplay.after(run, step - 1);
         try (StepSamples stepSamples = new StepSamples(run)) {
             return replay.replay(listener, state -> {
-                List<Blamed> samples = score(state, stepSamples);
+                List<ScoredSample> samples = score(state, stepSamples);
                 // NaN is the largest value in this order
-                samples.sort(Comparator.comparingDouble(Blamed::loss).reversed());
+                samples.sort(Comparator.comparingDouble(ScoredSample::loss).reversed());
                 Set<Long> blocks = outlierBlocks(
                         state, stepSamples.finder(), samples, run.spec().objective() == null);
                 if (recorded) {
@@ -63,14 +63,14 @@ public record Blame(long step, List<Blamed> samples, List<Long> skip) {
      *
      * @param continuous whether a block's text continues in its neighbours
      */
-    private static Set<Long> outlierBlocks(Replay state, SampleFinder finder, List<Blamed> samples, boolean continuous)
-            throws IOException {
-        double outlierThreshold =
-                SpikeRule.outlierLoss(samples.stream().mapToDouble(Blamed::loss).toArray());
+    private static Set<Long> outlierBlocks(
+            Replay state, SampleFinder finder, List<ScoredSample> samples, boolean continuous) throws IOException {
+        double outlierThreshold = SpikeRule.outlierLoss(
+                samples.stream().mapToDouble(ScoredSample::loss).toArray());
         Set<Long> outlierBlocks = new HashSet<>();
         Set<Long> seen = new HashSet<>();
         Deque<Long> neighbours = new ArrayDeque<>();
-        for (Blamed blamed : samples) {
+        for (ScoredSample blamed : samples) {
             long block = finder.blockOf(blamed.sample().number());
             seen.add(block);
             if (outlierBlocks.isEmpty() || !(blamed.loss() <= outlierThreshold)) {
@@ -89,8 +89,8 @@ public record Blame(long step, List<Blamed> samples, List<Long> skip) {
         return outlierBlocks;
     }
 
-    private static List<Blamed> score(Replay state, StepSamples stepSamples) throws IOException {
-        List<Blamed> scored = new ArrayList<>();
+    private static List<ScoredSample> score(Replay state, StepSamples stepSamples) throws IOException {
+        List<ScoredSample> scored = new ArrayList<>();
         SampleRange range = state.data().feed().step(state.step() + 1);
         for (long number = range.first(); number < range.end(); number++) {
             Sample sample = stepSamples.sample(number);
@@ -98,7 +98,7 @@ public record Blame(long step, List<Blamed> samples, List<Long> skip) {
                 int[] tokens = new int[state.data().blocks().blockLength()];
                 state.data().blocks().read(number, tokens, 0);
                 SampleScore score = state.device().score(number, tokens);
-                scored.add(new Blamed(
+                scored.add(new ScoredSample(
                         sample,
                         score.loss(),
                         score.gradientNorm(),
@@ -114,8 +114,9 @@ public record Blame(long step, List<Blamed> samples, List<Long> skip) {
                 .filter(loss -> loss > 0)
                 .sorted()
                 .toArray();
-        double threshold =
-                sorted.length == 0 ? Double.POSITIVE_INFINITY : sorted[(int) (sorted.length * (1 - HIGHLIGHT_FRACTION))];
+        double threshold = sorted.length == 0
+                ? Double.POSITIVE_INFINITY
+                : sorted[(int) (sorted.length * (1 - HIGHLIGHT_FRACTION))];
         return i -> losses[i] >= threshold;
     }
 }

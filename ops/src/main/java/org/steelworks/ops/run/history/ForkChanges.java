@@ -83,7 +83,8 @@ final class ForkChanges {
     /** Warns of unrequested differences between a fork and its parent, one sentence each. */
     static List<String> warnings(RecordedRun parent, Recipe recipe) throws IOException {
         long step = recipe.training().fork().step();
-        Map<String, String> atForkStep = Setting.yamlValuesByKey(parent.recipeOf(step + 1).settings());
+        Map<String, String> atForkStep =
+                Setting.yamlValuesByKey(parent.recipeOf(step + 1).settings());
         Map<String, String> newest = Setting.yamlValuesByKey(parent.recipe().settings());
         List<String> warnings = new ArrayList<>();
         Setting.yamlValuesByKey(recipe.settings()).forEach((key, text) -> {
@@ -117,8 +118,9 @@ final class ForkChanges {
         for (long sample : train.skipSamples()) {
             long sampleStep = sample / train.globalBatch() + 1;
             if (!parentSettings.skips(sample) && sampleStep <= step) {
-                throw new IllegalArgumentException("sample " + sample + " was trained in step " + sampleStep
-                        + ", which a fork at step " + step + " keeps: fork at step " + (sampleStep - 1) + " or earlier");
+                throw new IllegalArgumentException(
+                        "sample " + sample + " was trained in step " + sampleStep + ", which a fork at step " + step
+                                + " keeps: fork at step " + (sampleStep - 1) + " or earlier");
             }
             if (!parentSettings.skips(sample) && sampleStep > train.steps()) {
                 throw new IllegalArgumentException("sample " + sample + " belongs to step " + sampleStep

@@ -9,9 +9,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.checkpoint.huggingface.AdaptedModel;
-import org.steelworks.checkpoint.huggingface.StartOrigin;
+import org.steelworks.checkpoint.huggingface.InitialModelOrigin;
 import org.steelworks.checkpoint.ledger.StepLedgerFile;
 import org.steelworks.checkpoint.ledger.StepPrefix;
 import org.steelworks.checkpoint.store.AtomicPublish;
@@ -21,19 +21,19 @@ import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.ledger.Fork;
-import org.steelworks.core.recipe.KeptInputs;
 import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.spec.ForkSpec;
 import org.steelworks.core.spec.ModelSource;
 import org.steelworks.ops.run.data.RunData;
 import org.steelworks.ops.run.files.FileCopies;
+import org.steelworks.ops.run.files.InitialModelCopy;
 import org.steelworks.ops.run.files.RunDataFile;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.RunLicence;
 import org.steelworks.ops.run.files.RunTokenizer;
-import org.steelworks.ops.run.files.StartCopy;
+import org.steelworks.ops.run.finetune.InitialWeights;
 import org.steelworks.ops.run.finetune.TuningRun;
-import org.steelworks.ops.run.finetune.TuningStart;
 import org.steelworks.ops.run.replay.RecordedRun;
 import org.steelworks.ops.run.replay.Replay;
 import org.steelworks.ops.run.replay.StepReplay;
@@ -123,8 +123,8 @@ final class ForkFolder {
     private List<Path> files() {
         Stream<Path> runFiles = Stream.of(
                         METRICS,
-                        KeptInputs.CONFIG,
-                        StartOrigin.FILE,
+                        RunInputCopies.CONFIG,
+                        InitialModelOrigin.FILE,
                         RunFolder.RECIPE,
                         RunDataFile.FILE,
                         RunTokenizer.FOLDER,
@@ -133,10 +133,11 @@ final class ForkFolder {
                         AdaptedModel.INITIAL_MODEL_FOLDER)
                 .map(dir::resolve);
         Stream<Path> state = Stream.of(
-                        CheckpointFacts.folder(fork.step()), CheckpointFacts.temporaryFolder(fork.step()))
+                        CheckpointMetadata.folder(fork.step()), CheckpointMetadata.temporaryFolder(fork.step()))
                 .map(checkpoints::resolve);
         return Stream.concat(
-                        Stream.concat(runFiles, state), chapterStartCheckpoints().stream().map(checkpoints::resolve))
+                        Stream.concat(runFiles, state),
+                        chapterStartCheckpoints().stream().map(checkpoints::resolve))
                 .toList();
     }
 
@@ -146,7 +147,7 @@ final class ForkFolder {
                 .map(Chapter::step)
                 .filter(step -> step > 0 && step < fork.step())
                 .distinct()
-                .map(CheckpointFacts::folder)
+                .map(CheckpointMetadata::folder)
                 .toList();
     }
 
@@ -170,7 +171,9 @@ final class ForkFolder {
 
     /** Resolves symbolic links in the part of the path that exists. */
     private static Path realPath(Path path) throws IOException {
-        return Files.exists(path) ? path.toRealPath() : realPath(path.getParent()).resolve(path.getFileName());
+        return Files.exists(path)
+                ? path.toRealPath()
+                : realPath(path.getParent()).resolve(path.getFileName());
     }
 
     private void clear() throws IOException {
@@ -185,7 +188,11 @@ final class ForkFolder {
     }
 
     private void write(
-            Fork ledgerEntry, StepReplay replay, Fingerprint workerFingerprint, Path unfinished, Replay.Listener listener)
+            Fork ledgerEntry,
+            StepReplay replay,
+            Fingerprint workerFingerprint,
+            Path unfinished,
+            Replay.Listener listener)
             throws IOException {
         StepPrefix ledger = StepFiles.prefix(parent, StepLedgerFile.FILE, fork.step());
         StepPrefix metrics = StepFiles.prefix(parent, METRICS, fork.step());
@@ -224,16 +231,16 @@ final class ForkFolder {
         ModelSource model = parent.spec().model();
         StepFiles.copyTokenizer(parent, dir);
         RunLicence.save(RunLicence.savedCopy(parent.dir()), dir);
-        StartCopy.saveConfig(model.spec(), dir);
+        InitialModelCopy.saveConfig(model.spec(), dir);
         Path start = model.init() == null ? null : Path.of(model.init());
         if (parent.dir().resolve(AdaptedModel.INITIAL_MODEL_FOLDER).equals(start)) {
             FileCopies.linkModel(start, dir.resolve(AdaptedModel.INITIAL_MODEL_FOLDER));
-            Optional<StartOrigin> origin = StartOrigin.of(start);
+            Optional<InitialModelOrigin> origin = InitialModelOrigin.of(start);
             if (origin.isPresent()) {
                 origin.get().write(dir);
             }
         } else if (start != null && HubName.ofSnapshot(start).isEmpty()) {
-            TuningStart.copyModel(model, dir);
+            InitialWeights.copyModel(model, dir);
         }
         if (parent.spec().kind().isFineTuning()) {
             FileCopies.link(parent.dir().resolve(TuningRun.FOLDER), dir.resolve(TuningRun.FOLDER));

@@ -198,8 +198,9 @@ public record ForkRequest(long step, List<String> sets, List<Long> skip, long co
                 .map(DataSpec.ShardSource::path)
                 .toList()
                 .equals(parentSources.stream().map(DataSpec.ShardSource::path).toList())) {
-            throw new IllegalArgumentException(DATA_KEY + " cannot name other data in a fork, only other weights: write for"
-                    + " example data.train.0.weight=2. steel data add gives a pretraining run more shards");
+            throw new IllegalArgumentException(
+                    DATA_KEY + " cannot name other data in a fork, only other weights: write for"
+                            + " example data.train.0.weight=2. steel data add gives a pretraining run more shards");
         }
         if (changed.examples() != null
                 && ExamplesSpec.Source.isConcatenated(changed.examples().train())) {

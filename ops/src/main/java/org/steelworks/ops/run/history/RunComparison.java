@@ -21,7 +21,7 @@ import org.steelworks.ops.run.files.RunFolder;
  * @param keys the recipe keys that differ, with each run's value, or null if a run lacks the key
  * @param ledgers for each run after the first, how its ledger compares with the first run's
  */
-public record RunComparison(Map<String, List<String>> keys, List<Ledgers> ledgers) {
+public record RunComparison(Map<String, List<String>> keys, List<LedgerComparison> ledgers) {
 
     /**
      * The result of comparing two ledgers.
@@ -29,7 +29,7 @@ public record RunComparison(Map<String, List<String>> keys, List<Ledgers> ledger
      * @param lastCommonStep the last step through which they are identical
      * @param diverged whether they diverge at the next step, rather than one of them ending
      */
-    public record Ledgers(long lastCommonStep, boolean diverged) {}
+    public record LedgerComparison(long lastCommonStep, boolean diverged) {}
 
     /** @param runs the absolute paths of the run folders */
     public static RunComparison of(List<Path> runs) throws IOException {
@@ -40,9 +40,10 @@ public record RunComparison(Map<String, List<String>> keys, List<Ledgers> ledger
                 throw new NoSuchFileException(
                         run + ": has no " + RunFolder.RECIPE + "; name the folder of a training run that has started");
             }
-            recipes.add(RecipeReader.yamlValuesByKey(text, run.resolve(RunFolder.RECIPE).toString(), run));
+            recipes.add(RecipeReader.yamlValuesByKey(
+                    text, run.resolve(RunFolder.RECIPE).toString(), run));
         }
-        List<Ledgers> ledgers = new ArrayList<>();
+        List<LedgerComparison> ledgers = new ArrayList<>();
         try (StepLedgerReader first = ledger(runs.get(0))) {
             for (Path run : runs.subList(1, runs.size())) {
                 try (StepLedgerReader other = ledger(run)) {
@@ -57,14 +58,14 @@ public record RunComparison(Map<String, List<String>> keys, List<Ledgers> ledger
         return StepLedgerReader.open(new DirectoryStore(run), "");
     }
 
-    private static Ledgers compare(StepLedgerReader first, StepLedgerReader other) throws IOException {
+    private static LedgerComparison compare(StepLedgerReader first, StepLedgerReader other) throws IOException {
         long last = Math.min(first.lastStep(), other.lastStep());
         for (long step = 1; step <= last; step++) {
             if (ReplayRule.decide(first.read(step), other.read(step)) instanceof ReplayRule.Differs) {
-                return new Ledgers(step - 1, true);
+                return new LedgerComparison(step - 1, true);
             }
         }
-        return new Ledgers(last, false);
+        return new LedgerComparison(last, false);
     }
 
     private static Map<String, List<String>> keys(List<Path> runs, List<Map<String, String>> recipes) {

@@ -5,15 +5,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.steelworks.checkpoint.catalog.CheckpointCatalog;
-import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.checkpoint.format.Manifest;
-import org.steelworks.checkpoint.format.ManifestText;
+import org.steelworks.checkpoint.format.ManifestCodec;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.hub.StepName;
 import org.steelworks.core.io.Disk;
-import org.steelworks.core.recipe.KeptInputs;
 import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.spec.ModelSource;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
@@ -21,8 +21,8 @@ import org.steelworks.ops.remote.hub.RecordedModels;
 import org.steelworks.ops.run.files.FolderRecipe;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.RunLicence;
+import org.steelworks.ops.run.finetune.InitialWeights;
 import org.steelworks.ops.run.finetune.TuningRun;
-import org.steelworks.ops.run.finetune.TuningStart;
 import org.steelworks.ops.run.replay.RecordedRun;
 import org.steelworks.ops.run.replay.Replay;
 import org.steelworks.ops.run.replay.StepReplay;
@@ -53,7 +53,7 @@ public final class RunOrigin {
 
     private static void prepare(Recipe recipe, Path dir, boolean confined, boolean local, Replay.Listener listener)
             throws IOException {
-        if (KeptInputs.hasStarted(dir)) {
+        if (RunInputCopies.hasStarted(dir)) {
             return;
         }
         RunSpec.Training spec = recipe.training();
@@ -63,8 +63,8 @@ public final class RunOrigin {
             }
             return;
         }
-        if (!TuningRun.isPrepared(dir) && !TuningStart.isCopied(spec.model().init(), dir)) {
-            writeStep(spec.model().init(), dir.resolve(TuningStart.STEP_FOLDER), confined, listener);
+        if (!TuningRun.isPrepared(dir) && !InitialWeights.isCopied(spec.model().init(), dir)) {
+            writeStep(spec.model().init(), dir.resolve(InitialWeights.STEP_FOLDER), confined, listener);
             ModelSource model = spec.model();
             RunLicence.save(
                     model.init() == null
@@ -118,13 +118,14 @@ public final class RunOrigin {
         }
     }
 
-    private static void rewriteInheritedManifests(RunFolder folder, DirectoryStore store, Manifest manifest) throws IOException {
-        CheckpointFacts old = manifest.facts();
+    private static void rewriteInheritedManifests(RunFolder folder, DirectoryStore store, Manifest manifest)
+            throws IOException {
+        CheckpointMetadata old = manifest.facts();
         if (old.base() != null && !old.base().digest().equals(folder.base().digest())) {
             throw new IOException("the adapter in " + folder.checkpoints() + " was trained on other weights than "
                     + folder.base().folder() + ": restore the parent's model.init, and fork it again");
         }
-        CheckpointFacts updated = new CheckpointFacts(
+        CheckpointMetadata updated = new CheckpointMetadata(
                 folder.recipeDigest(),
                 old.fingerprint(),
                 old.step(),
@@ -135,6 +136,6 @@ public final class RunOrigin {
                 folder.tokenizerDigest(),
                 folder.base());
         new AtomicPublish(store)
-                .file(old.folder(), Manifest.FILE, ManifestText.write(Manifest.of(updated, manifest.buckets())));
+                .file(old.folder(), Manifest.FILE, ManifestCodec.write(Manifest.of(updated, manifest.buckets())));
     }
 }

@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.steelworks.data.shard.SourceFile;
+import org.steelworks.data.shard.ProvenanceFile;
 
 /**
  * A training sample, decoded for display.
@@ -19,7 +19,7 @@ import org.steelworks.data.shard.SourceFile;
  * @param text its decoded tokens, or their ids if the run has no tokenizer
  */
 public record Sample(
-        long number, Path shard, long block, List<SourceFile.Source> sources, boolean skipped, String text) {
+        long number, Path shard, long block, List<ProvenanceFile.Source> sources, boolean skipped, String text) {
 
     public Sample {
         sources = List.copyOf(sources);
@@ -29,10 +29,10 @@ public record Sample(
     public List<String> files() {
         Map<String, StringBuilder> files = new LinkedHashMap<>();
         for (int i = 0; i < sources.size(); i++) {
-            SourceFile.Source first = sources.get(i);
+            ProvenanceFile.Source first = sources.get(i);
             while (i + 1 < sources.size()
                     && sources.get(i + 1)
-                            .equals(new SourceFile.Source(
+                            .equals(new ProvenanceFile.Source(
                                     first.file(), sources.get(i).record() + 1))) {
                 i++;
             }

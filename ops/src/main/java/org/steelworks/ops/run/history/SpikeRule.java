@@ -76,11 +76,11 @@ public final class SpikeRule {
         double median = median(Arrays.stream(losses));
         // Estimate the noise from the lower half, which outliers do not affect.
         double noise =
-                median(Arrays.stream(losses).filter(loss -> loss <= median).map(loss -> median - loss))
-                        / MAD_PER_SIGMA;
+                median(Arrays.stream(losses).filter(loss -> loss <= median).map(loss -> median - loss)) / MAD_PER_SIGMA;
         double maxExcess = Arrays.stream(losses).filter(Double::isFinite).max().orElse(median) - median;
         double threshold = SAMPLE_THRESHOLD * noise;
-        return median + (maxExcess <= threshold ? threshold : Math.min(maxExcess / 2, Math.max(threshold, maxExcess / 4)));
+        return median
+                + (maxExcess <= threshold ? threshold : Math.min(maxExcess / 2, Math.max(threshold, maxExcess / 4)));
     }
 
     /** The median of the finite values, or NaN if there are none. */

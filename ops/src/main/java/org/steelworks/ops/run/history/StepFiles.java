@@ -43,9 +43,11 @@ public final class StepFiles {
             throws IOException {
         try (RecordedRun run = RecordedRun.open(name.run(), null, confined)) {
             StepReplay replay = StepReplay.after(run, name.step());
-            Optional<Path> existingCheckpoint = replay.retainedCheckpoint().map(checkpoint -> Path.of(checkpoint.name()));
+            Optional<Path> existingCheckpoint =
+                    replay.retainedCheckpoint().map(checkpoint -> Path.of(checkpoint.name()));
             // The run's tokenizer and chat template cannot be located from a checkpoint stored outside the run folder.
-            if (existingCheckpoint.isPresent() && RunFolder.of(existingCheckpoint.get()).equals(run.dir())) {
+            if (existingCheckpoint.isPresent()
+                    && RunFolder.of(existingCheckpoint.get()).equals(run.dir())) {
                 return existingCheckpoint.get();
             }
             Path folder = scratch.folder();
@@ -74,7 +76,8 @@ public final class StepFiles {
     /** Links the base model into the folder, because an adapter checkpoint looks in its enclosing run first. */
     private static void linkStart(RecordedRun run, Path folder) throws IOException {
         Files.createSymbolicLink(
-                folder.resolve(AdaptedModel.INITIAL_MODEL_FOLDER), Path.of(run.spec().model().init()));
+                folder.resolve(AdaptedModel.INITIAL_MODEL_FOLDER),
+                Path.of(run.spec().model().init()));
     }
 
     /** @return the fingerprint of the workers that computed the step */

@@ -105,7 +105,7 @@ public final class StepSamples implements AutoCloseable {
 
     /** Decodes a sample. For SFT and DPO, the tokens included in the loss are enclosed in « and ». */
     public Sample sample(long number) throws IOException {
-        SampleFinder.Found found = finder.find(number);
+        SampleFinder.LocatedSample found = finder.find(number);
         boolean hasLossMask = spec.objective() != null && spec.objective().kind() != RunKind.GRPO;
         return new Sample(
                 number,

@@ -2,7 +2,7 @@ package org.steelworks.ops.run.inputs;
 
 import java.nio.file.Path;
 import org.steelworks.core.hub.HubName;
-import org.steelworks.core.recipe.RecipeUse;
+import org.steelworks.core.recipe.RecipeResource;
 import org.steelworks.core.s3.S3Url;
 
 /** An external resource that a job's recipe refers to. Paths are absolute. */
@@ -17,10 +17,10 @@ public sealed interface Input {
     record HubModel(String key, HubName name) implements Input {}
 
     /** An S3 object or prefix. Its contents cannot refer to further inputs. */
-    record Stored(String key, S3Url url, boolean writes) implements Input {}
+    record S3Location(String key, S3Url url, boolean writes) implements Input {}
 
     /** A reward command. */
-    record Program(RecipeUse.Program command) implements Input {
+    record Program(RecipeResource.Program command) implements Input {
         @Override
         public String key() {
             return command.key();

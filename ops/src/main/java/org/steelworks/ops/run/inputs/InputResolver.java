@@ -29,12 +29,12 @@ import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.StepName;
 import org.steelworks.core.job.JobInputs;
-import org.steelworks.core.recipe.KeptInputs;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeReader;
-import org.steelworks.core.recipe.RecipeUse;
-import org.steelworks.core.recipe.RecipeUse.Purpose;
-import org.steelworks.core.recipe.RecipeUses;
+import org.steelworks.core.recipe.RecipeResource;
+import org.steelworks.core.recipe.RecipeResource.Purpose;
+import org.steelworks.core.recipe.RecipeResources;
+import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.data.clean.recipe.OperatorRecipeException;
 import org.steelworks.data.clean.recipe.OperatorRecipeReader;
 import org.steelworks.data.growth.DataRecord;
@@ -98,27 +98,35 @@ public final class InputResolver {
 
     /** Resolves a stored job's inputs, except those that its run has copied into its folder. */
     public JobInputs resolveStored(String text, Path dir) {
-        Set<String> replaced = KeptInputs.replacedKeys(text, dir);
+        Set<String> replaced = RunInputCopies.replacedKeys(text, dir);
         return resolve(uses(text, RunFolder.RECIPE, dir).stream()
                 .filter(use -> !replaced.contains(use.key()))
                 .toList());
     }
 
-    private JobInputs resolve(List<RecipeUse> uses) {
+    private JobInputs resolve(List<RecipeResource> uses) {
         // Visit a fork's parent first, because the fork refers to the same models.
         uses.stream()
                 .sorted(Comparator.comparing(
-                        use -> !(use instanceof RecipeUse.File file && file.purpose() == Purpose.FORKED_RUN)))
+                        use -> !(use instanceof RecipeResource.File file && file.purpose() == Purpose.FORKED_RUN)))
                 .forEach(this::follow);
         return new JobInputs(
-                withS3Urls(inputsOfType(Input.Read.class, requireReadable -> requireReadable.path().normalize().toString()), false),
-                withS3Urls(inputsOfType(Input.RunOutput.class, output -> output.run().toString()), true),
+                withS3Urls(
+                        inputsOfType(
+                                Input.Read.class,
+                                requireReadable ->
+                                        requireReadable.path().normalize().toString()),
+                        false),
+                withS3Urls(
+                        inputsOfType(
+                                Input.RunOutput.class, output -> output.run().toString()),
+                        true),
                 inputsOfType(Input.HubModel.class, model -> model.name().repository()),
                 inputsOfType(Input.Program.class, program -> program.command().resolved()));
     }
 
     private List<String> withS3Urls(List<String> paths, boolean writes) {
-        Stream<String> urls = inputsOfType(Input.Stored.class, stored -> stored).stream()
+        Stream<String> urls = inputsOfType(Input.S3Location.class, stored -> stored).stream()
                 .filter(stored -> stored.writes() == writes)
                 .map(stored -> stored.url().toString());
         return Stream.concat(paths.stream(), urls).distinct().toList();
@@ -151,21 +159,21 @@ public final class InputResolver {
     }
 
     /** Returns the direct references of the recipe and its stages. */
-    public List<RecipeUse> uses(String text, String name, Path folder) {
-        return RecipeUses.of(text, name, folder, this::parse);
+    public List<RecipeResource> uses(String text, String name, Path folder) {
+        return RecipeResources.of(text, name, folder, this::parse);
     }
 
-    private void follow(RecipeUse use) {
-        if (use instanceof RecipeUse.File file) {
+    private void follow(RecipeResource use) {
+        if (use instanceof RecipeResource.File file) {
             follow(file);
-        } else if (use instanceof RecipeUse.Stored stored) {
-            add(new Input.Stored(stored.key(), stored.url(), stored.writes()));
+        } else if (use instanceof RecipeResource.S3Location stored) {
+            add(new Input.S3Location(stored.key(), stored.url(), stored.writes()));
         } else {
-            add(new Input.Program((RecipeUse.Program) use));
+            add(new Input.Program((RecipeResource.Program) use));
         }
     }
 
-    private void follow(RecipeUse.File use) {
+    private void follow(RecipeResource.File use) {
         String key = use.key();
         Path path = use.path();
         if (use.hub().isPresent()
@@ -222,7 +230,7 @@ public final class InputResolver {
                 }
             }
             if (Files.exists(run.resolve(RunFolder.RECIPE))
-                    && KeptInputs.tokenizer(run).isPresent()) {
+                    && RunInputCopies.tokenizer(run).isPresent()) {
                 // this run has all the required files, so stop searching upwards
                 break;
             }
@@ -268,7 +276,8 @@ public final class InputResolver {
                 .distinct()
                 .forEach(base -> checkRecordedModel(key, base));
         if (checkpoints.isEmpty() && Files.isRegularFile(recipe)) {
-            Map<String, String> values = parse(key, recipe, text -> RecipeReader.yamlValuesByKey(text, RunFolder.RECIPE, path));
+            Map<String, String> values =
+                    parse(key, recipe, text -> RecipeReader.yamlValuesByKey(text, RunFolder.RECIPE, path));
             HubName.parse(values.getOrDefault("model.init", "").replace("\"", ""))
                     .filter(base -> !values.getOrDefault("lora.rank", "0").equals("0"))
                     .ifPresent(base -> add(new Input.HubModel(key, base)));
@@ -333,21 +342,22 @@ public final class InputResolver {
         if (!visitedRuns.add(run)) {
             return;
         }
-        for (RecipeUse use : parse(key, run.resolve(RunFolder.RECIPE), text -> uses(text, RunFolder.RECIPE, run))) {
+        for (RecipeResource use :
+                parse(key, run.resolve(RunFolder.RECIPE), text -> uses(text, RunFolder.RECIPE, run))) {
             String nestedKey = key + ": " + use.key();
-            if (use instanceof RecipeUse.Program program) {
-                add(new Input.Program(new RecipeUse.Program(nestedKey, program.written(), program.resolved())));
-            } else if (use instanceof RecipeUse.Stored stored && !stored.writes()) {
-                add(new Input.Stored(nestedKey, stored.url(), false));
-            } else if (use instanceof RecipeUse.File file && file.purpose() != Purpose.FORKED_RUN) {
+            if (use instanceof RecipeResource.Program program) {
+                add(new Input.Program(new RecipeResource.Program(nestedKey, program.written(), program.resolved())));
+            } else if (use instanceof RecipeResource.S3Location stored && !stored.writes()) {
+                add(new Input.S3Location(nestedKey, stored.url(), false));
+            } else if (use instanceof RecipeResource.File file && file.purpose() != Purpose.FORKED_RUN) {
                 if (file.purpose() == Purpose.VERIFIED_RUN) {
                     throw invalid(key, run, "is a verification, not a training run");
                 }
                 Purpose purpose = file.purpose() == Purpose.OUTPUT ? Purpose.HELD_CHECKPOINTS : file.purpose();
-                if (purpose == Purpose.MODEL && KeptInputs.hasStarted(run)) {
+                if (purpose == Purpose.MODEL && RunInputCopies.hasStarted(run)) {
                     copiedModels.add(file.path());
                 }
-                follow(new RecipeUse.File(nestedKey, purpose, file.path(), file.hub()));
+                follow(new RecipeResource.File(nestedKey, purpose, file.path(), file.hub()));
             }
         }
         checkKeptInputs(key, run);
@@ -358,7 +368,8 @@ public final class InputResolver {
      * check, so no relative path may point outside it.
      */
     public void restoredRun(String key, Path run) {
-        for (Path copy : List.of(run.resolve(KeptInputs.INITIAL_MODEL_FOLDER), run.resolve(KeptInputs.TOKENIZER))) {
+        for (Path copy :
+                List.of(run.resolve(RunInputCopies.INITIAL_MODEL_FOLDER), run.resolve(RunInputCopies.TOKENIZER))) {
             if (PeftConfig.isIn(copy)) {
                 throw invalid(key, copy, "is an adapter, which no run keeps there");
             }
@@ -378,8 +389,8 @@ public final class InputResolver {
     private void checkKeptInputs(String key, Path run) {
         if (Files.exists(run.resolve(ROWS))) {
             JsonNode preparation = json(key, run.resolve(ROWS));
-            checkRecordedModel(key, KeptInputs.initialWeights(run).orElse(recordedPath(preparation, "start")));
-            checkRecordedModel(key, KeptInputs.tokenizer(run).orElse(recordedPath(preparation, "tokenizer")));
+            checkRecordedModel(key, RunInputCopies.initialWeights(run).orElse(recordedPath(preparation, "start")));
+            checkRecordedModel(key, RunInputCopies.tokenizer(run).orElse(recordedPath(preparation, "tokenizer")));
             preparation
                     .findValuesAsText("folder")
                     .forEach(rows -> requireReadable(key, run.resolve(ROWS).resolveSibling(rows)));
@@ -397,8 +408,8 @@ public final class InputResolver {
         if (record != null) {
             record.additions().stream()
                     .flatMap(addition -> addition.paths().stream())
-                    .forEach(path ->
-                            requireReadable(key, ShardCopies.NONE.localPath(Path.of(path)).toAbsolutePath()));
+                    .forEach(path -> requireReadable(
+                            key, ShardCopies.NONE.localPath(Path.of(path)).toAbsolutePath()));
         }
     }
 

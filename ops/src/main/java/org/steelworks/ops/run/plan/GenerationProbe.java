@@ -20,8 +20,8 @@ import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.model.DeviceVectors;
 import org.steelworks.gpu.model.SteelDecoder;
-import org.steelworks.gpu.plan.PacePlan.Shape;
 import org.steelworks.gpu.plan.RolloutRule;
+import org.steelworks.gpu.plan.ThroughputPlan.BenchmarkShape;
 import org.steelworks.gpu.selftest.TrainingRate;
 import org.steelworks.gpu.tensor.FlatVectors;
 import org.steelworks.gpu.tensor.Placement;
@@ -56,7 +56,7 @@ final class GenerationProbe {
     /**
      * Estimates the seconds for all completions of one prompt, if none ends early. The measurement takes a few seconds.
      */
-    static double measure(RunSpec.Training run, Shape shape) {
+    static double measure(RunSpec.Training run, BenchmarkShape shape) {
         try (DeviceThread device = DeviceThread.start(
                 Placement.of(run.train().device()),
                 new DeviceSettings(run.cluster().threadsPerWorker(), 1))) {

@@ -21,7 +21,8 @@ record RepeatingWeights(ParameterTable table, long seed) implements StateSource 
     /** Fills only the weights. The Adam moments keep their initial value of zero. */
     @Override
     public void read(Base base, Bucket bucket, ByteBuffer weights, ByteBuffer firstMoment, ByteBuffer secondMoment) {
-        FloatBuffer bucketWeights = weights.duplicate().order(ByteOrder.LITTLE_ENDIAN).asFloatBuffer();
+        FloatBuffer bucketWeights =
+                weights.duplicate().order(ByteOrder.LITTLE_ENDIAN).asFloatBuffer();
         for (ParameterPiece piece : table.pieces()) {
             long from = Math.max(piece.offset(), bucket.offset());
             long to = Math.min(piece.offset() + piece.length(), bucket.offset() + bucket.length());

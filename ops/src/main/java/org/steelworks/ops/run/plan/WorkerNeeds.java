@@ -3,7 +3,7 @@ package org.steelworks.ops.run.plan;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
-import org.steelworks.gpu.kernel.DeviceFacts;
+import org.steelworks.gpu.kernel.DeviceFingerprint;
 import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.plan.DevicePlan;
 import org.steelworks.gpu.plan.MemoryPlan;
@@ -34,11 +34,12 @@ public record WorkerNeeds(int leaves, MemoryPlan host, DevicePlan device) {
                 sequenceLength,
                 run.objective(),
                 headChunkRows,
-                !DeviceFacts.hasNativeBf16(Placement.of(train.device())));
+                !DeviceFingerprint.hasNativeBf16(Placement.of(train.device())));
         if (train.device() == TrainSpec.Device.CPU) {
             return new WorkerNeeds(leaves, host, null);
         }
-        DevicePlan device = DevicePlan.of(table, train, leaves, sequenceLength, run.objective(), headChunkRows, deviceBytes);
+        DevicePlan device =
+                DevicePlan.of(table, train, leaves, sequenceLength, run.objective(), headChunkRows, deviceBytes);
         return new WorkerNeeds(leaves, device.sumsOnHost() ? host.withSumsOnHost(table, train, workers) : host, device);
     }
 

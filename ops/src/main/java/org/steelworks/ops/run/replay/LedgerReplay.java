@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.steelworks.checkpoint.catalog.CheckpointCatalog;
-import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.checkpoint.ledger.StepLedgerReader;
 import org.steelworks.checkpoint.policy.RecoveryRule;
 import org.steelworks.checkpoint.store.DirectoryStore;
@@ -123,7 +123,8 @@ public final class LedgerReplay {
     }
 
     private static List<ReplayPlan.Part> parts(RecordedRun run, long from, long to) throws IOException {
-        return ReplayPlan.splitAtCheckpoints(ReplayPlan.chapters(run.ledger().replayChapters(), from, to), run.retainedCheckpoints());
+        return ReplayPlan.splitAtCheckpoints(
+                ReplayPlan.chapters(run.ledger().replayChapters(), from, to), run.retainedCheckpoints());
     }
 
     /**
@@ -176,8 +177,9 @@ public final class LedgerReplay {
         }
         long last = to == null ? lastRecordedStep : to;
         if (from < 1 || from > last || last > lastRecordedStep) {
-            throw new IllegalArgumentException("steps " + from + " to " + last + " of " + dir
-                    + ": the ledger has the steps 1 to " + lastRecordedStep + "; choose --from and --to among them, in order");
+            throw new IllegalArgumentException(
+                    "steps " + from + " to " + last + " of " + dir + ": the ledger has the steps 1 to "
+                            + lastRecordedStep + "; choose --from and --to among them, in order");
         }
         return last;
     }
@@ -276,7 +278,7 @@ public final class LedgerReplay {
                                     + " step 1, from the initial weights (" + recovery.reason() + ")");
             return new Start(part, Base.initial(), ReplayPlan.fingerprint(part, run.retainedCheckpoints()));
         }
-        CheckpointFacts facts = recovery.checkpoint().manifest().facts();
+        CheckpointMetadata facts = recovery.checkpoint().manifest().facts();
         listener.note("the replay begins with the checkpoint of step " + facts.step() + ": " + recovery.reason());
         Fingerprint fingerprint = chapter.fingerprint() == null ? facts.fingerprint() : chapter.fingerprint();
         return new Start(part, Base.checkpoint(facts.step(), facts.appliedSteps(), facts.folder()), fingerprint);
@@ -286,7 +288,7 @@ public final class LedgerReplay {
         for (CheckpointCatalog.Listing listing : retainedCheckpoints) {
             boolean withinPart = listing.complete() && listing.step() >= part.from() && listing.step() < part.to();
             if (withinPart && CheckpointCatalog.fault(listing.checkpoint()) == null) {
-                CheckpointFacts facts = listing.checkpoint().manifest().facts();
+                CheckpointMetadata facts = listing.checkpoint().manifest().facts();
                 if (facts.fingerprint().equals(part.chapter().fingerprint())) {
                     listener.note(skipMessage(part.chapter(), part.from(), facts.step()));
                     return new Start(

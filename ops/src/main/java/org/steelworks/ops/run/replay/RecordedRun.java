@@ -24,7 +24,7 @@ import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.run.RunAssignment;
 import org.steelworks.core.run.machine.RunPlanSettings;
 import org.steelworks.core.spec.RunSpec;
-import org.steelworks.gpu.kernel.DeviceFacts;
+import org.steelworks.gpu.kernel.DeviceFingerprint;
 import org.steelworks.ops.remote.hub.RecordedModels;
 import org.steelworks.ops.run.data.RunData;
 import org.steelworks.ops.run.files.RunFolder;
@@ -175,7 +175,7 @@ public final class RecordedRun implements Closeable {
     /** The thread count in a chapter's fingerprint, or else the recipe's. */
     int threads(Fingerprint fingerprint) {
         String recordedThreads =
-                fingerprint == null ? null : fingerprint.items().get(DeviceFacts.THREADS);
+                fingerprint == null ? null : fingerprint.items().get(DeviceFingerprint.THREADS);
         return recordedThreads == null ? spec.cluster().threadsPerWorker() : Integer.parseInt(recordedThreads);
     }
 
@@ -187,11 +187,11 @@ public final class RecordedRun implements Closeable {
     }
 
     /** The complete checkpoints, oldest first. */
-    List<ReplayPlan.Kept> retainedCheckpoints() throws IOException {
+    List<ReplayPlan.RetainedCheckpoint> retainedCheckpoints() throws IOException {
         return listings().stream()
                 .filter(CheckpointCatalog.Listing::complete)
                 .map(listing -> listing.checkpoint().manifest().facts())
-                .map(facts -> new ReplayPlan.Kept(facts.step(), facts.fingerprint()))
+                .map(facts -> new ReplayPlan.RetainedCheckpoint(facts.step(), facts.fingerprint()))
                 .toList();
     }
 

@@ -26,7 +26,7 @@ import org.steelworks.gpu.train.StepSpecs;
 import org.steelworks.gpu.train.TrainStep;
 import org.steelworks.ops.run.data.RunData;
 import org.steelworks.ops.run.files.StepRecords;
-import org.steelworks.ops.run.finetune.AnswerJudge;
+import org.steelworks.ops.run.finetune.CompletionScorer;
 
 /**
  * Replays a run step by step on one device. At a fork point, it switches to the fork's settings. Device thread only.
@@ -67,7 +67,7 @@ public final class Replay implements AutoCloseable {
     private void open(Base base, Function<RunSetup, StateSource> source) throws IOException {
         RunSetup next = run.setupOf(step + 1).withArithmeticOf(fingerprint);
         RunDevice opened =
-                RunDevice.open(library, next, source.apply(next), BufferSource.PRIVATE, AnswerJudge.of(next));
+                RunDevice.open(library, next, source.apply(next), BufferSource.PRIVATE, CompletionScorer.of(next));
         try {
             for (int bucket = 0; bucket < opened.memory().buckets().size(); bucket++) {
                 opened.load(base, bucket, true);
@@ -147,7 +147,8 @@ public final class Replay implements AutoCloseable {
                 .run(stepNumber, appliedSteps, leaf -> tokens(stepNumber, leaf));
         step = stepNumber;
         appliedSteps = decision.appliedSteps();
-        return ReplayRule.decide(run.ledger().read(stepNumber), StepRecords.of(decision, data.feed(), setup.objective()));
+        return ReplayRule.decide(
+                run.ledger().read(stepNumber), StepRecords.of(decision, data.feed(), setup.objective()));
     }
 
     private int[] tokens(long stepNumber, int leaf) {

@@ -19,7 +19,7 @@ public final class ReplayPlan {
     }
 
     /** A checkpoint that is kept, with the fingerprint of the workers that saved it. */
-    public record Kept(long step, Fingerprint fingerprint) {}
+    public record RetainedCheckpoint(long step, Fingerprint fingerprint) {}
 
     private ReplayPlan() {}
 
@@ -30,7 +30,8 @@ public final class ReplayPlan {
         for (int i = chapters.size() - 1; i >= 0 && chapterEnd >= from; i--) {
             Chapter chapter = chapters.get(i);
             if (chapter.step() < Math.min(chapterEnd, to)) {
-                parts.add(0, new Part(chapter, Math.max(from, chapter.step() + 1), Math.min(chapterEnd, to), chapterEnd));
+                parts.add(
+                        0, new Part(chapter, Math.max(from, chapter.step() + 1), Math.min(chapterEnd, to), chapterEnd));
             }
             chapterEnd = Math.min(chapterEnd, chapter.step());
         }
@@ -43,14 +44,17 @@ public final class ReplayPlan {
      *
      * @param retainedCheckpoints the retained checkpoints, oldest first
      */
-    public static List<Part> splitAtCheckpoints(List<Part> chapters, List<Kept> retainedCheckpoints) {
+    public static List<Part> splitAtCheckpoints(List<Part> chapters, List<RetainedCheckpoint> retainedCheckpoints) {
         List<Part> parts = new ArrayList<>();
         for (Part chapterPart : chapters) {
             Chapter recorded = chapterPart.chapter();
-            Chapter chapter =
-                    new Chapter(recorded.number(), recorded.step(), fingerprint(chapterPart, retainedCheckpoints), recorded.differs());
+            Chapter chapter = new Chapter(
+                    recorded.number(),
+                    recorded.step(),
+                    fingerprint(chapterPart, retainedCheckpoints),
+                    recorded.differs());
             long from = chapterPart.from();
-            for (Kept checkpoint : retainedCheckpoints) {
+            for (RetainedCheckpoint checkpoint : retainedCheckpoints) {
                 if (checkpoint.step() >= from
                         && checkpoint.step() < chapterPart.to()
                         && checkpoint.fingerprint().equals(chapter.fingerprint())) {
@@ -64,9 +68,9 @@ public final class ReplayPlan {
     }
 
     /** Returns the fingerprint of a part's chapter from the ledger, or else from the chapter's newest checkpoint. */
-    static Fingerprint fingerprint(Part part, List<Kept> retainedCheckpoints) {
+    static Fingerprint fingerprint(Part part, List<RetainedCheckpoint> retainedCheckpoints) {
         Fingerprint newest = part.chapter().fingerprint();
-        for (Kept checkpoint : retainedCheckpoints) {
+        for (RetainedCheckpoint checkpoint : retainedCheckpoints) {
             if (part.chapter().fingerprint() == null && checkpoint.step() <= part.end()) {
                 newest = checkpoint.fingerprint();
             }

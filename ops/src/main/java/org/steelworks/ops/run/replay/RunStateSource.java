@@ -70,7 +70,8 @@ public final class RunStateSource implements StateSource {
         return new RunStateSource(setup.withoutLora());
     }
 
-    private void readCheckpoint(String folder, Bucket bucket, ByteBuffer weights, ByteBuffer firstMoment, ByteBuffer secondMoment)
+    private void readCheckpoint(
+            String folder, Bucket bucket, ByteBuffer weights, ByteBuffer firstMoment, ByteBuffer secondMoment)
             throws IOException {
         if (!openFolder.equals(folder)) {
             closeCheckpoint();

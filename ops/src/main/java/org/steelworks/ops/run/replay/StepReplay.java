@@ -12,7 +12,7 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.steelworks.checkpoint.catalog.CheckpointCatalog;
 import org.steelworks.checkpoint.catalog.CheckpointFolder;
-import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.checkpoint.policy.RecoveryRule;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.generation.Base;
@@ -38,7 +38,7 @@ public final class StepReplay {
 
     /** A callback that uses the replayed state on the device thread. */
     @FunctionalInterface
-    public interface Use<T> {
+    public interface StateCallback<T> {
         T apply(Replay replay) throws IOException, InterruptedException;
     }
 
@@ -61,10 +61,10 @@ public final class StepReplay {
                 ? new CheckpointCatalog(new DirectoryStore(run.checkpoints())).recover(expected, step)
                 : new CheckpointCatalog.Recovery(null, true, chapter.step() > 0, ReasonCode.NO_CHECKPOINT.of());
         if (recovery.lost()) {
-            throw new IOException(
-                    "step " + step + " of " + run.dir() + " cannot be replayed: chapter " + chapter.number()
-                            + " began after step " + chapter.step() + ", and none of its checkpoints up to step " + step
-                            + " is left. " + describeNearestCheckpoints() + ". checkpoint.keep_every keeps old checkpoints");
+            throw new IOException("step " + step + " of " + run.dir() + " cannot be replayed: chapter "
+                    + chapter.number()
+                    + " began after step " + chapter.step() + ", and none of its checkpoints up to step " + step
+                    + " is left. " + describeNearestCheckpoints() + ". checkpoint.keep_every keeps old checkpoints");
         }
     }
 
@@ -162,8 +162,8 @@ public final class StepReplay {
     }
 
     /** Replays up to the step, and hands the state to {@code callback}. */
-    public <T> T replay(Replay.Listener listener, Use<T> callback) throws IOException {
-        CheckpointFacts facts = recovery.checkpoint() == null
+    public <T> T replay(Replay.Listener listener, StateCallback<T> callback) throws IOException {
+        CheckpointMetadata facts = recovery.checkpoint() == null
                 ? null
                 : recovery.checkpoint().manifest().facts();
         Base base =

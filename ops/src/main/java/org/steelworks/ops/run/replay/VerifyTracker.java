@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.generation.Fingerprint;
-import org.steelworks.gpu.kernel.DeviceFacts;
+import org.steelworks.gpu.kernel.DeviceFingerprint;
 import org.steelworks.ops.run.replay.ReplayPlan.Part;
 
 /**
@@ -88,7 +88,7 @@ public final class VerifyTracker {
         // a process replays each chapter with that chapter's arithmetic and threads
         Map<String, String> items =
                 new HashMap<>(fingerprint.with(Arithmetic.of(expected)).items());
-        items.computeIfPresent(DeviceFacts.THREADS, expected.items()::getOrDefault);
+        items.computeIfPresent(DeviceFingerprint.THREADS, expected.items()::getOrDefault);
         return expected.describeFirstDifference(new Fingerprint(items));
     }
 
@@ -165,7 +165,8 @@ public final class VerifyTracker {
 
     /** Whether all parts up to the first mismatch, or up to the end, have a verdict. */
     public boolean isComplete() {
-        return beforeFirstMismatch(waiting.values()).isEmpty() && beforeFirstMismatch(assigned.values()).isEmpty();
+        return beforeFirstMismatch(waiting.values()).isEmpty()
+                && beforeFirstMismatch(assigned.values()).isEmpty();
     }
 
     /** Returns the earliest part with a mismatch found so far. */

@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
 import org.steelworks.checkpoint.catalog.CheckpointCatalog;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
 import org.steelworks.checkpoint.catalog.CheckpointLocation.CompleteCheckpoint;
-import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.eval.run.EvalSpec;
 import org.steelworks.ops.run.files.RunEnd;
 import org.steelworks.ops.run.files.RunFolder;
@@ -77,7 +77,7 @@ public final class CheckpointSeries {
 
     /** Returns the evaluation spec for the checkpoint of {@code step}. */
     public EvalSpec of(long step) {
-        return spec.withModel(runDir.resolve(CheckpointLocation.FOLDER).resolve(CheckpointFacts.folder(step)));
+        return spec.withModel(runDir.resolve(CheckpointLocation.FOLDER).resolve(CheckpointMetadata.folder(step)));
     }
 
     /** Marks a checkpoint as scored or skipped. It is not returned again, even if no score was stored. */
@@ -89,11 +89,13 @@ public final class CheckpointSeries {
 
     /** Returns the reason to skip a checkpoint whose evaluation failed, or empty if it exists and is intact. */
     public Optional<String> skipReason(long step) throws IOException {
-        if (CheckpointLocation.completeCheckpoints(runDir).stream().noneMatch(checkpoint -> checkpoint.step() == step)) {
+        if (CheckpointLocation.completeCheckpoints(runDir).stream()
+                .noneMatch(checkpoint -> checkpoint.step() == step)) {
             return Optional.of("the run deleted its checkpoint of step " + step
                     + " before it was scored; checkpoint.keep in its recipe says how many it keeps");
         }
-        String fault = CheckpointCatalog.fault(CheckpointLocation.catalog(runDir).open(step));
+        String fault =
+                CheckpointCatalog.fault(CheckpointLocation.catalog(runDir).open(step));
         return Optional.ofNullable(fault).map(problem -> "the checkpoint of step " + step + " was skipped: " + problem);
     }
 }

@@ -3,7 +3,7 @@ package org.steelworks.ops.run.scores;
 /** The next action when scoring a run's checkpoints. */
 public sealed interface NextCheckpoint {
     /** Score the checkpoint of this step. */
-    record Take(long step) implements NextCheckpoint {}
+    record Evaluate(long step) implements NextCheckpoint {}
 
     /** No unscored checkpoint exists, but the run is still training. */
     record Wait() implements NextCheckpoint {}

@@ -17,7 +17,7 @@ final class NextCheckpointRule {
         Optional<Long> oldest =
                 completeSteps.stream().filter(step -> !done.contains(step)).min(Long::compare);
         if (oldest.isPresent()) {
-            return new NextCheckpoint.Take(oldest.get());
+            return new NextCheckpoint.Evaluate(oldest.get());
         }
         return endReason.isPresent() ? new NextCheckpoint.End(endReason.get()) : new NextCheckpoint.Wait();
     }

@@ -62,7 +62,7 @@ public final class RunScores {
                 .findFirst()
                 .orElse(1);
         List<Score> scores = new ArrayList<>();
-        for (ScoreReport.Headline headline : report.primaryScores()) {
+        for (ScoreReport.PrimaryScore headline : report.primaryScores()) {
             for (EvalTask task : spec.tasks()) {
                 if (headline.task().startsWith(task.key()) && Double.isFinite(headline.value())) {
                     scores.add(new Score(
@@ -87,7 +87,8 @@ public final class RunScores {
             }
         }
         for (ScoreCurve curve : ScoreCurve.of(ScoresFile.read(run))) {
-            RunPlots.write(run.resolve("plots"), "eval_" + curve.task(), curve.toChartCurve(curve.task() + " over steps"));
+            RunPlots.write(
+                    run.resolve("plots"), "eval_" + curve.task(), curve.toChartCurve(curve.task() + " over steps"));
         }
     }
 }

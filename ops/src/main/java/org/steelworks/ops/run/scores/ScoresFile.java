@@ -18,7 +18,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import org.steelworks.core.io.Disk;
-import org.steelworks.ops.run.files.FileEnd;
+import org.steelworks.ops.run.files.FileTail;
 
 /**
  * A run's append-only {@code scores.jsonl}, with one score per line. Partial or unrecognized lines are ignored. Several
@@ -34,7 +34,7 @@ public final class ScoresFile {
 
     /** Returns a run's scores in chronological order, or none if the file does not exist. */
     public static List<Score> read(Path run) throws IOException {
-        return FileEnd.lines(run.resolve(FILE), MAX_READ_BYTES).stream()
+        return FileTail.lines(run.resolve(FILE), MAX_READ_BYTES).stream()
                 .flatMap(line -> parse(line).stream())
                 .toList();
     }

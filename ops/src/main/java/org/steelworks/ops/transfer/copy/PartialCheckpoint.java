@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import org.steelworks.checkpoint.format.BucketEntry;
 import org.steelworks.checkpoint.format.Manifest;
-import org.steelworks.checkpoint.format.ManifestText;
+import org.steelworks.checkpoint.format.ManifestCodec;
 import org.steelworks.core.io.Disk;
 
 /**
@@ -32,7 +32,7 @@ final class PartialCheckpoint {
     /** Creates the sparse files, and returns the requested buckets that are still missing. Blocks on disk I/O. */
     synchronized List<BucketEntry> prepare(byte[] manifestBytes, BitSet requested) throws IOException {
         Path file = folder.resolve(Manifest.FILE);
-        Manifest manifest = ManifestText.parse(manifestBytes, file.toString());
+        Manifest manifest = ManifestCodec.parse(manifestBytes, file.toString());
         // after a rollback, the run may have written another checkpoint of the same step
         if (!Files.exists(file) || !Arrays.equals(Files.readAllBytes(file), manifestBytes)) {
             present.clear();

@@ -29,9 +29,9 @@ import org.apache.pekko.stream.javadsl.Source;
 import org.apache.pekko.stream.javadsl.StreamRefs;
 import org.apache.pekko.util.ByteString;
 import org.steelworks.checkpoint.format.BucketEntry;
-import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.checkpoint.format.Manifest;
-import org.steelworks.checkpoint.format.ManifestText;
+import org.steelworks.checkpoint.format.ManifestCodec;
 import org.steelworks.checkpoint.format.StatePart;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.GenerationPlan;
@@ -235,7 +235,7 @@ public final class RunCopies {
 
     private CompletionStage<ByteString> fetchManifest(ActorRef<ToHost> host, String folder) {
         String name = folder + "/" + Manifest.FILE;
-        return this.<Content>ask(host, reply -> new Read(Place.CHECKPOINTS, name, 0, ManifestText.MAX_BYTES, reply))
+        return this.<Content>ask(host, reply -> new Read(Place.CHECKPOINTS, name, 0, ManifestCodec.MAX_BYTES, reply))
                 .thenCompose(
                         content -> bytes(content).runFold(ByteString.emptyByteString(), ByteString::concat, system));
     }
@@ -275,7 +275,7 @@ public final class RunCopies {
 
     /** Uploads a worker's part of a checkpoint to the host. The local file is deleted only on success. */
     public CompletionStage<Done> send(WorkerProtocol.Saved saved) {
-        String name = CheckpointFacts.temporaryFolder(saved.step()) + "/" + saved.file();
+        String name = CheckpointMetadata.temporaryFolder(saved.step()) + "/" + saved.file();
         Path file = checkpoints(saved.run()).resolve(name);
         return host(saved.run())
                 .thenCompose(host -> UploadWatchdog.upload(

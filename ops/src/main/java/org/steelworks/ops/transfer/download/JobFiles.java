@@ -23,7 +23,7 @@ import org.steelworks.ops.transfer.download.DownloadProtocol.Cause;
 final class JobFiles {
     private static final String REPORT = "report.json";
 
-    private final Contents contents = new Contents();
+    private final ArchiveContents contents = new ArchiveContents();
     private final ModelFiles models;
 
     private JobFiles(ModelFiles models) {
@@ -31,7 +31,7 @@ final class JobFiles {
     }
 
     /** Collects a job's files under an archive folder named after the job. The caller must close the result. */
-    static Contents of(JobView job, ModelFiles models) throws IOException {
+    static ArchiveContents of(JobView job, ModelFiles models) throws IOException {
         if (!job.trains() && !job.state().ended()) {
             throw noResults(job);
         }
@@ -43,7 +43,7 @@ final class JobFiles {
             }
             return files.contents;
         } catch (IOException | RuntimeException e) {
-            try (Contents opened = files.contents) {
+            try (ArchiveContents opened = files.contents) {
                 throw e;
             }
         }

@@ -13,15 +13,15 @@ import org.steelworks.checkpoint.catalog.CheckpointLocation;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.checkpoint.format.StatePart;
 import org.steelworks.checkpoint.huggingface.ExportFile;
+import org.steelworks.checkpoint.huggingface.InferenceDefaults;
 import org.steelworks.checkpoint.huggingface.ModelExport;
 import org.steelworks.checkpoint.huggingface.ModelLicence;
-import org.steelworks.checkpoint.huggingface.ModelUsage;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.checkpoint.ledger.StepLedgerFile;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.eval.inference.ModelFolder;
-import org.steelworks.eval.inference.TrainedPrompt;
+import org.steelworks.eval.inference.TrainedChatFormat;
 import org.steelworks.ops.remote.hub.RecordedModels;
 import org.steelworks.ops.run.export.ExportDetails;
 import org.steelworks.ops.run.files.RunLicence;
@@ -36,7 +36,7 @@ import org.steelworks.ops.run.files.RunTokenizer;
  */
 record ModelFiles(String title, DType dtype, Map<String, String> damaged, boolean confined) {
     /** Adds the export under the folder {@code archiveDir}. Adds nothing if the run has no checkpoint. */
-    void addTo(Contents contents, String archiveDir, JobFolder run) throws IOException {
+    void addTo(ArchiveContents contents, String archiveDir, JobFolder run) throws IOException {
         Path checkpoints = run.configured("/checkpoint/dir", CheckpointLocation.FOLDER);
         run.resolve(StepLedgerFile.FILE);
         // given the run's folder, the search also skips checkpoints that a later chapter superseded
@@ -44,7 +44,7 @@ record ModelFiles(String title, DType dtype, Map<String, String> damaged, boolea
         while (Files.isDirectory(checkpoints)) {
             run.files(checkpoints, 2);
             List<String> namesBeforeSearch = JobFolder.names(checkpoints);
-            CheckpointLocation.Found found = null;
+            CheckpointLocation.SearchResult found = null;
             ModelFolder model;
             try {
                 found = CheckpointLocation.newest(searchRoot, checkpoint -> damaged.get(identity(checkpoint)));
@@ -67,14 +67,14 @@ record ModelFiles(String title, DType dtype, Map<String, String> damaged, boolea
     }
 
     private void add(
-            Contents contents, String archiveDir, JobFolder run, ModelFolder model, CheckpointFolder checkpoint)
+            ArchiveContents contents, String archiveDir, JobFolder run, ModelFolder model, CheckpointFolder checkpoint)
             throws IOException {
         model.notes().forEach(note -> contents.note(archiveDir + ": " + note));
         contents.note(archiveDir + ": the model of step "
                 + checkpoint.manifest().facts().step());
         Path tokenizer = run.resolve(RunTokenizer.FOLDER);
         run.files(tokenizer, 1);
-        ModelUsage usage = ModelUsage.PRETRAINED;
+        InferenceDefaults usage = InferenceDefaults.PRETRAINED;
         if (ExportDetails.hasTokenizer(tokenizer)) {
             model.checkTokenizer(tokenizer);
             usage = usage(contents, archiveDir, run, tokenizer);
@@ -105,16 +105,16 @@ record ModelFiles(String title, DType dtype, Map<String, String> damaged, boolea
         }
     }
 
-    private static ModelUsage usage(Contents contents, String archiveDir, JobFolder run, Path tokenizer)
+    private static InferenceDefaults usage(ArchiveContents contents, String archiveDir, JobFolder run, Path tokenizer)
             throws IOException {
         boolean recorded = Files.exists(run.resolve("examples/prompt.json"));
         run.resolve("examples/rows.json");
-        Optional<TrainedPrompt> prompt = TrainedPrompt.insideRun(tokenizer);
+        Optional<TrainedChatFormat> prompt = TrainedChatFormat.insideRun(tokenizer);
         if (prompt.isPresent() && !recorded) {
             contents.note(archiveDir + ": generation_config.json has default settings, because an earlier version of"
                     + " Steelworks did not copy those of the starting model into the job's folder");
         }
-        return prompt.isEmpty() ? ModelUsage.PRETRAINED : prompt.get().usage(tokenizer);
+        return prompt.isEmpty() ? InferenceDefaults.PRETRAINED : prompt.get().usage(tokenizer);
     }
 
     private static String identity(CheckpointFolder checkpoint) {

@@ -19,11 +19,11 @@ final class TarArchive implements Archive {
     /** Headers and files by their offsets; the bytes between them are zero. */
     private final TreeMap<Long, ExportFile> parts = new TreeMap<>();
 
-    private final Contents contents;
+    private final ArchiveContents contents;
     private final Opened metadata;
 
     /** Takes ownership of the contents. */
-    TarArchive(Contents contents) throws IOException {
+    TarArchive(ArchiveContents contents) throws IOException {
         this.contents = contents;
         long offset = 0;
         for (ExportFile file : contents.files()) {

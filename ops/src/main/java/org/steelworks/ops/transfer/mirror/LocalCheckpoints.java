@@ -21,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.checkpoint.catalog.CheckpointCatalog;
 import org.steelworks.checkpoint.catalog.CheckpointFolder;
-import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.checkpoint.format.Manifest;
 import org.steelworks.checkpoint.store.DirectoryStore;
@@ -32,12 +32,12 @@ final class LocalCheckpoints {
     private static final Logger LOG = LoggerFactory.getLogger(LocalCheckpoints.class);
     private static final Pattern PUBLISHED = Pattern.compile("step-([0-9]{8})");
 
-    private record Stamp(long step, Object file, FileTime modified) {}
+    private record ManifestKey(long step, Object file, FileTime modified) {}
 
     private final Path folder;
     private final Path linkFolder;
-    private final Map<Stamp, String> digests = new HashMap<>();
-    private final Map<Stamp, String> verificationErrors = new HashMap<>();
+    private final Map<ManifestKey, String> digests = new HashMap<>();
+    private final Map<ManifestKey, String> verificationErrors = new HashMap<>();
 
     /** Deletes the temporary hard-link folders left by an earlier mirror writer. */
     LocalCheckpoints(Path folder) throws IOException {
@@ -55,7 +55,7 @@ final class LocalCheckpoints {
      */
     NavigableMap<Long, String> list() throws IOException {
         NavigableMap<Long, String> digestsByStep = new TreeMap<>();
-        Set<Stamp> present = new HashSet<>();
+        Set<ManifestKey> present = new HashSet<>();
         for (Path checkpoint : Disk.list(folder, path -> Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS))) {
             Matcher name = PUBLISHED.matcher(checkpoint.getFileName().toString());
             if (!name.matches()) {
@@ -64,8 +64,8 @@ final class LocalCheckpoints {
             try {
                 Path manifest = checkpoint.resolve(Manifest.FILE);
                 BasicFileAttributes attributes = Files.readAttributes(manifest, BasicFileAttributes.class);
-                Stamp manifestKey =
-                        new Stamp(Long.parseLong(name.group(1)), attributes.fileKey(), attributes.lastModifiedTime());
+                ManifestKey manifestKey = new ManifestKey(
+                        Long.parseLong(name.group(1)), attributes.fileKey(), attributes.lastModifiedTime());
                 if (!digests.containsKey(manifestKey)) {
                     digests.put(manifestKey, FileUploads.sha256(manifest));
                 }
@@ -83,7 +83,7 @@ final class LocalCheckpoints {
     }
 
     boolean isQuarantined(long step) {
-        return Files.exists(folder.resolve(CheckpointFacts.folder(step) + CheckpointCatalog.QUARANTINE_SUFFIX));
+        return Files.exists(folder.resolve(CheckpointMetadata.folder(step) + CheckpointCatalog.QUARANTINE_SUFFIX));
     }
 
     /**
@@ -91,7 +91,7 @@ final class LocalCheckpoints {
      * Returns the folder to read from.
      */
     Path hold(long step) throws IOException {
-        Path checkpoint = folder.resolve(CheckpointFacts.folder(step));
+        Path checkpoint = folder.resolve(CheckpointMetadata.folder(step));
         release();
         try {
             Files.createDirectory(linkFolder);
@@ -123,7 +123,9 @@ final class LocalCheckpoints {
             String fault = "the checkpoint of step " + step + " in " + folder + " is damaged and is not mirrored: "
                     + e.getMessage();
             LOG.warn("{}", fault);
-            digests.keySet().stream().filter(manifestKey -> manifestKey.step() == step).forEach(manifestKey -> verificationErrors.put(manifestKey, fault));
+            digests.keySet().stream()
+                    .filter(manifestKey -> manifestKey.step() == step)
+                    .forEach(manifestKey -> verificationErrors.put(manifestKey, fault));
             return Optional.empty();
         }
     }

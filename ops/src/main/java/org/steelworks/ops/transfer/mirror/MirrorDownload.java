@@ -12,10 +12,10 @@ import java.util.Map;
 import java.util.function.Consumer;
 import org.steelworks.checkpoint.catalog.CheckpointFolder;
 import org.steelworks.checkpoint.catalog.CheckpointPublisher;
-import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.checkpoint.format.Manifest;
-import org.steelworks.checkpoint.format.ManifestText;
+import org.steelworks.checkpoint.format.ManifestCodec;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.digest.Sha256;
 import org.steelworks.core.io.Disk;
@@ -78,18 +78,18 @@ final class MirrorDownload {
     }
 
     void checkpoint(StoredCheckpoint checkpoint, Path checkpoints) throws IOException {
-        Path folder = Files.createDirectories(checkpoints.resolve(CheckpointFacts.folder(checkpoint.step())));
+        Path folder = Files.createDirectories(checkpoints.resolve(CheckpointMetadata.folder(checkpoint.step())));
         try {
             Path manifest = folder.resolve(Manifest.FILE);
             String key = checkpoint.key() + "/" + Manifest.FILE;
-            if (object(key).bytes() > ManifestText.MAX_BYTES) {
+            if (object(key).bytes() > ManifestCodec.MAX_BYTES) {
                 throw new FormatException(store.url().resolve(key) + " is larger than a manifest may be");
             }
             fetch(Map.of(manifest, object(key)), folder);
             requireDigest(manifest, checkpoint.manifest(), key);
             Map<Path, S3Object> parts = new HashMap<>();
             // The manifest parser accepts only plain file names, which prevents path traversal.
-            for (String name : ManifestText.parse(Files.readAllBytes(manifest), key)
+            for (String name : ManifestCodec.parse(Files.readAllBytes(manifest), key)
                     .files()
                     .keySet()) {
                 parts.put(folder.resolve(name), object(checkpoint.key() + "/" + name));
@@ -129,8 +129,9 @@ final class MirrorDownload {
                         .sum();
         long free = Files.getFileStore(folder).getUsableSpace();
         if (needed > free) {
-            throw new IOException("restoring " + store.url() + " needs at least " + ByteSize.format(needed) + " more in "
-                    + folder + ", but only " + ByteSize.format(free) + " are free: free some space and try again");
+            throw new IOException(
+                    "restoring " + store.url() + " needs at least " + ByteSize.format(needed) + " more in " + folder
+                            + ", but only " + ByteSize.format(free) + " are free: free some space and try again");
         }
         store.storage().downloadAll(missing, this::onBytesReceived);
     }

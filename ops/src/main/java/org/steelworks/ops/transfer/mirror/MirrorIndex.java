@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
-import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.CheckpointMetadata;
 
 /**
  * The content of {@code mirror.json}: the mirror's writer, and the objects that make up the run. The constructors
@@ -36,7 +36,7 @@ record MirrorIndex(
     /**
      * Identifies the launch of a run that writes to the mirror.
      *
-     * @param owner the run folder's id from its {@link MirrorMark}
+     * @param owner the run folder's id from its {@link MirrorOwnerMarker}
      * @param id unique to each launch
      * @param fence the fencing token of its scheduler
      */
@@ -83,7 +83,7 @@ record MirrorIndex(
      */
     record StoredCheckpoint(long step, boolean timed, long revision, long bytes, String manifest) {
         String key() {
-            return folder(revision) + "/" + CheckpointLocation.FOLDER + "/" + CheckpointFacts.folder(step);
+            return folder(revision) + "/" + CheckpointLocation.FOLDER + "/" + CheckpointMetadata.folder(step);
         }
     }
 

@@ -3,13 +3,13 @@ package org.steelworks.ops.transfer.mirror;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.steelworks.checkpoint.huggingface.StartOrigin;
+import org.steelworks.checkpoint.huggingface.InitialModelOrigin;
 import org.steelworks.checkpoint.ledger.StepLedgerFile;
-import org.steelworks.core.recipe.KeptInputs;
+import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.ops.run.files.RunDataFile;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.RunLicence;
-import org.steelworks.ops.run.files.ShardTrust;
+import org.steelworks.ops.run.files.ShardIntegrityTracker;
 import org.steelworks.ops.run.finetune.TuningRun;
 
 /**
@@ -31,15 +31,15 @@ final class MirrorNames {
     static final List<String> MUTABLE_FILES = List.of(
             RunFolder.RECIPE,
             RunDataFile.FILE,
-            ShardTrust.FILE,
-            KeptInputs.CONFIG,
-            StartOrigin.FILE,
+            ShardIntegrityTracker.FILE,
+            RunInputCopies.CONFIG,
+            InitialModelOrigin.FILE,
             "model.json",
             SCORES);
 
     /** Folders that do not change while the run trains. */
     static final List<String> FOLDERS =
-            List.of(KeptInputs.INITIAL_MODEL_FOLDER, KeptInputs.TOKENIZER, TuningRun.FOLDER, RunLicence.FOLDER);
+            List.of(RunInputCopies.INITIAL_MODEL_FOLDER, RunInputCopies.TOKENIZER, TuningRun.FOLDER, RunLicence.FOLDER);
 
     private MirrorNames() {}
 

@@ -11,19 +11,19 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
-import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
-import org.steelworks.core.recipe.KeptInputs;
 import org.steelworks.core.recipe.RecipeReader;
+import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.ops.remote.s3.S3Failure;
 import org.steelworks.ops.remote.s3.S3Settings;
 import org.steelworks.ops.remote.s3.S3Storage;
 import org.steelworks.ops.run.files.FolderLock;
 import org.steelworks.ops.run.files.RunFolder;
-import org.steelworks.ops.run.files.ShardTrust;
+import org.steelworks.ops.run.files.ShardIntegrityTracker;
 import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredCheckpoint;
 import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredFile;
 
@@ -70,7 +70,8 @@ public final class MirrorRestore implements AutoCloseable {
      * an unfinished restore.
      */
     public boolean isReachable() throws IOException {
-        try (S3Storage probe = S3Storage.open(settings.withAttempts(Math.min(PROBE_ATTEMPTS, settings.maxAttempts())))) {
+        try (S3Storage probe =
+                S3Storage.open(settings.withAttempts(Math.min(PROBE_ATTEMPTS, settings.maxAttempts())))) {
             new MirrorStore(probe, mirror.url()).read();
             return true;
         } catch (S3Failure e) {
@@ -95,7 +96,9 @@ public final class MirrorRestore implements AutoCloseable {
     public void requireIdle(Listener listener) throws IOException {
         Optional<MirrorIndex.Writer> writer = index().map(MirrorIndex::writer);
         if (writer.isPresent()
-                && !writer.get().owner().equals(MirrorMark.of(mirror.dir()).owner())) {
+                && !writer.get()
+                        .owner()
+                        .equals(MirrorOwnerMarker.of(mirror.dir()).owner())) {
             listener.progress(ReasonCode.MIRROR_WATCHED.of(mirror.url()));
             Heartbeat.requireIdle(store, writer.get(), mirror.heartbeat());
         }
@@ -129,9 +132,9 @@ public final class MirrorRestore implements AutoCloseable {
             download.file(required(index, MirrorNames.LEDGER), staged);
             fetchFiles(index, download, skipped);
             long step = fetchCheckpoints(index, allCheckpoints, download, skipped);
-            ShardTrust.damageWarning(staged, step).ifPresent(skipped::add);
+            ShardIntegrityTracker.damageWarning(staged, step).ifPresent(skipped::add);
             listener.checkRun(staged);
-            install(MirrorMark.restored(index, step));
+            install(MirrorOwnerMarker.restored(index, step));
             return Optional.of(ReasonCode.MIRROR_RESTORED.of(step, mirror.url()).withDetail(Reason.combine(skipped)));
         } catch (FormatException e) {
             throw new IOException(
@@ -151,8 +154,8 @@ public final class MirrorRestore implements AutoCloseable {
      */
     private void prepare(MirrorIndex index) throws IOException {
         boolean wasInstalling = Files.exists(staged.resolve(MirrorNames.LEDGER))
-                && !KeptInputs.hasStarted(mirror.dir())
-                && MirrorMark.of(staged).equals(MirrorMark.of(mirror.dir()));
+                && !RunInputCopies.hasStarted(mirror.dir())
+                && MirrorOwnerMarker.of(staged).equals(MirrorOwnerMarker.of(mirror.dir()));
         List<Path> targets = new ArrayList<>(
                 MirrorNames.topLevel().stream().map(mirror.dir()::resolve).toList());
         if (Files.isDirectory(mirror.checkpoints())) {
@@ -167,11 +170,11 @@ public final class MirrorRestore implements AutoCloseable {
                         target + " is in the way of the run in " + mirror.url() + ": restore it into an empty folder");
             }
         }
-        if (!MirrorMark.of(staged).isRestoredFrom(index)) {
+        if (!MirrorOwnerMarker.of(staged).isRestoredFrom(index)) {
             deleteStaging();
         }
         Files.createDirectories(stagedCheckpoints);
-        MirrorMark.restored(index, 0).write(Files.createDirectories(staged));
+        MirrorOwnerMarker.restored(index, 0).write(Files.createDirectories(staged));
         // Download the recipe again, because an earlier attempt's listener may have replaced it.
         Files.deleteIfExists(staged.resolve(RunFolder.RECIPE));
     }
@@ -190,10 +193,11 @@ public final class MirrorRestore implements AutoCloseable {
     }
 
     /** Downloads the required checkpoints and returns the step of the newest intact one. */
-    private long fetchCheckpoints(MirrorIndex index, boolean allCheckpoints, MirrorDownload download, List<Reason> skipped)
+    private long fetchCheckpoints(
+            MirrorIndex index, boolean allCheckpoints, MirrorDownload download, List<Reason> skipped)
             throws IOException {
         long newest = 0;
-        NavigableSet<Long> rollbackTargets = new TreeSet<>(ShardTrust.rollbackSteps(staged));
+        NavigableSet<Long> rollbackTargets = new TreeSet<>(ShardIntegrityTracker.rollbackSteps(staged));
         rollbackTargets.add(Long.MAX_VALUE);
         for (int i = index.checkpoints().size() - 1; i >= 0; i--) {
             StoredCheckpoint checkpoint = index.checkpoints().get(i);
@@ -208,7 +212,7 @@ public final class MirrorRestore implements AutoCloseable {
                 }
             } else {
                 // An earlier attempt may have left a partial download of this checkpoint.
-                Disk.delete(stagedCheckpoints.resolve(CheckpointFacts.folder(checkpoint.step())));
+                Disk.delete(stagedCheckpoints.resolve(CheckpointMetadata.folder(checkpoint.step())));
             }
         }
         if (newest == 0) {
@@ -217,7 +221,7 @@ public final class MirrorRestore implements AutoCloseable {
         return newest;
     }
 
-    private void install(MirrorMark marker) throws IOException {
+    private void install(MirrorOwnerMarker marker) throws IOException {
         marker.write(staged);
         marker.write(mirror.dir());
         Files.createDirectories(mirror.checkpoints());

@@ -61,7 +61,8 @@ record MirrorStore(S3Storage storage, S3Url url) {
     boolean commit(Version expected, MirrorIndex next) throws IOException {
         S3Url key = url.resolve(INDEX);
         // Check the ETag first, because some servers ignore conditional write headers.
-        if (!Objects.equals(expected.etag(), storage.head(key).map(S3Object::etag).orElse(null))) {
+        if (!Objects.equals(
+                expected.etag(), storage.head(key).map(S3Object::etag).orElse(null))) {
             return false;
         }
         try {

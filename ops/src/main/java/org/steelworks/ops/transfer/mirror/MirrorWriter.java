@@ -23,7 +23,7 @@ import org.steelworks.checkpoint.catalog.CheckpointFolder;
 import org.steelworks.core.spec.CheckpointSpec;
 import org.steelworks.ops.remote.s3.S3Settings;
 import org.steelworks.ops.remote.s3.S3Storage;
-import org.steelworks.ops.run.files.ShardTrust;
+import org.steelworks.ops.run.files.ShardIntegrityTracker;
 import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredCheckpoint;
 import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredFile;
 import org.steelworks.ops.transfer.mirror.MirrorStore.Version;
@@ -34,7 +34,7 @@ public final class MirrorWriter implements AutoCloseable {
 
     private final Mirror mirror;
     private final CheckpointSpec retention;
-    private final MirrorMark marker;
+    private final MirrorOwnerMarker marker;
     private final MirrorIndex.Writer self;
     private final MirrorStore store;
     private final LocalCheckpoints checkpoints;
@@ -57,7 +57,7 @@ public final class MirrorWriter implements AutoCloseable {
             throws IOException {
         this.mirror = mirror;
         this.retention = retention;
-        this.marker = MirrorMark.of(mirror.dir());
+        this.marker = MirrorOwnerMarker.of(mirror.dir());
         marker.write(mirror.dir());
         this.self = new MirrorIndex.Writer(
                 marker.owner(), UUID.randomUUID(), fence, node, mirror.dir().toString());
@@ -158,7 +158,8 @@ public final class MirrorWriter implements AutoCloseable {
         long lastSharedStep = MirrorRetentionRule.lastSharedStep(index.chapters(), chapters);
 
         FileUploads uploads = new FileUploads(store, mirror.dir(), index, missingFiles);
-        List<StoredFile> files = MirrorRetentionRule.filesToKeep(index.files(), uploads.files(logLengths), missingFiles);
+        List<StoredFile> files =
+                MirrorRetentionRule.filesToKeep(index.files(), uploads.files(logLengths), missingFiles);
         if (!LogFiles.chapterStartSteps(
                         mirror.dir(),
                         ledgerBytes,
@@ -178,13 +179,14 @@ public final class MirrorWriter implements AutoCloseable {
             stored.add(uploads.checkpoint(step, checkpointDir, intact.get()));
         }
         LongPredicate isInvalidated = step -> checkpoints.isQuarantined(step) || step > lastSharedStep;
-        List<Long> pinned = Stream.concat(chapters.stream(), ShardTrust.rollbackSteps(mirror.dir()).stream())
+        List<Long> pinned = Stream.concat(chapters.stream(), ShardIntegrityTracker.rollbackSteps(mirror.dir()).stream())
                 .toList();
         MirrorIndex next = index.next(
                 self,
                 files,
                 chapters,
-                MirrorRetentionRule.checkpointsToKeep(stored, local, isInvalidated, pinned, retention.keep(), retention.keepEvery()));
+                MirrorRetentionRule.checkpointsToKeep(
+                        stored, local, isInvalidated, pinned, retention.keep(), retention.keepEvery()));
         if (!store.commit(version, next)) {
             return OptionalLong.empty();
         }

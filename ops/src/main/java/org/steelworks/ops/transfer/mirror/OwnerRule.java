@@ -20,7 +20,8 @@ final class OwnerRule {
      * @param hasClaimed whether {@code self} has owned the mirror before
      * @param ledgerBytes the length of the local ledger
      */
-    static Decision decide(MirrorIndex index, Writer self, MirrorMark mark, boolean hasClaimed, long ledgerBytes) {
+    static Decision decide(
+            MirrorIndex index, Writer self, MirrorOwnerMarker mark, boolean hasClaimed, long ledgerBytes) {
         Writer currentWriter = index.writer();
         if (currentWriter.equals(self)) {
             return Decision.WRITE;

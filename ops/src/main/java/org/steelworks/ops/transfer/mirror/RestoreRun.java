@@ -27,7 +27,8 @@ import org.steelworks.ops.run.inputs.InputResolver;
  */
 public record RestoreRun(Mirror mirror, String recipe, InputCheck access) implements ChildTask<Reason> {
     /** Matches the cluster-specific prefix of an upload's path. The rest of the path is derived from the content. */
-    private static final Pattern UPLOAD_PATH_PREFIX = Pattern.compile("\"[^\"\n]*/" + UploadId.FOLDER + "/[0-9a-f]{16}/");
+    private static final Pattern UPLOAD_PATH_PREFIX =
+            Pattern.compile("\"[^\"\n]*/" + UploadId.FOLDER + "/[0-9a-f]{16}/");
 
     @Override
     public ChildTask.Kind kind() {

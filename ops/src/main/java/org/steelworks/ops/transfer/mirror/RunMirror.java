@@ -15,13 +15,13 @@ import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.machine.RunNotice;
-import org.steelworks.ops.run.files.RunNews;
+import org.steelworks.ops.run.files.RunObservation;
 
 /**
  * Mirrors a training run on a thread of its own. Training never waits for it: a failure becomes an event, and is retried. Nothing is
  * queued, because each attempt compares the folder with the mirror. Thread-safe.
  */
-public final class RunMirror implements Consumer<RunNews>, AutoCloseable {
+public final class RunMirror implements Consumer<RunObservation>, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RunMirror.class);
     private static final Set<RunNotice.Type> SYNC_TRIGGERS = Set.of(
             RunNotice.Type.CHECKPOINT, RunNotice.Type.CHAPTER, RunNotice.Type.DATA_ADDED, RunNotice.Type.DATA_MIXED);
@@ -65,8 +65,8 @@ public final class RunMirror implements Consumer<RunNews>, AutoCloseable {
     }
 
     @Override
-    public void accept(RunNews news) {
-        if (news instanceof RunNews.Noticed noticed
+    public void accept(RunObservation news) {
+        if (news instanceof RunObservation.EventLogged noticed
                 && SYNC_TRIGGERS.contains(noticed.notice().type())) {
             changes.release();
         }

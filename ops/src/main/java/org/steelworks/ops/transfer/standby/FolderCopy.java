@@ -39,7 +39,8 @@ record FolderCopy(Path dir, Source source) {
     private static final long LOCK_WAIT_NS = TimeUnit.SECONDS.toNanos(1);
 
     private static final FileFacts NO_LEDGER = new FileFacts(StepLedgerFile.FILE, 0, 0);
-    private static final Pattern QUARANTINED_CHECKPOINT = Pattern.compile("(" + CheckpointLocation.FOLDER + "/step-\\d+)\\.doubtful");
+    private static final Pattern QUARANTINED_CHECKPOINT =
+            Pattern.compile("(" + CheckpointLocation.FOLDER + "/step-\\d+)\\.doubtful");
     /** Matches the append-only logs. */
     private static final Pattern LOGS = Pattern.compile("(ledger|metrics|events)\\.jsonl|tensorboard/.*");
 
@@ -79,7 +80,8 @@ record FolderCopy(Path dir, Source source) {
         if (!isAhead(ledger(listAllFiles(run, false)), localLedger(run))) {
             return false;
         }
-        for (String checkpoint : listAllFiles(run, true).stream().map(FileFacts::name).toList()) {
+        for (String checkpoint :
+                listAllFiles(run, true).stream().map(FileFacts::name).toList()) {
             Matcher quarantined = QUARANTINED_CHECKPOINT.matcher(checkpoint);
             if (quarantined.lookingAt()) {
                 // The source quarantined this checkpoint. If the step was saved again under the same name, it is copied

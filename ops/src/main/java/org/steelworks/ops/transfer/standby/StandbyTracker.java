@@ -6,7 +6,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.LongSupplier;
-import org.steelworks.ops.run.files.Copies;
+import org.steelworks.ops.run.files.Replication;
 
 /** Tracks which version of each run every standby control node has acknowledged. Thread-safe. */
 public final class StandbyTracker {
@@ -30,12 +30,12 @@ public final class StandbyTracker {
     }
 
     /** Returns the replication state for the writer of a run's files. */
-    public Copies of(Path run) {
+    public Replication of(Path run) {
         if (!run.startsWith(dir)) {
-            return Copies.NONE;
+            return Replication.NONE;
         }
         String name = dir.relativize(run).toString();
-        return new Copies() {
+        return new Replication() {
             @Override
             public long markChanged() {
                 return change(name);

@@ -15,8 +15,8 @@ import org.steelworks.ops.run.files.UploadId;
 import org.steelworks.ops.transfer.standby.UploadProtocol.Fetch;
 import org.steelworks.ops.transfer.standby.UploadProtocol.Fetched;
 import org.steelworks.ops.transfer.standby.UploadProtocol.ToHost;
-import org.steelworks.ops.transfer.upload.UploadCopies;
 import org.steelworks.ops.transfer.upload.UploadRefused;
+import org.steelworks.ops.transfer.upload.UploadReplicator;
 import org.steelworks.ops.transfer.upload.UploadStore;
 
 /**
@@ -24,7 +24,7 @@ import org.steelworks.ops.transfer.upload.UploadStore;
  *
  * @param localHost this node's {@link UploadHost}
  */
-public record UploadPeers(ActorSystem<?> system, ActorRef<ToHost> localHost) implements UploadCopies {
+public record UploadPeers(ActorSystem<?> system, ActorRef<ToHost> localHost) implements UploadReplicator {
     private static final Logger LOG = LoggerFactory.getLogger(UploadPeers.class);
 
     /** Starts this node's host. */

@@ -61,7 +61,8 @@ public record UploadManifest(List<Entry> files) {
                     Reason.BROKEN_OFF, "the list of files was truncated: " + e.getMessage(), "Send it again");
         }
         if (json.length > MAX_JSON_BYTES) {
-            throw invalid("the list of files is larger than " + ByteSize.format(MAX_JSON_BYTES), "Send fewer, larger files");
+            throw invalid(
+                    "the list of files is larger than " + ByteSize.format(MAX_JSON_BYTES), "Send fewer, larger files");
         }
         try {
             UploadManifest parsed = JSON.readValue(json, UploadManifest.class);
@@ -86,7 +87,9 @@ public record UploadManifest(List<Entry> files) {
             }
             checkPath(file.path());
             Long previousSize = sizes.put(file.sha256(), file.bytes());
-            if (file.bytes() < 0 || file.bytes() > MAX_BYTES || (previousSize != null && previousSize != file.bytes())) {
+            if (file.bytes() < 0
+                    || file.bytes() > MAX_BYTES
+                    || (previousSize != null && previousSize != file.bytes())) {
                 throw invalid(file.path() + " cannot have " + file.bytes() + " bytes", "Give the size of the file");
             }
             if (!paths.add(file.path())) {
@@ -114,10 +117,13 @@ public record UploadManifest(List<Entry> files) {
         }
         for (String name : names) {
             if (name.isEmpty() || name.equals(".") || name.equals("..")) {
-                throw invalid(description + " is absolute, or has '..', '.' or an empty name", "Give a plain relative path");
+                throw invalid(
+                        description + " is absolute, or has '..', '.' or an empty name", "Give a plain relative path");
             }
             if (utf8Length(name) > MAX_NAME_BYTES || UNPRINTABLE.matcher(name).find()) {
-                throw invalid(description + " has a control character or a name over " + MAX_NAME_BYTES + " bytes", "Rename it");
+                throw invalid(
+                        description + " has a control character or a name over " + MAX_NAME_BYTES + " bytes",
+                        "Rename it");
             }
             if (name.equals(RUN_RECIPE)) {
                 throw invalid(description + " belongs to a run, and runs cannot be uploaded", "Leave that file out");

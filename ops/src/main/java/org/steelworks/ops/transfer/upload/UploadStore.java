@@ -44,10 +44,11 @@ public final class UploadStore {
     private static final Set<Path> RECEIVING = ConcurrentHashMap.newKeySet();
 
     /** A summary of a stored upload. */
-    public record Stored(UploadId upload, String name, int files, long bytes, boolean complete, Instant lastUse) {}
+    public record UploadSummary(
+            UploadId upload, String name, int files, long bytes, boolean complete, Instant lastUse) {}
 
     /** @param bytes the size counted against the quota; identical files count once, whether or not they have arrived */
-    public record Usage(long bytes, List<Stored> uploads) {}
+    public record Usage(long bytes, List<UploadSummary> uploads) {}
 
     @FunctionalInterface
     private interface Work<T> {
@@ -276,12 +277,12 @@ public final class UploadStore {
     /** The uploads of a space. */
     public Usage usage(String spaceName) throws IOException {
         return withLock(spaceName, space -> {
-            List<Stored> uploads = new ArrayList<>();
+            List<UploadSummary> uploads = new ArrayList<>();
             Set<Content> distinctContents = new HashSet<>();
             for (String id : space.ids()) {
                 UploadManifest manifest = space.manifest(id);
                 manifest.files().forEach(file -> distinctContents.add(Content.of(file)));
-                uploads.add(new Stored(
+                uploads.add(new UploadSummary(
                         new UploadId(spaceName, id),
                         manifest.name(),
                         manifest.files().size(),

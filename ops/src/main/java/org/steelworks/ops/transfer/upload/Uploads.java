@@ -11,7 +11,7 @@ import org.slf4j.LoggerFactory;
 import org.steelworks.ops.run.files.UploadId;
 
 /** The uploads of a control node: its store, the jobs that need them, and the copies on other control nodes. */
-public record Uploads(UploadStore store, UploadUsers references, UploadCopies replicator) {
+public record Uploads(UploadStore store, UploadReferences references, UploadReplicator replicator) {
     private static final Logger LOG = LoggerFactory.getLogger(Uploads.class);
     private static final Duration INITIAL_DELAY = Duration.ofSeconds(10);
     private static final Duration SWEEP_INTERVAL = Duration.ofSeconds(30);
@@ -34,7 +34,7 @@ public record Uploads(UploadStore store, UploadUsers references, UploadCopies re
     public void sweep() {
         try {
             List<UploadId> stored = store.all();
-            if (stored.isEmpty() && replicator.equals(UploadCopies.NONE)) {
+            if (stored.isEmpty() && replicator.equals(UploadReplicator.NONE)) {
                 return;
             }
             Set<UploadId> needed = references.find().keySet();

@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.testkit.Faults;
-import org.steelworks.ops.admin.doctor.ControlProbeResult.Reach;
-import org.steelworks.ops.admin.join.Authority;
+import org.steelworks.ops.admin.doctor.ControlProbeResult.Outcome;
+import org.steelworks.ops.admin.join.CertificateAuthority;
 import org.steelworks.ops.admin.join.JoinBundle;
 import org.steelworks.ops.admin.join.JoinKeys;
 
@@ -35,18 +35,18 @@ class ControlProbeTest {
     @TempDir
     Path dir;
 
-    private Authority authority;
+    private CertificateAuthority authority;
 
     @BeforeEach
     void createAuthority() throws IOException {
-        authority = Authority.create(dir.resolve("authority"));
+        authority = CertificateAuthority.create(dir.resolve("authority"));
     }
 
-    private static JoinKeys keys(Authority authority, String host) throws IOException {
+    private static JoinKeys keys(CertificateAuthority authority, String host) throws IOException {
         return JoinKeys.of(bundle(authority, host));
     }
 
-    private static JoinBundle bundle(Authority authority, String host) throws IOException {
+    private static JoinBundle bundle(CertificateAuthority authority, String host) throws IOException {
         return JoinBundle.issue(authority, "a", host, 7701, 7710, List.of("gpu"), List.of("b:7701"), null);
     }
 
@@ -88,25 +88,25 @@ class ControlProbeTest {
             ControlProbeResult result = reach(server);
 
             assertThat(result)
-                    .isEqualTo(new ControlProbeResult(LOOPBACK, LOOPBACK, server.getLocalPort(), Reach.LET_IN, ""));
+                    .isEqualTo(new ControlProbeResult(LOOPBACK, LOOPBACK, server.getLocalPort(), Outcome.LET_IN, ""));
         }
     }
 
     @Test
     void shouldDistinguishAWrongAuthorityFromAWrongHost() throws IOException {
-        Authority other = Authority.create(dir.resolve("other"));
+        CertificateAuthority other = CertificateAuthority.create(dir.resolve("other"));
         try (ServerSocket server = startTlsServer(keys(other, LOOPBACK))) {
-            assertThat(reach(server).outcome()).isEqualTo(Reach.OTHER_AUTHORITY);
+            assertThat(reach(server).outcome()).isEqualTo(Outcome.OTHER_AUTHORITY);
         }
         try (ServerSocket server = startTlsServer(keys(authority, "192.0.2.7"))) {
-            assertThat(reach(server).outcome()).isEqualTo(Reach.OTHER_HOST);
+            assertThat(reach(server).outcome()).isEqualTo(Outcome.OTHER_HOST);
         }
     }
 
     @Test
     void shouldDetectARejectedClientCertificate() throws IOException, GeneralSecurityException {
         JoinBundle memberBundle = bundle(authority, LOOPBACK);
-        JoinBundle untrustedBundle = bundle(Authority.create(dir.resolve("other")), LOOPBACK);
+        JoinBundle untrustedBundle = bundle(CertificateAuthority.create(dir.resolve("other")), LOOPBACK);
         KeyStore keys = KeyStore.getInstance("PKCS12");
         keys.load(
                 new ByteArrayInputStream(untrustedBundle.keyStore()),
@@ -127,7 +127,7 @@ class ControlProbeTest {
         for (int attempt = 0; attempt < 40; attempt++) {
             try (ServerSocket server = startTlsServer(nodeKeys)) {
                 ControlProbeResult result = probe(untrustedContext).probe(LOOPBACK, server.getLocalPort());
-                assertThat(result.outcome()).as(result.detail()).isEqualTo(Reach.NOT_LET_IN);
+                assertThat(result.outcome()).as(result.detail()).isEqualTo(Outcome.NOT_LET_IN);
             }
         }
     }
@@ -137,7 +137,7 @@ class ControlProbeTest {
         try (ServerSocket silent = new ServerSocket(0, 5, InetAddress.getByName(LOOPBACK))) {
             serve(silent);
 
-            assertThat(reach(silent).outcome()).isEqualTo(Reach.NO_TLS);
+            assertThat(reach(silent).outcome()).isEqualTo(Outcome.NO_TLS);
         }
     }
 
@@ -150,6 +150,6 @@ class ControlProbeTest {
         assertThat(probe(keys(authority, LOOPBACK).context())
                         .probe(LOOPBACK, port)
                         .outcome())
-                .isEqualTo(Reach.NOTHING_LISTENS);
+                .isEqualTo(Outcome.NOTHING_LISTENS);
     }
 }

@@ -8,7 +8,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import org.steelworks.ops.admin.doctor.ControlProbeResult.Reach;
+import org.steelworks.ops.admin.doctor.ControlProbeResult.Outcome;
 import org.steelworks.ops.admin.doctor.Finding.State;
 import org.steelworks.ops.admin.join.HostLocation;
 import org.steelworks.ops.admin.join.LoopbackRule;
@@ -25,12 +25,12 @@ class JoinRuleTest {
     private HostLocation location = HERE;
     private Optional<LoopbackRule.Problem> loopback = Optional.empty();
     private List<JoinFacts.Port> ports = FREE;
-    private List<ControlProbeResult> controls = List.of(probeResult(Reach.LET_IN, ""));
+    private List<ControlProbeResult> controls = List.of(probeResult(Outcome.LET_IN, ""));
     private int mtu = 1500;
     private long sharedFree = 64L << 20;
     private int socketBuffer = 2 << 20;
 
-    private static ControlProbeResult probeResult(Reach reach, String detail) {
+    private static ControlProbeResult probeResult(Outcome reach, String detail) {
         return new ControlProbeResult("10.0.0.2", "10.0.0.1", 7701, reach, detail);
     }
 
@@ -133,28 +133,28 @@ class JoinRuleTest {
 
     @Test
     void shouldReportSourceDestinationAndPort() {
-        controls = List.of(probeResult(Reach.SILENT, "waited 5 s"));
+        controls = List.of(probeResult(Outcome.SILENT, "waited 5 s"));
         assertThat(fault().description()).isEqualTo("no answer from 10.0.0.2 to 10.0.0.1, TCP port 7701: waited 5 s");
         assertThat(fault().advice())
                 .contains("allow TCP port 7701 through every firewall between 10.0.0.2 and 10.0.0.1");
 
-        controls = List.of(probeResult(Reach.NOTHING_LISTENS, ""));
+        controls = List.of(probeResult(Outcome.NOTHING_LISTENS, ""));
         assertThat(fault().description()).contains("from 10.0.0.2 to 10.0.0.1, TCP port 7701", "closed port");
 
-        controls = List.of(probeResult(Reach.NO_WAY, "Network is unreachable"));
+        controls = List.of(probeResult(Outcome.NO_WAY, "Network is unreachable"));
         assertThat(fault().description()).contains("from 10.0.0.2 to 10.0.0.1", "Network is unreachable");
     }
 
     @Test
     void shouldExplainTlsFailures() {
-        controls = List.of(probeResult(Reach.OTHER_AUTHORITY, "path validation"));
+        controls = List.of(probeResult(Outcome.OTHER_AUTHORITY, "path validation"));
         assertThat(fault().item()).isEqualTo("TLS");
         assertThat(fault().description()).contains("10.0.0.1:7701 belongs to another cluster");
 
-        controls = List.of(probeResult(Reach.OUT_OF_TIME, ""));
+        controls = List.of(probeResult(Outcome.OUT_OF_TIME, ""));
         assertThat(fault().description()).contains("is not valid at 2026-03-01T12:10:00Z, the time here");
 
-        controls = List.of(probeResult(Reach.NOT_LET_IN, "bad_certificate"));
+        controls = List.of(probeResult(Outcome.NOT_LET_IN, "bad_certificate"));
         assertThat(fault().description()).contains("refuses this machine's certificate: bad_certificate");
     }
 

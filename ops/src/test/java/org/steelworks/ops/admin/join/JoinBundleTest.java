@@ -24,8 +24,9 @@ class JoinBundleTest {
 
     private JoinBundle issue(String node, String host) throws IOException {
         Path folder = dir.resolve("authority");
-        Authority authority =
-                Files.exists(folder.resolve(Authority.KEY_FILE)) ? Authority.open(folder) : Authority.create(folder);
+        CertificateAuthority authority = Files.exists(folder.resolve(CertificateAuthority.KEY_FILE))
+                ? CertificateAuthority.open(folder)
+                : CertificateAuthority.create(folder);
         return JoinBundle.issue(authority, node, host, 7701, 7710, List.of("gpu"), List.of("127.0.0.1:7701"), null);
     }
 
@@ -71,7 +72,7 @@ class JoinBundleTest {
         JobStorage jobs = JobStorage.of("postgresql://steel:canary@10.0.0.9/mill", "", Path.of("/shared/steel"), false);
         Path file = dir.resolve("node-2.join");
         JoinBundle.issue(
-                        Authority.create(dir.resolve("authority")),
+                        CertificateAuthority.create(dir.resolve("authority")),
                         "node-2",
                         "127.0.0.2",
                         7701,
@@ -104,7 +105,8 @@ class JoinBundleTest {
                 .contains("steel cert node gpu-2 --host 127.0.0.1");
         assertThat(issue("gpu-3", "192.0.2.7").refusal(now, "")).startsWith("it is for the machine at 192.0.2.7");
         assertThat(issue("gpu-3", "192.0.2.7").refusal(now, "0.0.0.0")).isEmpty();
-        assertThat(BindAddress.validationError("192.0.2.7")).startsWith("'192.0.2.7' is not an address of this machine");
+        assertThat(BindAddress.validationError("192.0.2.7"))
+                .startsWith("'192.0.2.7' is not an address of this machine");
         assertThat(BindAddress.validationError("::")).contains("nodes use IPv4 only");
         assertThat(issue("gpu-4", "::1").refusal(now, "")).contains("nodes use IPv4 only");
     }
@@ -127,9 +129,9 @@ class JoinBundleTest {
     void shouldNotOverwriteAnExistingAuthority() throws IOException {
         issue("gpu-2", "127.0.0.1");
 
-        assertThatThrownBy(() -> Authority.create(dir.resolve("authority")))
+        assertThatThrownBy(() -> CertificateAuthority.create(dir.resolve("authority")))
                 .hasMessageContaining("already has a certificate authority");
-        assertThatThrownBy(() -> Authority.open(dir)).hasMessageContaining("steel cert init --host ADDRESS");
+        assertThatThrownBy(() -> CertificateAuthority.open(dir)).hasMessageContaining("steel cert init --host ADDRESS");
     }
 
     @Test
@@ -137,7 +139,7 @@ class JoinBundleTest {
         assertThat(issue("gpu-2", "localhost").loopbackProblem()).isEmpty();
 
         JoinBundle bundle = JoinBundle.issue(
-                Authority.open(dir.resolve("authority")),
+                CertificateAuthority.open(dir.resolve("authority")),
                 "gpu-3",
                 "localhost",
                 7701,

@@ -66,8 +66,8 @@ class RegistryTest {
 
     private static JoinBundle cluster(Path folder, int port) throws IOException {
         List<String> address = List.of(HOST + ":" + port);
-        JoinBundle bundle =
-                JoinBundle.issue(Authority.create(folder), "node-1", HOST, port, 0, List.of("control"), address, null);
+        JoinBundle bundle = JoinBundle.issue(
+                CertificateAuthority.create(folder), "node-1", HOST, port, 0, List.of("control"), address, null);
         bundle.write(folder.resolve("node-1.join"));
         Files.write(folder.resolve("control"), address);
         return bundle;
@@ -100,7 +100,8 @@ class RegistryTest {
     }
 
     private JoinBundle enrol(Invitation invitation, String name, String folder, String host) throws IOException {
-        return new Enrolment(invitation, new Applicant(name, host, 0, 0, dir.resolve(folder), "")).enrolIfNeeded();
+        return new Enrolment(invitation, new EnrolmentOptions(name, host, 0, 0, dir.resolve(folder), ""))
+                .enrolIfNeeded();
     }
 
     private JoinBundle enrol(Invitation invitation, String name) throws IOException {
@@ -153,7 +154,8 @@ class RegistryTest {
 
         assertThat(JoinKeys.of(enrol(invitation, "a")).keyPair().getPublic()).isEqualTo(pair.getPublic());
         assertThat(dir.resolve("a/enrolment.key")).doesNotExist();
-        byte[] untrusted = Certificates.sign(Certificates.generateKeyPair().getPrivate(), Enrol.signedPayload("a", HOST));
+        byte[] untrusted =
+                Certificates.sign(Certificates.generateKeyPair().getPrivate(), Enrol.signedPayload("a", HOST));
         assertThatThrownBy(() -> client.send(new Enrol(invitation, "a", HOST, key, untrusted), Enrolled.class))
                 .hasMessageContaining("not signed with its key");
     }
@@ -193,8 +195,8 @@ class RegistryTest {
         cluster(dir.resolve("other"), control.port());
         Invitation untrusted = Invitation.issue(dir.resolve("other"), 1, Duration.ofHours(1), GPU);
         enrol(invitation, "a");
-        RegistryService.revocationReason(
-                JoinBundle.issue(Authority.open(certificates), "later", HOST, 0, 0, GPU, control.control(), null));
+        RegistryService.revocationReason(JoinBundle.issue(
+                CertificateAuthority.open(certificates), "later", HOST, 0, 0, GPU, control.control(), null));
 
         assertRefused(expired, "b", null, "expired at");
         assertRefused(untrusted, "b", null, "belongs to another cluster");

@@ -53,7 +53,7 @@ class RenewalTest {
 
     @Test
     void shouldIssueCertificatesThatStrictClientsAccept() throws Exception {
-        JoinBundle bundle = issue(Authority.create(dir.resolve("new")));
+        JoinBundle bundle = issue(CertificateAuthority.create(dir.resolve("new")));
 
         assertThat(verifyStrictly(bundle, "sslserver")).endsWith(": OK");
         assertThat(verifyStrictly(bundle, "sslclient")).endsWith(": OK");
@@ -65,14 +65,15 @@ class RenewalTest {
     @Test
     void shouldRenewAnOldClusterOneMachineAtATime() throws Exception {
         JoinBundle old = oldCluster();
-        JoinBundle addedBefore = issue(Authority.open(dir));
+        JoinBundle addedBefore = issue(CertificateAuthority.open(dir));
         assertThat(verifyStrictly(old, "sslserver")).contains("verification failed");
 
         assertThat(Renewal.renew(dir)).containsExactly(dir.resolve("node-1.join"));
 
         JoinBundle renewed = JoinBundle.read(dir.resolve("node-1.join"));
         assertThat(verifyStrictly(renewed, "sslserver")).endsWith(": OK");
-        assertThat(verifyStrictly(issue(Authority.open(dir)), "sslserver")).endsWith(": OK");
+        assertThat(verifyStrictly(issue(CertificateAuthority.open(dir)), "sslserver"))
+                .endsWith(": OK");
         List<SSLContext> all = List.of(
                 JoinKeys.of(old).context(),
                 JoinKeys.of(addedBefore).context(),
@@ -87,14 +88,14 @@ class RenewalTest {
     @Test
     void shouldChangeNothingIfAFileBelongsToAnotherCluster() throws Exception {
         oldCluster();
-        issue(Authority.create(dir.resolve("other"))).write(dir.resolve("stranger.join"));
-        byte[] authority = Files.readAllBytes(dir.resolve(Authority.KEY_FILE));
+        issue(CertificateAuthority.create(dir.resolve("other"))).write(dir.resolve("stranger.join"));
+        byte[] authority = Files.readAllBytes(dir.resolve(CertificateAuthority.KEY_FILE));
 
         assertThatThrownBy(() -> Renewal.renew(dir)).hasMessageContaining("stranger.join belongs to another cluster");
-        assertThat(dir.resolve(Authority.KEY_FILE)).hasBinaryContent(authority);
+        assertThat(dir.resolve(CertificateAuthority.KEY_FILE)).hasBinaryContent(authority);
     }
 
-    private static JoinBundle issue(Authority authority) throws IOException {
+    private static JoinBundle issue(CertificateAuthority authority) throws IOException {
         return JoinBundle.issue(authority, "gpu-2", HOST, 7701, 7710, List.of("gpu"), CONTROL, null);
     }
 

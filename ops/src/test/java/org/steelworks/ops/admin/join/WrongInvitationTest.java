@@ -35,10 +35,10 @@ class WrongInvitationTest implements Fuzzed {
     public List<MalformedInputs> readers(Path folder) throws Exception {
         Path certificates = folder.resolve("certs");
         List<String> control = List.of("127.0.0.1:7701");
-        Authority authority = Authority.create(certificates);
+        CertificateAuthority authority = CertificateAuthority.create(certificates);
         JoinBundle controlBundle =
                 JoinBundle.issue(authority, "node-1", "127.0.0.1", 7701, 0, List.of("control"), control, null);
-        Files.write(certificates.resolve(Authority.CONTROL_FILE), control);
+        Files.write(certificates.resolve(CertificateAuthority.CONTROL_FILE), control);
         Invitation invitation = Invitation.issue(certificates, 1, Duration.ofHours(1), List.of("gpu"));
         Path file = folder.resolve("workers.invite");
         invitation.write(file);

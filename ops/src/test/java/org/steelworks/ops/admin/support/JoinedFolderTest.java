@@ -16,7 +16,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.ops.admin.join.Authority;
+import org.steelworks.ops.admin.join.CertificateAuthority;
 import org.steelworks.ops.admin.join.JoinBundle;
 import org.steelworks.ops.admin.join.LocalSettings;
 import org.steelworks.ops.node.wiring.NodeFile;
@@ -35,7 +35,7 @@ class JoinedFolderTest {
         node = dir.resolve("steel-node-1");
         zip = dir.resolve("out.zip");
         Path settings = JoinBundle.issue(
-                        Authority.create(dir.resolve("certificates")),
+                        CertificateAuthority.create(dir.resolve("certificates")),
                         "node-1",
                         "127.0.0.1",
                         7701,

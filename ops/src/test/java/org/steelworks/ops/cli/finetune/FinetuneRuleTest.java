@@ -20,13 +20,13 @@ class FinetuneRuleTest {
     /** Trains 200 tokens per second. Full training needs 8 GiB, and LoRA 2 GiB. */
     private record Laptop(long memoryBytes) implements FinetuneRule.Machine {
         @Override
-        public double stepSeconds(FinetuneRule.Shape shape) {
+        public double stepSeconds(FinetuneRule.StepConfig shape) {
             return shape.rows() * shape.length() / 200.0;
         }
 
         @Override
-        public Optional<Shortage> shortage(FinetuneRule.Shape shape) {
-            return Shortage.onHost((shape.lora() ? 2 : 8) * GIB, memoryBytes, "this machine");
+        public Optional<MemoryShortage> shortage(FinetuneRule.StepConfig shape) {
+            return MemoryShortage.onHost((shape.lora() ? 2 : 8) * GIB, memoryBytes, "this machine");
         }
 
         @Override

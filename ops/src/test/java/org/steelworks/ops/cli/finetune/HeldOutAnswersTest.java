@@ -32,8 +32,8 @@ class HeldOutAnswersTest {
                 .map(answer -> new ExampleSplit.Question(List.of(new ChatMessage("user", "1?")), answer))
                 .toList();
 
-        HeldOutAnswers answers =
-                HeldOutAnswers.generateBeforeTraining(model, run, ModelDevice.cpu(1), questions, Double.POSITIVE_INFINITY);
+        HeldOutAnswers answers = HeldOutAnswers.generateBeforeTraining(
+                model, run, ModelDevice.cpu(1), questions, Double.POSITIVE_INFINITY);
 
         assertThat(answers.scored()).isTrue();
         assertThat(answers.exactMatches(questions)).isEqualTo(2);

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.data.read.unit.TextFiles;
+import org.steelworks.data.read.unit.TextFileOptions;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.console.FittedLine;
 
@@ -41,7 +41,7 @@ class OwnTextRunSystemTest {
     private List<String> run(Path in, String dir, boolean resume) throws Exception {
         List<String> output = new ArrayList<>();
         OwnTextSpec spec = new OwnTextSpec(
-                List.of(in), TextFiles.DEFAULT, folder.resolve(dir), Duration.ofMinutes(10), 2, resume, 0, null);
+                List.of(in), TextFileOptions.DEFAULT, folder.resolve(dir), Duration.ofMinutes(10), 2, resume, 0, null);
         new OwnTextRun(spec, new Recorder(output)).run();
         return output;
     }
@@ -129,7 +129,7 @@ class OwnTextRunSystemTest {
         Path in = Files.write(folder.resolve("ledger.txt"), lines);
         Path runDir = folder.resolve("timed");
         OwnTextSpec spec =
-                new OwnTextSpec(List.of(in), TextFiles.DEFAULT, runDir, Duration.ofMinutes(1), 1, true, 0, 5L);
+                new OwnTextSpec(List.of(in), TextFileOptions.DEFAULT, runDir, Duration.ofMinutes(1), 1, true, 0, 5L);
         assertThatThrownBy(() -> new OwnTextRun(spec, new EndsAfterThePlan()).run())
                 .isInstanceOf(CancellationException.class);
         OwnTextRecipe.updateSteps(runDir, 150, 150);

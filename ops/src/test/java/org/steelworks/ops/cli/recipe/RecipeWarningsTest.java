@@ -65,7 +65,8 @@ class RecipeWarningsTest {
         "GRPO, 1e-2, 135000000, false"
     })
     void shouldWarnOfARateFarAboveTheUsualRange(RunKind kind, double lr, long parameters, boolean warns) {
-        assertThat(SettingsRule.checkLearningRate(kind, lr, parameters).isPresent()).isEqualTo(warns);
+        assertThat(SettingsRule.checkLearningRate(kind, lr, parameters).isPresent())
+                .isEqualTo(warns);
     }
 
     @ParameterizedTest

@@ -62,7 +62,9 @@ class SampleTrackerTest {
         tracker.recordAnswer("a", 0);
         tracker.requeue("a");
 
-        assertThat(tracker.recordAnswer("a", 1)).as("it is not expected any more").isEmpty();
+        assertThat(tracker.recordAnswer("a", 1))
+                .as("it is not expected any more")
+                .isEmpty();
         assertThat(tracker.assign("b")).contains(new Slice("arts", 1, 4));
     }
 

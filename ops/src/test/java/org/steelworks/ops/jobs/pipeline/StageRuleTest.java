@@ -9,7 +9,7 @@ import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.reason.Reason;
-import org.steelworks.ops.jobs.pipeline.StageRule.Step;
+import org.steelworks.ops.jobs.pipeline.StageRule.Action;
 
 class StageRuleTest {
     private static JobView stage(JobState state) {
@@ -51,13 +51,13 @@ class StageRuleTest {
         "SUCCEEDED, false, false, NEXT",
         "SUCCEEDED, true,  true,  NEXT"
     })
-    void itFollowsItsStage(JobState state, boolean seenActive, boolean stopping, Step step) {
+    void itFollowsItsStage(JobState state, boolean seenActive, boolean stopping, Action step) {
         assertThat(StageRule.decide(stage(state), seenActive, stopping)).isEqualTo(step);
     }
 
     @Test
     void aMissingStageIsSubmittedUnlessThePipelineStops() {
-        assertThat(StageRule.decide(null, false, false)).isEqualTo(Step.SUBMIT);
-        assertThat(StageRule.decide(null, false, true)).isEqualTo(Step.STOPPED);
+        assertThat(StageRule.decide(null, false, false)).isEqualTo(Action.SUBMIT);
+        assertThat(StageRule.decide(null, false, true)).isEqualTo(Action.STOPPED);
     }
 }

@@ -34,7 +34,7 @@ import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.data.clean.actor.UnitHost;
 import org.steelworks.ops.platform.child.TaskSettings;
-import org.steelworks.ops.run.files.RunNews;
+import org.steelworks.ops.run.files.RunObservation;
 
 @Timeout(120)
 class PrepareJobActorTest {
@@ -46,7 +46,7 @@ class PrepareJobActorTest {
 
     private ActorTestKit kit;
     private TestProbe<RunUpdate> scheduler;
-    private final Queue<RunNews> news = new ConcurrentLinkedQueue<>();
+    private final Queue<RunObservation> news = new ConcurrentLinkedQueue<>();
 
     @BeforeEach
     void start() throws IOException {
@@ -127,9 +127,9 @@ class PrepareJobActorTest {
                 .containsSubsequence("stopped", "planned", "node_joined", "ended")
                 .endsWith("ended");
         assertThat(news)
-                .filteredOn(item ->
-                        item instanceof RunNews.JobNotice event && !event.type().equals(RunNews.JobNotice.PROGRESS))
-                .extracting(item -> ((RunNews.JobNotice) item).type())
+                .filteredOn(item -> item instanceof RunObservation.JobNotice event
+                        && !event.type().equals(RunObservation.JobNotice.PROGRESS))
+                .extracting(item -> ((RunObservation.JobNotice) item).type())
                 .containsExactlyElementsOf(types());
         assertThat(temp.resolve("job/texts.jsonl")).content().isEqualTo("{\"text\": \"long enough\"}\n");
     }

@@ -48,7 +48,7 @@ class ModelBenchSystemTest {
 
     @Test
     void shouldStopTheServerOnClose() throws IOException {
-        Path model = UntrainedFolder.write(TINY, dir);
+        Path model = RandomModelExport.write(TINY, dir);
         long pid;
         try (ServerProcess server = ServerProcess.start(model, 1, 1, dir)) {
             pid = server.pid();

@@ -37,7 +37,7 @@ class TuningBenchSystemTest {
 
     @Test
     void shouldCompareAGivenModelWithItsPlan() throws IOException {
-        UntrainedFolder.write(TINY, dir);
+        RandomModelExport.write(TINY, dir);
         JsonNode report = new ModelTuningBench(
                         TestLauncher.write(dir, 0), dir.resolve("model"), 0, 1, 1, null, 1, line -> {})
                 .run(dir);

@@ -130,7 +130,7 @@ class HubAccessTest {
                 folder.resolve("node/jobs"));
         String recipe =
                 "{kind: sft, model: {init: " + model + "}, data: {train: [{path: rows}]}, train: {global_batch: 8}}";
-        new Access(access, hub, ChildTasks.IN_PROCESS)
+        new AccessControl(access, hub, ChildTasks.IN_PROCESS)
                 .of(new JobOwner("ada", 0, 0, "1", true), List.of())
                 .requireRecipe(recipe, "recipe", folder, null);
     }

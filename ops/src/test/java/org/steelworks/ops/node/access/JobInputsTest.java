@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.job.JobInputs;
 import org.steelworks.core.job.JobOwner;
-import org.steelworks.core.recipe.KeptInputs;
+import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.s3.S3Cache;
 import org.steelworks.ops.cli.TinyModel;
 import org.steelworks.ops.platform.child.ChildTasks;
@@ -34,7 +34,7 @@ class JobInputsTest {
     @TempDir
     Path outside;
 
-    private Access access;
+    private AccessControl access;
     private Path base;
     private Path dir;
 
@@ -50,7 +50,7 @@ class JobInputsTest {
                 .withFallback(ConfigFactory.load());
         HubSettings hub = new HubSettings(
                 Map.of("HF_HOME", outside.resolve("hf").toString(), "HF_HUB_OFFLINE", "1"), Duration.ZERO);
-        access = new Access(
+        access = new AccessControl(
                 AccessSettings.from(config, outside.resolve("node"), outside.resolve("node/jobs")),
                 hub,
                 ChildTasks.IN_PROCESS);
@@ -160,7 +160,7 @@ class JobInputsTest {
         Path parent = write("run/recipe.resolved.yaml", sft(base));
         String recipe = sft(adapter("../base")) + "fork: {run: " + parent.getParent() + "}";
         JobInputs inputs = submit(recipe);
-        Files.copy(TinyModel.write(dir.resolve("start")).resolve("config.json"), dir.resolve(KeptInputs.CONFIG));
+        Files.copy(TinyModel.write(dir.resolve("start")).resolve("config.json"), dir.resolve(RunInputCopies.CONFIG));
         write(dir + "/recipe.resolved.yaml", recipe);
         write(dir + "/examples/rows.json", "{}");
         write(dir + "/ledger.jsonl", "{}\n");

@@ -94,7 +94,7 @@ class EvaluationPageTest {
                 List.of());
         ComparisonOptions options = ComparisonOptions.of(Map.of("with", "eval-0002", "page", "-3", "show", "nothing"));
 
-        String page = ComparisonPage.render(Language.EN, job("eval-0001"), snapshot, options, new Comparisons());
+        String page = ComparisonPage.render(Language.EN, job("eval-0001"), snapshot, options, new ComparisonCache());
 
         assertThat(page).contains("The results of eval-0001 are no longer in its folder");
     }

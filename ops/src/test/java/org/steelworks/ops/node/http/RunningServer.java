@@ -42,7 +42,7 @@ import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.testkit.TestModels;
-import org.steelworks.ops.node.access.Access;
+import org.steelworks.ops.node.access.AccessControl;
 import org.steelworks.ops.node.access.AccessSettings;
 import org.steelworks.ops.node.dashboard.Dashboard;
 import org.steelworks.ops.node.metrics.Meters;
@@ -50,10 +50,10 @@ import org.steelworks.ops.node.status.StatusBoard;
 import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.remote.hub.HubSettings;
 import org.steelworks.ops.transfer.download.DownloadHost;
-import org.steelworks.ops.transfer.upload.UploadCopies;
+import org.steelworks.ops.transfer.upload.UploadReferences;
+import org.steelworks.ops.transfer.upload.UploadReplicator;
 import org.steelworks.ops.transfer.upload.UploadSettings;
 import org.steelworks.ops.transfer.upload.UploadStore;
-import org.steelworks.ops.transfer.upload.UploadUsers;
 import org.steelworks.ops.transfer.upload.Uploads;
 
 /**
@@ -137,8 +137,8 @@ public final class RunningServer implements AutoCloseable {
         var state = StatusBoard.source(board, kit.system());
         uploads = new Uploads(
                 new UploadStore(UploadSettings.from(root, jobs.dir()), Clock.systemUTC()),
-                new UploadUsers(kit.system(), scheduler),
-                UploadCopies.NONE);
+                new UploadReferences(kit.system(), scheduler),
+                UploadReplicator.NONE);
         RunCurves curves = new RunCurves();
         ApiRoutes api = new ApiRoutes(
                 kit.system(),
@@ -149,7 +149,7 @@ public final class RunningServer implements AutoCloseable {
                 folder,
                 tokens,
                 (recipe, name, at, confined) -> recipeCheckResult,
-                new Access(AccessSettings.from(root, folder, jobs.dir()), hub, ChildTasks.of(kit.system())),
+                new AccessControl(AccessSettings.from(root, folder, jobs.dir()), hub, ChildTasks.of(kit.system())),
                 uploads);
         List<Endpoint> endpoints = new ArrayList<>(api.endpoints());
         Dashboard dashboard = new Dashboard(kit.system(), state, curves, api.history(), tokens, false);

@@ -24,8 +24,8 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.core.node.ClusterView;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.ops.node.status.ClusterSnapshot;
+import org.steelworks.ops.node.status.ProgressSignals;
 import org.steelworks.ops.node.status.RunFacts;
-import org.steelworks.ops.node.status.RunSigns;
 import org.steelworks.ops.node.status.WorkerView;
 import org.steelworks.ops.platform.health.ActorView;
 import org.steelworks.ops.platform.machine.NodeFigures;
@@ -70,7 +70,7 @@ class KitTest {
                 null,
                 0,
                 null);
-        RunFacts saved = new RunFacts(1, 7, 1, 0.5, 0, 1, 5, 5, 0, Reason.NONE, new RunSigns(0, 0, Reason.NONE));
+        RunFacts saved = new RunFacts(1, 7, 1, 0.5, 0, 1, 5, 5, 0, Reason.NONE, new ProgressSignals(0, 0, Reason.NONE));
         NodeFigures node = new NodeFigures(
                 "n1",
                 1,

@@ -50,7 +50,7 @@ class WorkerActorTest {
     private final Map<Integer, SlotStatus> slots = new ConcurrentHashMap<>();
     private final ConcurrentLinkedQueue<SlotStatus> history = new ConcurrentLinkedQueue<>();
     private final List<ChildProcess> started = new ArrayList<>();
-    private final KeptWorkers kept = new KeptWorkers();
+    private final RetainedWorkers kept = new RetainedWorkers();
     private ActorTestKit kit;
     private ActorRef<WorkerSupervisor.Command> supervisor;
     private TestProbe<SlotProtocol.FromSlot> coordinator;
@@ -502,7 +502,8 @@ class WorkerActorTest {
         assertThat(claim.decide(other, 0)).isEqualTo(SlotClaim.Decision.BUSY);
         claim.coordinatorGone(coordinator.getRef(), 1_000);
         assertThat(claim.decide(other, SlotClaim.ORPHAN_TIMEOUT_NS)).isEqualTo(SlotClaim.Decision.BUSY);
-        assertThat(claim.decide(firstClaim, SlotClaim.ORPHAN_TIMEOUT_NS + 1_000)).isEqualTo(SlotClaim.Decision.TAKE);
+        assertThat(claim.decide(firstClaim, SlotClaim.ORPHAN_TIMEOUT_NS + 1_000))
+                .isEqualTo(SlotClaim.Decision.TAKE);
         assertThat(claim.decide(other, SlotClaim.ORPHAN_TIMEOUT_NS + 1_000)).isEqualTo(SlotClaim.Decision.TAKE_OVER);
         claim.take(firstClaim);
         assertThat(claim.decide(other, SlotClaim.ORPHAN_TIMEOUT_NS + 1_000)).isEqualTo(SlotClaim.Decision.BUSY);

@@ -23,7 +23,8 @@ class BuildRuleTest {
 
     @Test
     void shouldCompareWithTheControlNode() {
-        assertThat(BuildRule.mismatchedNodes(MEMBERS, List.of(runs("gpu-2", "b"), runs("gpu-3", "a"), runs("node-1", "a"))))
+        assertThat(BuildRule.mismatchedNodes(
+                        MEMBERS, List.of(runs("gpu-2", "b"), runs("gpu-3", "a"), runs("node-1", "a"))))
                 .containsExactly("gpu-2");
         assertThat(BuildRule.mismatchedNodes(MEMBERS, List.of(runs("gpu-2", null), runs("node-1", "a"))))
                 .as("too old to say")

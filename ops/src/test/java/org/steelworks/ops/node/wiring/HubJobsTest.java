@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubPart;
-import org.steelworks.core.hub.HubUse;
+import org.steelworks.core.hub.HubReference;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.DownloadRequest;
 import org.steelworks.core.job.JobAnswer;
@@ -270,7 +270,7 @@ class HubJobsTest {
             String commit, TestProbe<RunUpdate> updates, TestProbe<RunCommand> run, boolean confined) {
         return KIT.spawn(DownloadingRun.launch(
                 new DownloadRequest(
-                        List.of(new HubUse("model.init", new HubName(NAME, commit), HubPart.MODEL)),
+                        List.of(new HubReference("model.init", new HubName(NAME, commit), HubPart.MODEL)),
                         3,
                         updates.ref(),
                         () -> Behaviors.monitor(RunCommand.class, run.ref(), Behaviors.ignore()),

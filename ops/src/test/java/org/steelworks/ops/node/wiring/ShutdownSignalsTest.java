@@ -18,7 +18,8 @@ class ShutdownSignalsTest {
 
             ShutdownSignals.ShutdownRequested shutdown = Awaitility.await()
                     .until(
-                            () -> catchThrowableOfType(ShutdownSignals.ShutdownRequested.class, signals::throwIfSignalled),
+                            () -> catchThrowableOfType(
+                                    ShutdownSignals.ShutdownRequested.class, signals::throwIfSignalled),
                             found -> found != null);
             assertThat(shutdown.exitCode()).isEqualTo(143);
         }

@@ -18,7 +18,7 @@ import org.steelworks.ops.node.metrics.Meters;
 import org.steelworks.ops.node.process.SlotStatus;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.node.status.StatusBoard;
-import org.steelworks.ops.run.files.RunNews;
+import org.steelworks.ops.run.files.RunObservation;
 
 class StatusReporterTest {
 
@@ -73,7 +73,7 @@ class StatusReporterTest {
         StatusReporter reporter = new StatusReporter(updates::add, job -> {}, new Meters(), Clock.systemUTC());
 
         for (RunNotice.Type type : RunNotice.Type.values()) {
-            reporter.run(new RunNews.Noticed(
+            reporter.run(new RunObservation.EventLogged(
                     new RunId("r"), Instant.EPOCH, new RunNotice(type, 1, "", -1, Reason.plain("why"), Double.NaN)));
         }
 
@@ -126,11 +126,12 @@ class StatusReporterTest {
                     TrainSpec.Device.CPU));
         }
         RunId run = new RunId("r");
-        reporter.run(new RunNews.Stepped(run, new RunProgress(10, 0, 0, 0, 0, 1, 1)));
+        reporter.run(new RunObservation.StepRecorded(run, new RunProgress(10, 0, 0, 0, 0, 1, 1)));
         now[0] += 2_500;
-        reporter.run(new RunNews.Noticed(
+        reporter.run(new RunObservation.EventLogged(
                 run, clock.instant(), RunNotice.of(RunNotice.Type.CHECKPOINT, 1, "", 10, "complete")));
-        reporter.run(new RunNews.JobNotice(run, clock.instant(), RunNews.JobNotice.PROGRESS, "", Reason.plain("half")));
+        reporter.run(new RunObservation.JobNotice(
+                run, clock.instant(), RunObservation.JobNotice.PROGRESS, "", Reason.plain("half")));
 
         assertThat(meters.scrape(new ClusterSnapshot(
                         0, 0, List.of(), List.of(), List.of(), List.of(), List.of(), List.of(), Map.of(), List.of(),

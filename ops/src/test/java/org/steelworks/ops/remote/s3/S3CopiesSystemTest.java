@@ -54,13 +54,13 @@ class S3CopiesSystemTest {
         put("old", "same", "changed", "sub/deleted", "edited");
         Parallel.run(3, 3, i -> fetch(Part.ALL));
         assertThat(downloads()).containsExactlyInAnyOrder("same", "changed", "deleted", "edited");
-        assertThat(new CacheRecords(cache).isComplete(new S3Input(folder, Part.ALL)))
+        assertThat(new CacheMetadata(cache).isComplete(new S3Input(folder, Part.ALL)))
                 .isTrue();
 
         put("new", "changed");
         storage.delete(List.of(folder.resolve("sub/deleted")));
         Files.writeString(copy("edited"), "local");
-        assertThat(new CacheRecords(cache).isComplete(new S3Input(folder, Part.ALL)))
+        assertThat(new CacheMetadata(cache).isComplete(new S3Input(folder, Part.ALL)))
                 .isFalse();
         fetch(Part.ALL);
 

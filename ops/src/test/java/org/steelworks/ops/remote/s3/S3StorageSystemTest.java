@@ -114,7 +114,9 @@ class S3StorageSystemTest {
             storage.download(object, copy);
             return copy;
         });
-        await().forever().until(() -> new PartialFile(object, copy, PART).completedParts().cardinality() == 2);
+        await().forever()
+                .until(() ->
+                        new PartialFile(object, copy, PART).completedParts().cardinality() == 2);
         thread.shutdownNow();
         assertThatThrownBy(first::join).hasCauseInstanceOf(InterruptedIOException.class);
         assertThat(copy).doesNotExist();
@@ -134,7 +136,8 @@ class S3StorageSystemTest {
         Path copy = dir.resolve("copy");
         proxy.before(request -> range(request).startsWith("bytes=" + PART), () -> {
             await().forever()
-                    .until(() -> new PartialFile(old, copy, PART).completedParts().get(0));
+                    .until(() ->
+                            new PartialFile(old, copy, PART).completedParts().get(0));
             Futures.supply(Runnable::run, () -> storage.upload(newer, url)).join();
         });
 

@@ -45,18 +45,18 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
-import org.steelworks.core.run.RunPorts;
+import org.steelworks.core.run.RunStorage;
 import org.steelworks.data.growth.Addition;
 import org.steelworks.data.growth.DataChange;
 import org.steelworks.data.growth.MixtureChange;
 import org.steelworks.data.shard.format.ShardHeader;
 import org.steelworks.data.shard.format.TokenType;
-import org.steelworks.ops.run.files.Copies;
 import org.steelworks.ops.run.files.FolderRecipe;
+import org.steelworks.ops.run.files.Replication;
 import org.steelworks.ops.run.files.RunDataFile;
 import org.steelworks.ops.run.files.RunFiles;
 import org.steelworks.ops.run.files.RunRecipes;
-import org.steelworks.ops.run.files.ShardTrust;
+import org.steelworks.ops.run.files.ShardIntegrityTracker;
 
 /**
  * A seeded random scenario for a run whose corpus grows, with real run files and shards. It trains, stops, kills and
@@ -232,7 +232,7 @@ final class GrowingRun implements AutoCloseable {
         data = opened(weights);
         files = new RunFiles(
                 data.folder(new RunId("run"), run, baseRecipe, fence),
-                new ShardTrust.Setup(
+                new ShardIntegrityTracker.Setup(
                         baseRecipe.training().data().order(),
                         baseRecipe.training().train().seed(),
                         baseRecipe.training().train().steps(),
@@ -243,8 +243,8 @@ final class GrowingRun implements AutoCloseable {
                 System::nanoTime,
                 news -> {},
                 RunFiles.LOCK_WAIT,
-                Copies.NONE);
-        RunPorts.History history = get(files.open());
+                Replication.NONE);
+        RunStorage.History history = get(files.open());
         files.start(new Host());
         decidedStep = Math.max(0, history.recorded() - random.nextInt(6));
         if (history.recorded() > decidedStep) {
@@ -287,15 +287,15 @@ final class GrowingRun implements AutoCloseable {
     }
 
     private void train(int steps) throws Exception {
-        CompletionStage<RunPorts.Outcome> outcome = recordSteps(steps);
+        CompletionStage<RunStorage.Outcome> outcome = recordSteps(steps);
         if (outcome != null) {
             files.flush();
-            assertThat(get(outcome)).isInstanceOf(RunPorts.Durable.class);
+            assertThat(get(outcome)).isInstanceOf(RunStorage.Durable.class);
         }
     }
 
     /** Records decided steps without waiting for the disk. Returns null if no steps remain. */
-    private CompletionStage<RunPorts.Outcome> recordSteps(int steps) throws IOException {
+    private CompletionStage<RunStorage.Outcome> recordSteps(int steps) throws IOException {
         List<StableStep> newSteps = new ArrayList<>();
         while (newSteps.size() < steps && decidedStep < LAST_STEP) {
             decidedStep++;
@@ -376,7 +376,8 @@ final class GrowingRun implements AutoCloseable {
 
     private void addWhileRunning() throws Exception {
         int set = random.nextInt(sets);
-        AddedShards added = AddedShards.open(baseRecipe.training(), data.dataFile(), List.of(newShards(set)), named(set));
+        AddedShards added =
+                AddedShards.open(baseRecipe.training(), data.dataFile(), List.of(newShards(set)), named(set));
         data.adopt(added);
         get(files.addData(added.addition()));
         countEvent("added while it was running");
@@ -632,7 +633,7 @@ final class GrowingRun implements AutoCloseable {
         }
     }
 
-    private final class Host implements RunPorts.Host {
+    private final class Host implements RunStorage.Host {
         @Override
         public <T> ActorRef<T> spawn(Behavior<T> behavior, String name) {
             return kit.spawn(behavior, DispatcherSelector.blocking());

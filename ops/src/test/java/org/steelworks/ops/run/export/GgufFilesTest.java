@@ -18,8 +18,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.checkpoint.gguf.GgufVocabulary;
 import org.steelworks.checkpoint.gguf.GgufVocabulary.Kind;
 import org.steelworks.checkpoint.gguf.GgufVocabulary.Token;
+import org.steelworks.checkpoint.huggingface.InferenceDefaults;
 import org.steelworks.checkpoint.huggingface.ModelImport;
-import org.steelworks.checkpoint.huggingface.ModelUsage;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.data.finetune.example.TemplateRule;
 import org.steelworks.ops.cli.CliRun;
@@ -90,7 +90,8 @@ class GgufFilesTest {
                 .text();
         ObjectNode generation = JsonNodeFactory.instance.objectNode();
         generation.putArray("eos_token_id").add(7).add(9999);
-        ModelUsage usage = new ModelUsage(new ModelUsage.Chat(template, "<|im_end|>", 261), generation);
+        InferenceDefaults usage =
+                new InferenceDefaults(new InferenceDefaults.Chat(template, "<|im_end|>", 261), generation);
 
         GgufTokenizer tokenizer = GgufTokenizer.read(TinyModel.tokenizer(), spec, usage);
 
@@ -112,7 +113,7 @@ class GgufFilesTest {
         String template = "{{ bos_token }}{{ messages[0].content }}";
         Files.writeString(model.resolve("chat_template.jinja"), template);
 
-        GgufTokenizer tokenizer = GgufTokenizer.read(model, ModelImport.readSpec(model), ModelUsage.PRETRAINED);
+        GgufTokenizer tokenizer = GgufTokenizer.read(model, ModelImport.readSpec(model), InferenceDefaults.PRETRAINED);
 
         assertThat(tokenizer.vocabulary().chatTemplate()).isEqualTo("{%- set bos_token = '' %}\n" + template);
     }

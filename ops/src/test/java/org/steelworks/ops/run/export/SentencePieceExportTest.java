@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.checkpoint.huggingface.InferenceDefaults;
 import org.steelworks.checkpoint.huggingface.ModelImport;
-import org.steelworks.checkpoint.huggingface.ModelUsage;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.TinyModel;
 
@@ -95,7 +95,7 @@ class SentencePieceExportTest {
 
     private GgufTokenizer read(String change) throws IOException {
         Path model = model(change);
-        return GgufTokenizer.read(model, ModelImport.readSpec(model), ModelUsage.PRETRAINED);
+        return GgufTokenizer.read(model, ModelImport.readSpec(model), InferenceDefaults.PRETRAINED);
     }
 
     private Path model(String change) throws IOException {

@@ -73,13 +73,13 @@ class CompletionFilesTest {
             bytes.put(step, 10L);
         }
 
-        assertThat(KeptCompletions.stepsToDelete(bytes, 1000)).isEmpty();
+        assertThat(CompletionRetention.stepsToDelete(bytes, 1000)).isEmpty();
         // the ten newest, and 1, 5, 9, …, 89 before them: 33 steps
-        assertThat(KeptCompletions.stepsToDelete(bytes, 400))
+        assertThat(CompletionRetention.stepsToDelete(bytes, 400))
                 .hasSize(67)
                 .contains(2L, 3L, 4L, 90L)
                 .doesNotContain(1L, 5L, 89L);
         // only the first of the old steps is kept
-        assertThat(KeptCompletions.stepsToDelete(bytes, 100)).hasSize(89).doesNotContain(1L, 91L);
+        assertThat(CompletionRetention.stepsToDelete(bytes, 100)).hasSize(89).doesNotContain(1L, 91L);
     }
 }

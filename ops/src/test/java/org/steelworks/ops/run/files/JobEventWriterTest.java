@@ -24,8 +24,8 @@ class JobEventWriterTest {
     @TempDir
     Path dir;
 
-    private static RunNews event(String type, String node, String reason) {
-        return new RunNews.JobNotice(new RunId("prepare-1"), NOW, type, node, Reason.plain(reason));
+    private static RunObservation event(String type, String node, String reason) {
+        return new RunObservation.JobNotice(new RunId("prepare-1"), NOW, type, node, Reason.plain(reason));
     }
 
     private List<String> lines() throws IOException {
@@ -37,7 +37,7 @@ class JobEventWriterTest {
         try (JobEventWriter events = JobEventWriter.open(dir, 1)) {
             events.accept(event("node_lost", "10.0.0.2:7702", "it left"));
             assertThat(lines()).containsExactly(LOST);
-            events.accept(event(RunNews.JobNotice.PROGRESS, "", "1 of 2 MB"));
+            events.accept(event(RunObservation.JobNotice.PROGRESS, "", "1 of 2 MB"));
         }
         // torn by a crash
         Files.writeString(dir.resolve("events.jsonl"), LOST + "\n{\"time\":");

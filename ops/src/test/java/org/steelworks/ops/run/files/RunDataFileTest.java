@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.generation.DataPlace;
 import org.steelworks.core.ledger.Segment;
 import org.steelworks.core.ledger.WeightChange;
-import org.steelworks.core.run.RunPorts.DataEffect;
+import org.steelworks.core.run.RunStorage.DataChangeSummary;
 import org.steelworks.data.growth.Addition;
 import org.steelworks.data.growth.DataChange;
 import org.steelworks.data.growth.InvalidMixture;
@@ -34,10 +34,10 @@ class RunDataFileTest {
         RunDataFile reopened = DataFiles.open(dir, RunDataFile.read(dir));
         reopened.begin();
         assertThat(reopened.record().hasPending()).isTrue();
-        DataEffect effect = reopened.schedulePending(new DataPlace(2, 7), 0);
+        DataChangeSummary effect = reopened.schedulePending(new DataPlace(2, 7), 0);
 
         assertThat(effect)
-                .isEqualTo(new DataEffect(
+                .isEqualTo(new DataChangeSummary(
                         "from step 3 on: segment 1 begins at sample 16: 4 new blocks permuted together with 4"
                                 + " blocks not trained yet",
                         ""));
@@ -64,7 +64,7 @@ class RunDataFileTest {
         data.add(addition('d', 1));
         data.schedulePending(new DataPlace(2, 4), 2);
         assertThat(data.record().place()).as("never before the last ones").isEqualTo(new DataPlace(5, 4));
-        assertThat(data.schedulePending(new DataPlace(9, 5), 9)).isEqualTo(new DataEffect("", ""));
+        assertThat(data.schedulePending(new DataPlace(9, 5), 9)).isEqualTo(new DataChangeSummary("", ""));
     }
 
     @Test
@@ -101,10 +101,10 @@ class RunDataFileTest {
                 .as("set 1 keeps the weight that waits")
                 .containsExactly(0.0, 2.0);
         reopened.add(new Addition(1, List.of("/shards/c"), List.of(DataFiles.shard('c', 4)), null));
-        DataEffect effect = reopened.schedulePending(new DataPlace(3, 7), 2);
+        DataChangeSummary effect = reopened.schedulePending(new DataPlace(3, 7), 2);
 
         assertThat(effect)
-                .isEqualTo(new DataEffect(
+                .isEqualTo(new DataChangeSummary(
                         "from step 4 on: segment 2 begins at sample 8 of set 1: 4 new blocks permuted together with 4"
                                 + " blocks not trained yet",
                         "from step 4 on: sets are drawn as 1 : 2 from sample 24 of the run on; sets are drawn as 0 : 1"

@@ -58,7 +58,7 @@ import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
-import org.steelworks.core.run.RunPorts;
+import org.steelworks.core.run.RunStorage;
 import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.core.spec.DataSpec;
 import org.steelworks.core.spec.ModelSpec;
@@ -82,7 +82,7 @@ class RunFilesTest {
 
     private final AtomicLong nowNs = new AtomicLong();
     private Clock clock = Clock.fixed(Instant.parse("2026-01-02T03:04:05Z"), ZoneOffset.UTC);
-    private final ConcurrentLinkedQueue<RunNews> news = new ConcurrentLinkedQueue<>();
+    private final ConcurrentLinkedQueue<RunObservation> news = new ConcurrentLinkedQueue<>();
     private final ConcurrentLinkedQueue<String> checkpoints = new ConcurrentLinkedQueue<>();
     private final List<RunFiles> opened = new ArrayList<>();
 
@@ -105,7 +105,7 @@ class RunFilesTest {
         return stage.toCompletableFuture().get(20, TimeUnit.SECONDS);
     }
 
-    private Copies copies = Copies.NONE;
+    private Replication copies = Replication.NONE;
     private List<ShardDamage> repaired = List.of();
 
     private RunFiles files(long fence, FlushSchedule schedule) {
@@ -126,7 +126,7 @@ class RunFilesTest {
                 null);
         RunFiles files = new RunFiles(
                 run,
-                new ShardTrust.Setup(
+                new ShardIntegrityTracker.Setup(
                         DataSpec.Order.SEQUENTIAL,
                         1,
                         14,
@@ -163,7 +163,7 @@ class RunFilesTest {
     }
 
     private void begin(RunFiles files, GenerationPlan plan) {
-        files.start(new RunPorts.Host() {
+        files.start(new RunStorage.Host() {
             @Override
             public <T> ActorRef<T> spawn(Behavior<T> behavior, String name) {
                 ActorRef<T> child = kit.system()
@@ -255,7 +255,7 @@ class RunFilesTest {
     void shouldWriteLedgerAndMetricsOncePerStepWithTheTimeItTook() throws Exception {
         RunFiles files = open(1);
         get(files.record(List.of(withDuration(2, decision(1)))));
-        RunPorts.Durable durable = (RunPorts.Durable) get(files.record(List.of(step(2), step(3))));
+        RunStorage.Durable durable = (RunStorage.Durable) get(files.record(List.of(step(2), step(3))));
 
         assertThat(durable.progress().step()).isEqualTo(3);
         assertThat(durable.progress().tokensPerSecond()).isCloseTo(512 / 1.5, within(1e-9));
@@ -308,9 +308,9 @@ class RunFilesTest {
 
         RunFiles reopened = files(1, new FlushSchedule(1, SECOND));
         assertThat(get(reopened.open()))
-                .isEqualTo(new RunPorts.History(1, 0, DataPlace.NONE, false, Chapter.first(null), false, null));
+                .isEqualTo(new RunStorage.History(1, 0, DataPlace.NONE, false, Chapter.first(null), false, null));
         begin(reopened, plan(2, Base.initial()));
-        assertThat(get(reopened.record(List.of(step(2), step(3))))).isInstanceOf(RunPorts.Durable.class);
+        assertThat(get(reopened.record(List.of(step(2), step(3))))).isInstanceOf(RunStorage.Durable.class);
         get(reopened.close());
 
         assertThat(lines("metrics.jsonl").stream().map(l -> l.get("step").longValue()))
@@ -325,9 +325,9 @@ class RunFilesTest {
         String ledger = Files.readString(folder.resolve("D/ledger.jsonl"));
         Decision other = new Decision(2, true, 2, 4.5, 0.25, 1, 1e-3, new Digest128(9, 9), null, null, null, List.of());
 
-        RunPorts.Outcome outcome = get(files.record(List.of(withDuration(1.5, other))));
+        RunStorage.Outcome outcome = get(files.record(List.of(withDuration(1.5, other))));
 
-        assertThat(((RunPorts.Differs) outcome).reason())
+        assertThat(((RunStorage.ReplayMismatch) outcome).reason())
                 .startsWith("step 2 does not repeat the ledger: gradient digest");
         get(files.close());
         assertThat(Files.readString(folder.resolve("D/ledger.jsonl"))).isEqualTo(ledger);
@@ -344,13 +344,13 @@ class RunFilesTest {
 
         files.flush();
 
-        assertThat(get(stage)).isInstanceOf(RunPorts.Durable.class);
+        assertThat(get(stage)).isInstanceOf(RunStorage.Durable.class);
     }
 
     @Test
     void shouldAcknowledgeAStepOnlyAfterReplication() throws Exception {
         AtomicBoolean copied = new AtomicBoolean();
-        copies = new Copies() {
+        copies = new Replication() {
             @Override
             public long markChanged() {
                 return 1;
@@ -370,7 +370,7 @@ class RunFilesTest {
 
         copied.set(true);
 
-        assertThat(get(stage)).isInstanceOf(RunPorts.Durable.class);
+        assertThat(get(stage)).isInstanceOf(RunStorage.Durable.class);
     }
 
     @Test
@@ -476,15 +476,16 @@ class RunFilesTest {
         get(files.record(List.of(step(2))));
 
         await().atMost(Duration.ofSeconds(20)).until(() -> checkpoints.contains("published 2"));
-        RunPorts.FoundBase found = get(files.findBase(Chapter.first(FINGERPRINT)));
+        RunStorage.FoundBase found = get(files.findBase(Chapter.first(FINGERPRINT)));
         assertThat(found.base()).isEqualTo(Base.checkpoint(2, 2, "step-00000002"));
-        RunPorts.FoundBase mismatched = get(files.findBase(Chapter.first(new Fingerprint(Map.of("threads", "2")))));
+        RunStorage.FoundBase mismatched = get(files.findBase(Chapter.first(new Fingerprint(Map.of("threads", "2")))));
         assertThat(mismatched.base()).isEqualTo(Base.initial());
         assertThat(mismatched.reason().english()).contains("threads");
         get(files.close());
 
         assertThat(get(files(1, FlushSchedule.DEFAULT).open()))
-                .isEqualTo(new RunPorts.History(2, 2, DataPlace.NONE, false, Chapter.first(FINGERPRINT), false, null));
+                .isEqualTo(
+                        new RunStorage.History(2, 2, DataPlace.NONE, false, Chapter.first(FINGERPRINT), false, null));
     }
 
     @Test
@@ -503,16 +504,16 @@ class RunFilesTest {
                 .isEqualTo(Base.checkpoint(2, 2, opening));
         files.onNewGeneration(plan(2, Base.checkpoint(2, 2, opening)), other, 1e9);
         assertThat(get(files.record(List.of(withDuration(1, divergentDecision(3))))))
-                .isInstanceOf(RunPorts.Durable.class);
+                .isInstanceOf(RunStorage.Durable.class);
         get(files.close());
 
         RunFiles reopened = files(1, new FlushSchedule(1, SECOND));
         assertThat(get(reopened.open()))
-                .isEqualTo(new RunPorts.History(3, 2, DataPlace.NONE, false, second, false, null));
+                .isEqualTo(new RunStorage.History(3, 2, DataPlace.NONE, false, second, false, null));
         begin(reopened, plan(3, Base.checkpoint(2, 2, opening)));
         assertThat(get(reopened.record(List.of(withDuration(1, divergentDecision(3)), step(4)))))
-                .isInstanceOf(RunPorts.Durable.class);
-        assertThat(get(reopened.record(List.of(step(3))))).isInstanceOf(RunPorts.Differs.class);
+                .isInstanceOf(RunStorage.Durable.class);
+        assertThat(get(reopened.record(List.of(step(3))))).isInstanceOf(RunStorage.ReplayMismatch.class);
         get(reopened.close());
 
         List<JsonNode> metrics = lines("metrics.jsonl");
@@ -567,7 +568,8 @@ class RunFilesTest {
     void shouldContinueTheShardCheckAfterARestart() throws Exception {
         RunFiles files = openWithTwoShards();
         pass(files, 2);
-        assertThat(get(reopenAnHourLater(files).withShards(ShardTrust::nextCheck)).sha256())
+        assertThat(get(reopenAnHourLater(files).withShards(ShardIntegrityTracker::nextCheck))
+                        .sha256())
                 .isEqualTo("b".repeat(64));
     }
 
@@ -603,7 +605,7 @@ class RunFilesTest {
 
         repaired = List.of(damage("b"));
         RunFiles reopened = files(1, FlushSchedule.DEFAULT);
-        RunPorts.History history = get(reopened.open());
+        RunStorage.History history = get(reopened.open());
         assertThat(get(reopened.rollBack(history.chapter(), history.doubt().trusted(), "damage"))
                         .step())
                 .isEqualTo(6);
@@ -645,7 +647,7 @@ class RunFilesTest {
         assertThat(folder.resolve("D/checkpoints/step-00000004.doubtful")).isDirectory();
         get(files.close());
         assertThat(get(files(1, FlushSchedule.DEFAULT).open()))
-                .isEqualTo(new RunPorts.History(2, 2, DataPlace.NONE, false, second, false, null));
+                .isEqualTo(new RunStorage.History(2, 2, DataPlace.NONE, false, second, false, null));
     }
 
     /** The damage shows whether the checkpoint was read again. */
@@ -675,7 +677,7 @@ class RunFilesTest {
         Chapter second = get(files.beginChapter(Chapter.first(FINGERPRINT), new Fingerprint(Map.of("threads", "2"))));
         Files.delete(folder.resolve("D/checkpoints/step-00000002/manifest.json"));
 
-        RunPorts.FoundBase found = get(files.findBase(second));
+        RunStorage.FoundBase found = get(files.findBase(second));
 
         assertThat(found.base()).isNull();
         assertThat(found.reason().english())
@@ -743,7 +745,7 @@ class RunFilesTest {
         Files.write(bucket, bytes);
 
         assertThat(get(files(1, FlushSchedule.DEFAULT).open()))
-                .isEqualTo(new RunPorts.History(2, 0, DataPlace.NONE, false, Chapter.first(null), false, null));
+                .isEqualTo(new RunStorage.History(2, 0, DataPlace.NONE, false, Chapter.first(null), false, null));
     }
 
     @Test

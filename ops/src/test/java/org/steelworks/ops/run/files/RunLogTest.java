@@ -29,12 +29,13 @@ class RunLogTest {
 
     private final Clock clock = Clock.fixed(NOW, ZoneOffset.UTC);
 
-    private static RunNews stepped(long step) {
-        return new RunNews.Stepped(RUN, new RunProgress(step, 2.5, 1e-3, 0.75, 900, 2, 1));
+    private static RunObservation stepped(long step) {
+        return new RunObservation.StepRecorded(RUN, new RunProgress(step, 2.5, 1e-3, 0.75, 900, 2, 1));
     }
 
-    private static RunNews noticed(RunNotice.Type type, String worker, String reason, double seconds) {
-        return new RunNews.Noticed(RUN, NOW, new RunNotice(type, 2, worker, 5, Reason.plain(reason), seconds));
+    private static RunObservation noticed(RunNotice.Type type, String worker, String reason, double seconds) {
+        return new RunObservation.EventLogged(
+                RUN, NOW, new RunNotice(type, 2, worker, 5, Reason.plain(reason), seconds));
     }
 
     private String text() throws Exception {

@@ -12,11 +12,11 @@ class ReplayPlanTest {
     private static final Fingerprint ONE = new Fingerprint(Map.of("threads", "1"));
     private static final Fingerprint TWO = new Fingerprint(Map.of("threads", "2"));
 
-    private static ReplayPlan.Kept kept(long step, Fingerprint fingerprint) {
-        return new ReplayPlan.Kept(step, fingerprint);
+    private static ReplayPlan.RetainedCheckpoint kept(long step, Fingerprint fingerprint) {
+        return new ReplayPlan.RetainedCheckpoint(step, fingerprint);
     }
 
-    private static List<String> cut(List<Chapter> chapters, long from, long to, ReplayPlan.Kept... kept) {
+    private static List<String> cut(List<Chapter> chapters, long from, long to, ReplayPlan.RetainedCheckpoint... kept) {
         return ReplayPlan.splitAtCheckpoints(ReplayPlan.chapters(chapters, from, to), List.of(kept)).stream()
                 .map(part ->
                         part.from() + "-" + part.to() + " by " + part.chapter().fingerprint())

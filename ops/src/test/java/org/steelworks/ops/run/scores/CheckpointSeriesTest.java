@@ -29,19 +29,19 @@ class CheckpointSeriesTest {
         EvalSpec spec = EvalSpec.of(run, List.of(EvalTask.CMMLU), run, run);
         CheckpointSeries series = CheckpointSeries.of(spec, Clock.systemUTC());
 
-        assertThat(series.next()).isEqualTo(new NextCheckpoint.Take(1));
+        assertThat(series.next()).isEqualTo(new NextCheckpoint.Evaluate(1));
         assertThat(series.of(1).model()).isEqualTo(run.resolve("checkpoints/step-00000001"));
         series.done(1);
         assertThat(series.next()).isEqualTo(new NextCheckpoint.Wait());
 
         TinyModel.writeCheckpoints(run, 2, 3);
-        assertThat(series.next()).isEqualTo(new NextCheckpoint.Take(2));
+        assertThat(series.next()).isEqualTo(new NextCheckpoint.Evaluate(2));
         assertThat(series.skipReason(2)).as("it is there and whole").isEmpty();
         new DirectoryStore(run.resolve("checkpoints")).delete("step-00000002");
         assertThat(series.skipReason(2).orElseThrow()).contains("step 2").contains("checkpoint.keep");
         series.done(2);
 
-        assertThat(series.next()).isEqualTo(new NextCheckpoint.Take(3));
+        assertThat(series.next()).isEqualTo(new NextCheckpoint.Evaluate(3));
         // another evaluation scored it in the meantime
         ScoresFile.add(
                 run,
@@ -50,7 +50,7 @@ class CheckpointSeriesTest {
         assertThat(series.next()).isEqualTo(new NextCheckpoint.End("stopped as requested"));
         assertThat(CheckpointSeries.of(spec.withLimit(1), Clock.systemUTC()).next())
                 .as("asked otherwise")
-                .isEqualTo(new NextCheckpoint.Take(1));
+                .isEqualTo(new NextCheckpoint.Evaluate(1));
     }
 
     @Test

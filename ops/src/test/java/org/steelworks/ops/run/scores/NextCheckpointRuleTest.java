@@ -14,9 +14,9 @@ class NextCheckpointRuleTest {
     @Test
     void theOldestWithoutAScoreComesFirstAlsoWhenTheRunHasEnded() {
         assertThat(NextCheckpointRule.decide(List.of(200L, 300L, 100L), Set.of(100L), TRAINS))
-                .isEqualTo(new NextCheckpoint.Take(200));
+                .isEqualTo(new NextCheckpoint.Evaluate(200));
         assertThat(NextCheckpointRule.decide(List.of(200L, 300L), Set.of(100L, 200L), ENDED))
-                .isEqualTo(new NextCheckpoint.Take(300));
+                .isEqualTo(new NextCheckpoint.Evaluate(300));
     }
 
     @Test

@@ -25,7 +25,7 @@ import org.steelworks.checkpoint.bucket.BucketGroupReader;
 import org.steelworks.checkpoint.bucket.BucketGroupWriter;
 import org.steelworks.checkpoint.catalog.CheckpointFolder;
 import org.steelworks.checkpoint.catalog.CheckpointPublisher;
-import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.checkpoint.format.Manifest;
 import org.steelworks.checkpoint.huggingface.ModelImport;
 import org.steelworks.checkpoint.store.DirectoryStore;
@@ -170,8 +170,9 @@ class RunCopiesTest {
                         1,
                         "node/w0",
                         buckets,
-                        (bucket, use) -> use.accept(part(seed, bucket, 0), part(seed, bucket, 1), part(seed, bucket, 2)));
-        CheckpointFacts facts = new CheckpointFacts(
+                        (bucket, use) ->
+                                use.accept(part(seed, bucket, 0), part(seed, bucket, 1), part(seed, bucket, 2)));
+        CheckpointMetadata facts = new CheckpointMetadata(
                 "recipe", new Fingerprint(Map.of("threads", "1")), 1, 1, "{}", 8, setup.model(), null);
         new CheckpointPublisher(store, 1, step -> false).publish(facts, List.of(group));
         manifestBytes = Files.size(Path.of(setup.checkpoints(), FOLDER, Manifest.FILE));
@@ -184,7 +185,8 @@ class RunCopiesTest {
     }
 
     private void assertState(RunCopies copies, BitSet held, int seed) throws IOException {
-        DirectoryStore store = new DirectoryStore(Path.of(copies.withLocalPaths(setup).checkpoints()));
+        DirectoryStore store =
+                new DirectoryStore(Path.of(copies.withLocalPaths(setup).checkpoints()));
         try (BucketGroupReader reader = CheckpointFolder.open(store, FOLDER).reader()) {
             for (Bucket bucket : held.stream().mapToObj(buckets::get).toList()) {
                 List<ByteBuffer> parts = IntStream.range(0, 3)

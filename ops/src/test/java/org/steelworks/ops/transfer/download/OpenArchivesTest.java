@@ -17,7 +17,7 @@ class OpenArchivesTest {
     private final OpenArchives archives = new OpenArchives(() -> nowNs);
 
     private Archive archive(String name) throws IOException {
-        Contents contents = new Contents();
+        ArchiveContents contents = new ArchiveContents();
         contents.add("job", ExportFile.of(name, new byte[1]), "");
         contents.keepOpen(() -> closed.add(name));
         return new TarArchive(contents);
@@ -50,7 +50,8 @@ class OpenArchivesTest {
     void shouldNotGiveAnArchiveToAnotherJobThatNamesItsVersion() throws IOException {
         Archive archive = archive("model");
         archives.add(JOB, archive);
-        assertThat(archives.getAndTouch(new JobId("sft-0002"), archive.metadata().version()))
+        assertThat(archives.getAndTouch(
+                        new JobId("sft-0002"), archive.metadata().version()))
                 .isNull();
         assertThat(archives.getAndTouch(JOB, archive.metadata().version())).isSameAs(archive);
     }

@@ -24,7 +24,7 @@ import org.steelworks.ops.transfer.mirror.OwnerRule.Decision;
 
 class MirrorRulesTest {
     private static final S3Url URL = S3Url.parse("s3://bucket/run");
-    private final MirrorMark mark = new MirrorMark(UUID.randomUUID(), null);
+    private final MirrorOwnerMarker mark = new MirrorOwnerMarker(UUID.randomUUID(), null);
     private final Writer first = writer(mark, 2, "/run");
     private final MirrorIndex index = MirrorIndex.empty(first)
             .next(
@@ -33,7 +33,7 @@ class MirrorRulesTest {
                     List.of(),
                     checkpoints(10));
 
-    private static Writer writer(MirrorMark ownerMark, long fence, String dir) {
+    private static Writer writer(MirrorOwnerMarker ownerMark, long fence, String dir) {
         return new Writer(ownerMark.owner(), UUID.randomUUID(), fence, "node", dir);
     }
 
@@ -61,7 +61,7 @@ class MirrorRulesTest {
         assertThat(OwnerRule.decide(index, writer(mark, 1, "/copy"), mark, false, 99))
                 .isEqualTo(Decision.REFUSE);
 
-        MirrorMark restored = MirrorMark.restored(index, 10);
+        MirrorOwnerMarker restored = MirrorOwnerMarker.restored(index, 10);
         Writer second = writer(restored, 1, "/run");
         MirrorIndex later = index.next(first, index.files(), List.of(), checkpoints(20));
         assertThat(OwnerRule.decide(index, second, restored, false, 100)).isEqualTo(Decision.CLAIM_IF_IDLE);

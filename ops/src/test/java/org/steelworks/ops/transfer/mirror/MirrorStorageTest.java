@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.core.digest.Sha256;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.job.JobInputs;
@@ -30,7 +30,7 @@ import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.core.s3.S3Url;
 import org.steelworks.core.spec.CheckpointSpec;
 import org.steelworks.ops.cli.TinyModel;
-import org.steelworks.ops.node.access.Access;
+import org.steelworks.ops.node.access.AccessControl;
 import org.steelworks.ops.node.access.AccessSettings;
 import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.platform.child.TaskProgress;
@@ -41,7 +41,7 @@ import org.steelworks.ops.remote.s3.S3Object;
 import org.steelworks.ops.remote.s3.S3Server;
 import org.steelworks.ops.remote.s3.S3Storage;
 import org.steelworks.ops.run.files.RunFolder;
-import org.steelworks.ops.run.files.ShardTrust;
+import org.steelworks.ops.run.files.ShardIntegrityTracker;
 import org.steelworks.ops.run.files.UploadId;
 import org.steelworks.ops.run.inputs.InputCheck;
 
@@ -98,7 +98,7 @@ class MirrorStorageTest {
     }
 
     private static Path checkpoint(Path folder, long step) {
-        return folder.resolve("checkpoints").resolve(CheckpointFacts.folder(step));
+        return folder.resolve("checkpoints").resolve(CheckpointMetadata.folder(step));
     }
 
     private Mirror mirror(Path folder) {
@@ -293,7 +293,7 @@ class MirrorStorageTest {
         }
         append(
                 run,
-                ShardTrust.FILE,
+                ShardIntegrityTracker.FILE,
                 """
                 {"version": 1, "next": 0, "fallback": 100, "fallback_chosen_ms": 0, "trusted": 125,
                  "feeds": {}, "incidents": [], "checked_after": []}
@@ -351,7 +351,7 @@ class MirrorStorageTest {
             public void sendPartialResult(Object part) {}
         };
         String same = recipeWithUpload("/new", "b", "c");
-        InputCheck confined = new Access(
+        InputCheck confined = new AccessControl(
                         AccessSettings.from(ConfigFactory.load(), dir.resolve("node"), dir.resolve("jobs")),
                         HubSettings.ofProcess(),
                         ChildTasks.IN_PROCESS)

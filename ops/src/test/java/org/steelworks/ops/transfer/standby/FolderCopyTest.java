@@ -18,8 +18,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.ops.run.files.Copies;
 import org.steelworks.ops.run.files.FolderLock;
+import org.steelworks.ops.run.files.Replication;
 import org.steelworks.ops.transfer.standby.StandbyProtocol.Change;
 import org.steelworks.ops.transfer.standby.StandbyProtocol.Copied;
 
@@ -229,7 +229,7 @@ class FolderCopyTest {
 
     @Test
     void shouldWaitOnlyForInSyncStandbys() {
-        Copies run = tracker.of(remoteDir.resolve(RUN));
+        Replication run = tracker.of(remoteDir.resolve(RUN));
         long first = run.markChanged();
         assertThat(run.have(first, true)).as("nobody copies").isTrue();
 

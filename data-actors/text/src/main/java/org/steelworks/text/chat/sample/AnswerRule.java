@@ -26,9 +26,11 @@ final class AnswerRule {
      * Matches the opening think tag, the closing tag, or both at the end of a generation prompt. Otherwise it matches
      * the empty string at the end.
      */
-    private static final Pattern THINK_PREFILL = Pattern.compile("(?:" + THINK_OPEN + "\\s*+)?(?:" + THINK_CLOSE + "\\s*+)?\\z");
+    private static final Pattern THINK_PREFILL =
+            Pattern.compile("(?:" + THINK_OPEN + "\\s*+)?(?:" + THINK_CLOSE + "\\s*+)?\\z");
 
-    private static final Pattern EMPTY_THINK_BLOCK = Pattern.compile("\\s*+(?:" + THINK_OPEN + "\\s*+)?" + THINK_CLOSE + "\\s*+");
+    private static final Pattern EMPTY_THINK_BLOCK =
+            Pattern.compile("\\s*+(?:" + THINK_OPEN + "\\s*+)?" + THINK_CLOSE + "\\s*+");
     private static final Pattern LEADING_THINK_OPEN = Pattern.compile("\\s*+" + THINK_OPEN + "\\s*+");
 
     private final ChatRenderer renderer;
@@ -99,20 +101,25 @@ final class AnswerRule {
             this.prompt = render(request.messages().subList(0, index), true);
             this.promptSuffix = prompt.from(prompt.endOfMessages());
             Matcher prefillMatcher = THINK_PREFILL.matcher(promptSuffix.toString());
-            int start = promptSuffix.toString().contains("think>") && prefillMatcher.find() ? prefillMatcher.start() : promptSuffix.length();
+            int start = promptSuffix.toString().contains("think>") && prefillMatcher.find()
+                    ? prefillMatcher.start()
+                    : promptSuffix.length();
             this.assistantHeader = promptSuffix.toString().substring(0, start);
             this.thinkPrefill = promptSuffix.toString().substring(start);
         }
 
         Answer answer() {
             ChatMessage message = request.messages().get(index);
-            MarkedText continuation = thinkPrefill.contains(THINK_CLOSE) ? renderWithoutReasoning(message) : continueThinkBlock(renderWithReasoning(message));
+            MarkedText continuation = thinkPrefill.contains(THINK_CLOSE)
+                    ? renderWithoutReasoning(message)
+                    : continueThinkBlock(renderWithReasoning(message));
             int end = end(continuation);
             return new Answer(prompt, continuation.substring(0, end), continuation.from(end));
         }
 
         private MarkedText render(List<ChatMessage> messages, boolean addGenerationPrompt) {
-            return renderer.renderForTraining(new ChatRequest(messages, request.tools(), request.options()), addGenerationPrompt);
+            return renderer.renderForTraining(
+                    new ChatRequest(messages, request.tools(), request.options()), addGenerationPrompt);
         }
 
         /** Renders a message as the last turn, and returns the text after the assistant header. */
@@ -135,7 +142,8 @@ final class AnswerRule {
         private int endOfContext(MarkedText rendered) {
             int end = 0;
             for (int offset = 0;
-                    offset < rendered.length() && MessagePart.message(rendered.marks().charAt(offset)) != index;
+                    offset < rendered.length()
+                            && MessagePart.message(rendered.marks().charAt(offset)) != index;
                     offset++) {
                 end = rendered.marks().charAt(offset) == MarkedText.TEMPLATE ? end : offset + 1;
             }
@@ -153,7 +161,9 @@ final class AnswerRule {
                             content.contains(THINK_CLOSE)
                                     ? Reasoning.split(content, true).answer()
                                     : content));
-            return turn.toString().startsWith(thinkPrefill) ? turn.from(thinkPrefill.length()) : withoutLeading(EMPTY_THINK_BLOCK, turn);
+            return turn.toString().startsWith(thinkPrefill)
+                    ? turn.from(thinkPrefill.length())
+                    : withoutLeading(EMPTY_THINK_BLOCK, turn);
         }
 
         /**
@@ -194,8 +204,9 @@ final class AnswerRule {
                 return 0;
             }
             MarkedText probeTurn = turn(new ChatMessage("assistant", "."));
-            String prefix =
-                    probeTurn.toString().substring(0, Math.max(0, probeTurn.marks().indexOf(MessagePart.CONTENT.mark(index))));
+            String prefix = probeTurn
+                    .toString()
+                    .substring(0, Math.max(0, probeTurn.marks().indexOf(MessagePart.CONTENT.mark(index))));
             return turn.toString().startsWith(prefix) && !prefix.contains(THINK_CLOSE) ? prefix.length() : 0;
         }
 
@@ -211,11 +222,15 @@ final class AnswerRule {
             if (thinkPrefill.isEmpty()) {
                 return turn;
             }
-            MarkedText continuation =
-                    turn.toString().startsWith(thinkPrefill) ? turn.from(thinkPrefill.length()) : withoutLeading(LEADING_THINK_OPEN, turn);
+            MarkedText continuation = turn.toString().startsWith(thinkPrefill)
+                    ? turn.from(thinkPrefill.length())
+                    : withoutLeading(LEADING_THINK_OPEN, turn);
             int closeOffset = continuation.toString().indexOf(THINK_CLOSE);
             if (closeOffset >= 0) {
-                return continuation.substring(0, closeOffset).plus(MarkedText.of(THINK_CLOSE)).plus(continuation.from(closeOffset + THINK_CLOSE.length()));
+                return continuation
+                        .substring(0, closeOffset)
+                        .plus(MarkedText.of(THINK_CLOSE))
+                        .plus(continuation.from(closeOffset + THINK_CLOSE.length()));
             }
             return continuation.length() < turn.length()
                     ? continuation
@@ -229,14 +244,17 @@ final class AnswerRule {
          */
         private int end(MarkedText continuation) {
             int answerEnd = endOf(continuation, index);
-            if (!has(continuation, MessagePart.CONTENT) && !has(continuation, MessagePart.CALLS) && !isOnlyReasoning()) {
+            if (!has(continuation, MessagePart.CONTENT)
+                    && !has(continuation, MessagePart.CALLS)
+                    && !isOnlyReasoning()) {
                 throw unlearnable("the template omits the answer", continuation);
             }
             List<MatchResult> tokens = renderer.tokens().templateTokensIn(continuation, 0, continuation.length());
             for (MatchResult token : tokens) {
                 if (token.group().equals(renderer.endToken())) {
                     if (token.start() < answerEnd) {
-                        throw unlearnable("generation would stop at " + token.group() + " inside the answer", continuation);
+                        throw unlearnable(
+                                "generation would stop at " + token.group() + " inside the answer", continuation);
                     }
                     return token.end();
                 }

@@ -58,7 +58,8 @@ public final class PieceEncoder {
 
     private int lastSpecialTokenOffset(MarkedText text, int endOffset) {
         for (long lookback = INITIAL_LOOKBACK; ; lookback *= 8) {
-            List<MatchResult> matches = specialTokens.templateTokensIn(text, (int) Math.max(0, endOffset - lookback), endOffset);
+            List<MatchResult> matches =
+                    specialTokens.templateTokensIn(text, (int) Math.max(0, endOffset - lookback), endOffset);
             if (!matches.isEmpty()) {
                 return matches.get(matches.size() - 1).start();
             }

@@ -80,8 +80,8 @@ public final class SampleRule {
         StringBuilder text = new StringBuilder(lastKnown.text());
         try {
             while (targets.size() < answerIndexes.size()) {
-                List<Integer> window =
-                        answerIndexes.subList(targets.size() - 1, Math.min(answerIndexes.size(), targets.size() + WINDOW));
+                List<Integer> window = answerIndexes.subList(
+                        targets.size() - 1, Math.min(answerIndexes.size(), targets.size() + WINDOW));
                 if (!appendWindow(request, answerIndexes.get(0), window, text, targets)) {
                     return Optional.empty();
                 }
@@ -140,7 +140,8 @@ public final class SampleRule {
                 continue;
             }
             int headerOffset = plainText.substring(searchFrom, offset).lastIndexOf(assistantHeader);
-            spans.add(new Span(message, headerOffset < 0 ? offset : searchFrom + headerOffset + assistantHeader.length(), end));
+            spans.add(new Span(
+                    message, headerOffset < 0 ? offset : searchFrom + headerOffset + assistantHeader.length(), end));
             searchFrom = end;
         }
         return spans;

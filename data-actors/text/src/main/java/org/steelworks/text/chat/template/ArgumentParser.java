@@ -45,7 +45,8 @@ record ArgumentParser(Cursor cursor, ExpressionParser expressions) {
     private Argument argument() {
         if (cursor.acceptSymbol("*")) {
             Expression list = expressions.expression();
-            return (scope, positional, keywordArgs) -> positional.addAll(Values.list(scope.context(), list.evaluate(scope)));
+            return (scope, positional, keywordArgs) ->
+                    positional.addAll(Values.list(scope.context(), list.evaluate(scope)));
         }
         if (cursor.acceptSymbol("**")) {
             Expression map = expressions.expression();

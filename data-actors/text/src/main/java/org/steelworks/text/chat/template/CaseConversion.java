@@ -48,7 +48,8 @@ final class CaseConversion {
         }
         int second = text.offsetOf(1);
         return new TextBuilder(context)
-                .add(mapCodePoints(context, text.substring(0, second), c -> Character.toString(Character.toTitleCase(c))))
+                .add(mapCodePoints(
+                        context, text.substring(0, second), c -> Character.toString(Character.toTitleCase(c))))
                 .add(lower(context, text.substring(second, text.length())))
                 .build();
     }

@@ -24,10 +24,12 @@ interface Filter {
     static Filter named(String name) {
         return switch (name) {
             case "trim" ->
-                (context, value, args) -> TextMethods.strip(context, PythonFormat.text(context, value), args, true, true);
+                (context, value, args) ->
+                        TextMethods.strip(context, PythonFormat.text(context, value), args, true, true);
             case "upper" -> (context, value, args) -> CaseConversion.upper(context, PythonFormat.text(context, value));
             case "lower" -> (context, value, args) -> CaseConversion.lower(context, PythonFormat.text(context, value));
-            case "capitalize" -> (context, value, args) -> CaseConversion.capitalized(context, PythonFormat.text(context, value));
+            case "capitalize" ->
+                (context, value, args) -> CaseConversion.capitalized(context, PythonFormat.text(context, value));
             case "title" -> (context, value, args) -> title(context, PythonFormat.text(context, value));
             case "string" -> (context, value, args) -> PythonFormat.text(context, value);
             // Output is never HTML-escaped here, so "safe" only converts to a string.
@@ -106,7 +108,9 @@ interface Filter {
         List<Object> sorted = new ArrayList<>(Values.list(context, value));
         boolean caseSensitive = Values.isTruthy(values[1]);
         Comparator<Object> order = (a, b) -> Comparison.compare(
-                context, Selection.key(context, a, values[2], caseSensitive), Selection.key(context, b, values[2], caseSensitive));
+                context,
+                Selection.key(context, a, values[2], caseSensitive),
+                Selection.key(context, b, values[2], caseSensitive));
         sorted.sort(Values.isTruthy(values[0]) ? Collections.reverseOrder(order) : order);
         return sorted;
     }

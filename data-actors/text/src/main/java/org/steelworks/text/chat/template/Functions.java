@@ -26,8 +26,9 @@ final class Functions {
                         + PythonFormat.text(context, args.of(context, "raise_exception", "message")[0]));
             },
             TIME,
-            (context, args) -> TimeText.of(
-                    context, Values.text(context, args.of(context, TIME, "format")[0]).toString()),
+            (context, args) -> Strftime.of(
+                    context,
+                    Values.text(context, args.of(context, TIME, "format")[0]).toString()),
             "namespace",
             (context, args) -> new Namespace(fields(context, args)),
             "dict",

@@ -36,8 +36,9 @@ final class Json {
                         ? text.toString()
                         : " ".repeat(Math.max(0, Math.min(PythonFormat.MAX_NESTING, Values.toInt(context, indent))));
         boolean hasSeparators = separators instanceof List<?> list && list.size() == 2;
-        this.comma =
-                hasSeparators ? Values.text(context, ((List<?>) separators).get(0)) : MarkedText.of(isOneLine ? ", " : ",");
+        this.comma = hasSeparators
+                ? Values.text(context, ((List<?>) separators).get(0))
+                : MarkedText.of(isOneLine ? ", " : ",");
         this.colon = hasSeparators ? Values.text(context, ((List<?>) separators).get(1)) : MarkedText.of(": ");
     }
 
@@ -51,7 +52,8 @@ final class Json {
     private void write(Object value, int depth) {
         context.charge(1);
         if (depth > PythonFormat.MAX_NESTING) {
-            throw context.failure("it writes JSON of more than " + PythonFormat.MAX_NESTING + " lists within one another");
+            throw context.failure(
+                    "it writes JSON of more than " + PythonFormat.MAX_NESTING + " lists within one another");
         }
         if (value == null) {
             out.add("null");
@@ -70,7 +72,8 @@ final class Json {
             }
             end(list.isEmpty(), "[", "]", depth);
         } else {
-            throw context.failure(value instanceof Undefined missing ? missing.reason() : "it writes a function as JSON");
+            throw context.failure(
+                    value instanceof Undefined missing ? missing.reason() : "it writes a function as JSON");
         }
     }
 

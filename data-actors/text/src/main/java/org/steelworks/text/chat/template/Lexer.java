@@ -111,7 +111,8 @@ final class Lexer {
         if (end < 0) {
             throw new UnknownConstruct(lineOf(open), "a comment without end");
         }
-        String whitespaceControl = end > position && "-+".indexOf(source.charAt(end - 1)) >= 0 ? source.substring(end - 1, end) : "";
+        String whitespaceControl =
+                end > position && "-+".indexOf(source.charAt(end - 1)) >= 0 ? source.substring(end - 1, end) : "";
         position = end + 2;
         trimAfterTag(whitespaceControl, true);
     }
@@ -149,7 +150,8 @@ final class Lexer {
             }
             if (!tokenMatcher.region(position, source.length()).lookingAt()) {
                 throw new UnknownConstruct(
-                        lineOf(position), "the sign " + source.substring(position, source.offsetByCodePoints(position, 1)));
+                        lineOf(position),
+                        "the sign " + source.substring(position, source.offsetByCodePoints(position, 1)));
             }
             add(tokenMatcher, expectedClosers);
             position = tokenMatcher.end();

@@ -174,7 +174,7 @@ final class PostfixParser {
         int line = cursor.token().line();
         String name =
                 cursor.isSymbol("==") || cursor.isSymbol("!=") ? cursor.take().text() : cursor.name();
-        Check check = Check.named(name);
+        JinjaPredicate check = JinjaPredicate.named(name);
         if (check == null) {
             throw new UnknownConstruct(line, "the test 'is " + name + "'");
         }

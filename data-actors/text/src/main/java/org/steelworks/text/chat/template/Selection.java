@@ -40,15 +40,16 @@ final class Selection {
         return results;
     }
 
-    static Object select(RenderContext context, Object value, Arguments args, boolean byAttribute, boolean keepMatches) {
+    static Object select(
+            RenderContext context, Object value, Arguments args, boolean byAttribute, boolean keepMatches) {
         int argIndex = byAttribute ? 1 : 0;
         if (args.positional().size() < argIndex) {
             throw context.failure("it selects by a field without a name");
         }
-        Check check = (r, element, unused) -> Values.isTruthy(element);
+        JinjaPredicate check = (r, element, unused) -> Values.isTruthy(element);
         if (args.positional().size() > argIndex) {
             String name = Values.text(context, args.positional().get(argIndex)).toString();
-            check = Check.named(name);
+            check = JinjaPredicate.named(name);
             if (check == null) {
                 throw context.unsupported("the test '" + name + "'");
             }

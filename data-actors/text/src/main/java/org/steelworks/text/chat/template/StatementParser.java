@@ -30,7 +30,8 @@ record StatementParser(Cursor cursor, ExpressionParser expressions) {
         List<Statement> statements = new ArrayList<>();
         while (true) {
             Token token = cursor.take();
-            if (token.kind() == Kind.STATEMENT && endKeywords.contains(cursor.token().text())) {
+            if (token.kind() == Kind.STATEMENT
+                    && endKeywords.contains(cursor.token().text())) {
                 break;
             }
             if (token.kind() == Kind.END) {

@@ -59,28 +59,46 @@ final class TextMethods {
             }),
             Map.entry("removesuffix", (context, text, args) -> {
                 String substring = singleArg(context, args).toString();
-                return text.toString().endsWith(substring) ? text.substring(0, text.length() - substring.length()) : text;
+                return text.toString().endsWith(substring)
+                        ? text.substring(0, text.length() - substring.length())
+                        : text;
             }),
             Map.entry("replace", (context, text, args) -> {
                 Object[] values = args.of(context, "replace", "old", "new", "count");
                 return replace(context, text, values);
             }),
-            Map.entry("join", (context, text, args) -> join(context, Values.list(context, args.of(context, "join", "list")[0]), text)),
+            Map.entry(
+                    "join",
+                    (context, text, args) ->
+                            join(context, Values.list(context, args.of(context, "join", "list")[0]), text)),
             Map.entry("find", (context, text, args) -> find(text, singleArg(context, args), false)),
             Map.entry("rfind", (context, text, args) -> find(text, singleArg(context, args), true)),
-            Map.entry("index", (context, text, args) -> requireFound(context, find(text, singleArg(context, args), false))),
-            Map.entry("rindex", (context, text, args) -> requireFound(context, find(text, singleArg(context, args), true))),
+            Map.entry(
+                    "index",
+                    (context, text, args) -> requireFound(context, find(text, singleArg(context, args), false))),
+            Map.entry(
+                    "rindex",
+                    (context, text, args) -> requireFound(context, find(text, singleArg(context, args), true))),
             Map.entry("count", (context, text, args) -> {
                 String substring = singleArg(context, args).toString();
                 return substring.isEmpty()
                         ? text.codePointCount() + 1L
-                        : TextSplitting.split(text, substring, Integer.MAX_VALUE).size() - 1L;
+                        : TextSplitting.split(text, substring, Integer.MAX_VALUE)
+                                        .size()
+                                - 1L;
             }),
-            Map.entry("upper", (context, text, args) -> CaseConversion.upper(context, requireNoArgs(context, text, args))),
-            Map.entry("lower", (context, text, args) -> CaseConversion.lower(context, requireNoArgs(context, text, args))),
-            Map.entry("title", (context, text, args) -> CaseConversion.title(context, requireNoArgs(context, text, args))),
             Map.entry(
-                    "capitalize", (context, text, args) -> CaseConversion.capitalized(context, requireNoArgs(context, text, args))),
+                    "upper",
+                    (context, text, args) -> CaseConversion.upper(context, requireNoArgs(context, text, args))),
+            Map.entry(
+                    "lower",
+                    (context, text, args) -> CaseConversion.lower(context, requireNoArgs(context, text, args))),
+            Map.entry(
+                    "title",
+                    (context, text, args) -> CaseConversion.title(context, requireNoArgs(context, text, args))),
+            Map.entry(
+                    "capitalize",
+                    (context, text, args) -> CaseConversion.capitalized(context, requireNoArgs(context, text, args))),
             Map.entry("isupper", (context, text, args) -> {
                 String string = requireNoArgs(context, text, args).toString();
                 return string.codePoints().anyMatch(Character::isUpperCase)
@@ -91,13 +109,21 @@ final class TextMethods {
                 return string.codePoints().anyMatch(Character::isLowerCase)
                         && string.codePoints().noneMatch(Character::isUpperCase);
             }),
-            Map.entry("isalpha", (context, text, args) -> allMatch(requireNoArgs(context, text, args), Character::isLetter)),
+            Map.entry(
+                    "isalpha",
+                    (context, text, args) -> allMatch(requireNoArgs(context, text, args), Character::isLetter)),
             Map.entry(
                     "isalnum",
                     (context, text, args) -> allMatch(requireNoArgs(context, text, args), Character::isLetterOrDigit)),
-            Map.entry("isdigit", (context, text, args) -> allMatch(requireNoArgs(context, text, args), Character::isDigit)),
-            Map.entry("isdecimal", (context, text, args) -> allMatch(requireNoArgs(context, text, args), Character::isDigit)),
-            Map.entry("isnumeric", (context, text, args) -> allMatch(requireNoArgs(context, text, args), Character::isDigit)),
+            Map.entry(
+                    "isdigit",
+                    (context, text, args) -> allMatch(requireNoArgs(context, text, args), Character::isDigit)),
+            Map.entry(
+                    "isdecimal",
+                    (context, text, args) -> allMatch(requireNoArgs(context, text, args), Character::isDigit)),
+            Map.entry(
+                    "isnumeric",
+                    (context, text, args) -> allMatch(requireNoArgs(context, text, args), Character::isDigit)),
             Map.entry(
                     "isspace",
                     (context, text, args) -> allMatch(requireNoArgs(context, text, args), PythonCharacters::isSpace)),

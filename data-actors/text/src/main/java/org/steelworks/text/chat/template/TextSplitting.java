@@ -33,7 +33,9 @@ final class TextSplitting {
         List<Object> pieces = new ArrayList<>();
         String string = text.toString();
         int from = 0;
-        for (int offset = string.indexOf(separator); offset >= 0 && pieces.size() < maxSplits; offset = string.indexOf(separator, from)) {
+        for (int offset = string.indexOf(separator);
+                offset >= 0 && pieces.size() < maxSplits;
+                offset = string.indexOf(separator, from)) {
             pieces.add(text.substring(from, offset));
             from = offset + separator.length();
         }

@@ -16,7 +16,8 @@ public record Arguments(List<Object> positional, Map<String, Object> named) {
         Object[] values = new Object[parameters.length];
         Arrays.fill(values, Undefined.ARGUMENT);
         if (positional.size() > parameters.length) {
-            throw context.failure(function + " is given " + positional.size() + " values and takes " + parameters.length);
+            throw context.failure(
+                    function + " is given " + positional.size() + " values and takes " + parameters.length);
         }
         Set<String> unusedKeywords = new HashSet<>(named.keySet());
         for (int i = 0; i < parameters.length; i++) {

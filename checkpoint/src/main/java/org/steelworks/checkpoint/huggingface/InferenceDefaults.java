@@ -1,0 +1,112 @@
+package org.steelworks.checkpoint.huggingface;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
+import org.steelworks.checkpoint.format.FormatException;
+import org.steelworks.core.digest.CanonicalJson;
+
+/**
+ * The prompting and sampling settings of an exported model.
+ *
+ * @param chat the chat format used in fine-tuning, or null to keep the tokenizer files unchanged
+ * @param generationConfig the content of {@code generation_config.json}, or null for the defaults of a model that Steelworks
+ *     pretrained
+ */
+public record InferenceDefaults(Chat chat, ObjectNode generationConfig) {
+    /** The settings of a model that Steelworks pretrained. */
+    public static final InferenceDefaults PRETRAINED = new InferenceDefaults(null, null);
+
+    /** The key in {@code tokenizer_config.json} that marks a model fine-tuned by Steelworks. */
+    static final String END_KEY = "steelworks_end_token";
+
+    private static final String GENERATION_CONFIG_FILE = "generation_config.json";
+    private static final String EOS_KEY = "eos_token_id";
+
+    /**
+     * The chat format that a model was fine-tuned with.
+     *
+     * @param template the Jinja chat template
+     * @param endToken the token that ends a response
+     */
+    public record Chat(String template, String endToken, int endTokenId) {}
+
+    /** Returns the end-of-response token if the folder is an export of a fine-tuned model. */
+    public static Optional<String> endToken(Path folder) throws IOException {
+        return Optional.ofNullable(
+                object(folder.resolve("tokenizer_config.json")).path(END_KEY).textValue());
+    }
+
+    /** Returns whether a Hugging Face folder has a {@code generation_config.json}. */
+    public static boolean hasGenerationConfig(Path folder) {
+        return Files.isRegularFile(folder.resolve(GENERATION_CONFIG_FILE));
+    }
+
+    /**
+     * Reads a folder's {@code generation_config.json}. Missing special token ids are taken from {@code config.json}.
+     */
+    public static ObjectNode readGenerationConfig(Path folder) throws IOException {
+        ObjectNode generationConfig = object(folder.resolve(GENERATION_CONFIG_FILE));
+        // with this key, some versions of transformers replace the settings by those of config.json
+        generationConfig.remove("_from_model_config");
+        ObjectNode config = object(folder.resolve("config.json"));
+        for (String key : List.of("bos_token_id", EOS_KEY, "pad_token_id")) {
+            if (!generationConfig.hasNonNull(key) && config.hasNonNull(key)) {
+                generationConfig.set(key, config.get(key));
+            }
+        }
+        return generationConfig;
+    }
+
+    /** Returns the EOS token ids in a generation config, or an empty list if the config is null. */
+    public static List<Integer> eosTokenIds(ObjectNode generationConfig) {
+        if (generationConfig == null) {
+            return List.of();
+        }
+        JsonNode eosIds = generationConfig.path(EOS_KEY);
+        return (eosIds.isArray() ? StreamSupport.stream(eosIds.spliterator(), false) : Stream.of(eosIds))
+                .filter(eosId -> eosId.isInt() && eosId.intValue() >= 0)
+                .map(JsonNode::intValue)
+                .toList();
+    }
+
+    /** Returns the content of {@code generation_config.json}, with the chat end token added to the EOS ids. */
+    ObjectNode generationConfigOrDefault(ObjectNode defaults) {
+        ObjectNode settings = generationConfig == null ? defaults : generationConfig.deepCopy();
+        if (chat == null) {
+            return settings;
+        }
+        JsonNode configuredEos = settings.path(EOS_KEY);
+        ArrayNode eosIds = settings.arrayNode();
+        if (configuredEos.isArray()) {
+            configuredEos.forEach(eosIds::add);
+        } else if (configuredEos.isIntegralNumber()) {
+            eosIds.add(configuredEos);
+        }
+        for (JsonNode eosId : eosIds) {
+            if (eosId.asLong() == chat.endTokenId()) {
+                return settings;
+            }
+        }
+        return settings.set(EOS_KEY, eosIds.insert(0, chat.endTokenId()));
+    }
+
+    /** Reads a JSON object. Returns an empty object if the file does not exist. */
+    private static ObjectNode object(Path file) throws IOException {
+        if (!Files.isRegularFile(file)) {
+            return JsonNodeFactory.instance.objectNode();
+        }
+        if (CanonicalJson.read(Files.readString(file), file.toString()) instanceof ObjectNode object) {
+            return object;
+        }
+        throw new FormatException(file + ": a JSON object was expected");
+    }
+}

@@ -1,0 +1,230 @@
+package org.steelworks.core.job;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.DispatcherSelector;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.steelworks.core.hub.HubReference;
+import org.steelworks.core.id.JobId;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.recipe.RecipeReader;
+
+/**
+ * Manages the runs of active jobs. It spawns them as children of the scheduler, forwards commands, and keeps their
+ * results until those are journalled. A job's next run starts once the previous run's actor has terminated.
+ */
+final class ActiveRuns {
+    /** An update from a run. */
+    record Updated(JobId job, long run, RunUpdate update) implements JobScheduler.Internal {}
+
+    static final String RECIPE_FILE = "recipe.resolved.yaml";
+
+    private final ActorContext<JobScheduler.Command> context;
+    private final RecipeReader recipes;
+    private final RunLauncher launcher;
+    private final boolean sharedJournal;
+    private final Map<JobId, RunSlot> slots = new HashMap<>();
+    private final Map<ActorRef<?>, JobId> jobByActor = new HashMap<>();
+    private long lastRunNumber;
+
+    /** @param sharedJournal whether earlier runs may have been on another node */
+    ActiveRuns(
+            ActorContext<JobScheduler.Command> context,
+            RecipeReader recipes,
+            RunLauncher launcher,
+            boolean sharedJournal) {
+        this.context = context;
+        this.recipes = recipes;
+        this.launcher = launcher;
+        this.sharedJournal = sharedJournal;
+    }
+
+    /**
+     * Starts a job's run. It reports {@link RunUpdate.Failed} if the recipe is no longer readable or the run's files
+     * are on another node.
+     *
+     * @param resume whether the folder may contain earlier progress
+     * @param restarts the number of restarts without progress beyond {@code stepAtRestart}
+     */
+    void launch(Job job, long fence, boolean resume, int restarts, long stepAtRestart) {
+        ActorRef<JobScheduler.Command> self = context.getSelf();
+        JobId id = job.id();
+        long number = ++lastRunNumber;
+        String refusal = resume && job.isTraining() && !Files.isDirectory(Path.of(job.dir()))
+                ? MissingFolderRule.refusal(job.dir(), job.step(), sharedJournal)
+                : "";
+        if (!refusal.isEmpty()) {
+            RunSlot failedSlot = new RunSlot(number, restarts, stepAtRestart, job.minWorkers(), null, null);
+            RunUpdate failed = new RunUpdate.Failed(job.step(), refusal);
+            failedSlot.applyUpdate(failed);
+            slots.put(id, failedSlot);
+            self.tell(new Updated(id, number, failed));
+            return;
+        }
+        ActorRef<RunUpdate> updates = context.spawnAnonymous(Behaviors.receiveMessage(update -> {
+            self.tell(new Updated(id, number, update));
+            return Behaviors.same();
+        }));
+        boolean confined = JobOwner.isConfined(job.owner());
+        Behavior<RunCommand> run = RecipeReadResult.readThen(
+                () -> recipe(job),
+                reading -> reading.refusal() != null
+                        ? failed(job, reading.refusal(), updates)
+                        : launcher.launch(new RunRequest(
+                                id,
+                                reading.recipe(),
+                                Path.of(job.dir()),
+                                resume,
+                                job.workers(),
+                                fence,
+                                updates,
+                                self,
+                                job.newChapter(),
+                                confined,
+                                job.inputs())));
+        // Download hub models before reading the recipe. After a failover, this node may not even have a model's
+        // configuration.
+        List<HubReference> models = recipes.hubNames(job.recipe(), RECIPE_FILE, Path.of(job.dir()));
+        ActorRef<RunCommand> actor = context.spawnAnonymous(
+                models.isEmpty()
+                        ? run
+                        : launcher.downloadAndLaunch(
+                                new DownloadRequest(models, job.step(), updates, () -> run, confined)),
+                DispatcherSelector.blocking());
+        context.watch(actor);
+        jobByActor.put(actor, id);
+        slots.put(id, new RunSlot(number, restarts, stepAtRestart, job.minWorkers(), actor, updates));
+        if (job.state() == JobState.STOPPING) {
+            actor.tell(new RunCommand.Stop());
+        }
+    }
+
+    private static Behavior<RunCommand> failed(Job job, String refusal, ActorRef<RunUpdate> updates) {
+        updates.tell(new RunUpdate.Failed(job.step(), refusal));
+        return Behaviors.receiveMessage(command -> {
+            if (command instanceof RunCommand.ChangeData request) {
+                refuse(request, refusal);
+            }
+            return Behaviors.same();
+        });
+    }
+
+    private static void refuse(RunCommand.ChangeData request, String refusal) {
+        request.replyTo()
+                .tell(new JobAnswer.Refused(
+                        JobAnswer.Cause.INVALID_RECIPE, refusal, "Restore the files that the recipe needs"));
+    }
+
+    private Recipe storedRecipe(Job job) throws IOException {
+        Path dir = Path.of(job.dir());
+        if (job.inputs() != null) {
+            launcher.requireInputs(job.recipe(), dir, job.owner(), job.inputs());
+        }
+        return read(job, List.of());
+    }
+
+    private Recipe read(Job job, List<String> options) throws IOException {
+        return launcher.read(new RecipeSource(job.recipe(), RECIPE_FILE, job.dir(), options), recipes);
+    }
+
+    /** Reads the job's recipe, and lowers {@code cluster.workers.min} if the job was scaled below it. */
+    private Recipe recipe(Job job) throws IOException {
+        Recipe recipe = storedRecipe(job);
+        return !job.isTraining() || recipe.spec().cluster().minWorkers() <= job.minWorkers()
+                ? recipe
+                : read(job, List.of("cluster.workers.min=" + job.minWorkers()));
+    }
+
+    /**
+     * Changes a job's data, through its run if it has one. The request is refused if the recipe is no longer readable.
+     */
+    void changeData(Job job, long fence, RunCommand.ChangeData request) {
+        RunSlot slot = slots.get(job.id());
+        if (slot != null && slot.isAlive()) {
+            slot.actor().tell(request);
+            return;
+        }
+        context.spawnAnonymous(RecipeReadResult.<Void>readThen(() -> storedRecipe(job), reading -> {
+            if (reading.refusal() != null) {
+                refuse(request, reading.refusal());
+                return Behaviors.stopped();
+            }
+            return launcher.changeData(new DataRequest(job.id(), reading.recipe(), Path.of(job.dir()), fence, request));
+        }));
+    }
+
+    /** The run of a job, or null. */
+    RunSlot find(JobId job) {
+        return slots.get(job);
+    }
+
+    /** Returns whether the job has a run actor that has not terminated. */
+    boolean hasActor(JobId job) {
+        return jobByActor.containsValue(job);
+    }
+
+    /** Returns the jobs whose run is alive. */
+    List<JobId> liveJobs() {
+        return slots.keySet().stream().filter(job -> slots.get(job).isAlive()).toList();
+    }
+
+    /** Returns the jobs that have a live run, or an ended run whose result is not yet journalled. */
+    Set<JobId> jobs() {
+        return new HashSet<>(slots.keySet());
+    }
+
+    void tell(JobId job, RunCommand command) {
+        RunSlot slot = slots.get(job);
+        if (slot != null && slot.isAlive()) {
+            slot.actor().tell(command);
+        }
+    }
+
+    /** Applies an update and returns the run's slot, or null if that run has already ended. */
+    RunSlot updated(Updated updated) {
+        RunSlot slot = slots.get(updated.job());
+        if (slot == null || slot.runNumber() != updated.run() || !slot.isAlive()) {
+            return null;
+        }
+        slot.applyUpdate(updated.update());
+        if (!slot.isAlive()) {
+            stop(slot);
+        }
+        return slot;
+    }
+
+    /**
+     * Handles the termination of an actor.
+     *
+     * @return the job whose run thereby ended without a result, or null
+     */
+    JobId onTerminated(ActorRef<?> actor) {
+        JobId job = jobByActor.remove(actor);
+        RunSlot slot = job == null ? null : slots.get(job);
+        return slot != null && slot.isAlive() && slot.actor().equals(actor) ? job : null;
+    }
+
+    /** Stops and removes a job's run. */
+    void remove(JobId job) {
+        RunSlot slot = slots.remove(job);
+        if (slot != null) {
+            stop(slot);
+        }
+    }
+
+    private void stop(RunSlot slot) {
+        if (slot.actor() != null) {
+            context.stop(slot.actor());
+            context.stop(slot.updates());
+        }
+    }
+}

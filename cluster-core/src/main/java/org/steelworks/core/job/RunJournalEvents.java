@@ -1,0 +1,103 @@
+package org.steelworks.core.job;
+
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import org.steelworks.core.id.JobId;
+
+/** Creates the journal events for run progress that has not been recorded yet. */
+record RunJournalEvents(ActiveRuns runs, Clock clock) {
+
+    /**
+     * Returns a journal write for the first run whose current generation or rolled-back step count is not yet recorded,
+     * or null if there is no such run.
+     */
+    JournalLink.Write nextRegroupWrite(JobTable table, Consumer<JobId> onWritten) {
+        for (JobId id : runs.jobs()) {
+            RunSlot slot = runs.find(id);
+            RunUpdate.Regrouped current = slot.group();
+            JobEvent.Regrouped journalled = table.latestGeneration(id);
+            long lostSteps = slot.unrecordedLostSteps();
+            if (current == null
+                    || table.find(id) == null
+                    || (lostSteps == 0 && current.generation() == (journalled == null ? 0 : journalled.generation()))) {
+                continue;
+            }
+            long totalLostSteps = lostSteps + (journalled == null ? 0 : journalled.lostSteps());
+            JobEvent event = new JobEvent.Regrouped(
+                    table.fence(),
+                    clock.millis(),
+                    id.value(),
+                    current.generation(),
+                    current.members().size(),
+                    totalLostSteps);
+            return new JournalLink.Write(
+                    List.of(event),
+                    () -> {
+                        slot.markLostStepsRecorded(lostSteps);
+                        onWritten.accept(id);
+                    },
+                    null);
+        }
+        return null;
+    }
+
+    /** Returns a Running event for each STARTING job whose run has reported progress. */
+    List<JobEvent> runningEvents(JobTable table) {
+        List<JobEvent> events = new ArrayList<>();
+        for (JobId id : runs.liveJobs()) {
+            Job job = table.find(id);
+            RunUpdate.Progress progress = runs.find(id).progress();
+            RunUpdate.UnitProgress unitProgress = runs.find(id).unitProgress();
+            if (job == null || job.state() != JobState.STARTING) {
+                continue;
+            }
+            if (progress != null) {
+                // If the recipe sets epochs, only the run can compute the number of steps.
+                long steps = job.steps() == 0 ? progress.steps() : 0;
+                events.add(new JobEvent.Running(
+                        table.fence(), clock.millis(), id.value(), progress.step(), progress.generation(), steps));
+            } else if (unitProgress != null) {
+                events.add(new JobEvent.Running(
+                        table.fence(),
+                        clock.millis(),
+                        id.value(),
+                        unitProgress.unitsDone(),
+                        0,
+                        unitProgress.unitsTotal()));
+            }
+        }
+        return events;
+    }
+
+    /**
+     * Returns the event for a run that ended during node shutdown. A job that was only suspended stays active, and just
+     * its progress is recorded.
+     *
+     * @return null if the journal is up to date
+     */
+    JobEvent shutdownEvent(JobTable table, Job job, RunUpdate result) {
+        if (!(result instanceof RunUpdate.Stopped stopped) || job.state() == JobState.STOPPING) {
+            return finalEvent(table, job.id(), result);
+        }
+        return job.state() == JobState.RUNNING && stopped.step() > job.step()
+                ? new JobEvent.Running(
+                        table.fence(), clock.millis(), job.id().value(), stopped.step(), job.generation(), 0)
+                : null;
+    }
+
+    /** Returns the event for a run's final result. */
+    JobEvent finalEvent(JobTable table, JobId job, RunUpdate result) {
+        String id = job.value();
+        long now = clock.millis();
+        if (result instanceof RunUpdate.Finished finished) {
+            return new JobEvent.Succeeded(table.fence(), now, id, finished.step());
+        }
+        if (result instanceof RunUpdate.Stopped stopped) {
+            return new JobEvent.Stopped(table.fence(), now, id, stopped.step());
+        }
+        RunUpdate.Failed failed = (RunUpdate.Failed) result;
+        return JobEvent.Failed.of(table.fence(), now, id, failed.step(), failed.cause());
+    }
+}

@@ -1,0 +1,116 @@
+package org.steelworks.core.step;
+
+import java.util.Arrays;
+import java.util.List;
+import org.steelworks.core.protocol.StepNotice;
+
+/** Reports the results of steps to the coordinator. No step waits for an answer to these reports. */
+final class StepReporter {
+    private static final long RESEND_STABLE_NS = 1_000_000_000L;
+    /** Steps between two speed reports. */
+    private static final int SPEED_REPORT_INTERVAL = 4;
+
+    private final StepSpec spec;
+    private final MemberContext context;
+    private final StepProgress progress;
+    private final UnrecordedSteps unrecorded;
+    private final WeightDigests digests;
+    private final ValidationTracker validation;
+    private final StepPort port;
+    /** The minimum compute time per step since the last speed report. */
+    private long minComputeNs = Long.MAX_VALUE;
+
+    private long stableSentNs;
+
+    StepReporter(
+            StepSpec spec,
+            MemberContext context,
+            StepProgress progress,
+            UnrecordedSteps unrecorded,
+            WeightDigests digests,
+            ValidationTracker validation,
+            StepPort port) {
+        this.spec = spec;
+        this.context = context;
+        this.progress = progress;
+        this.unrecorded = unrecorded;
+        this.digests = digests;
+        this.validation = validation;
+        this.port = port;
+    }
+
+    void onGenerationStarted() {
+        minComputeNs = Long.MAX_VALUE;
+    }
+
+    /** Reports the speed of this member every few steps, and any wait for data. */
+    void reportComputed(long durationNs) {
+        // Member 0 reports its data wait as part of its stable steps.
+        if (context.index() != 0 && context.current().dataWaitNs > 0) {
+            port.report(
+                    new StepNotice.Waited(context.generation(), context.current().step, context.current().dataWaitNs));
+        }
+        minComputeNs = Math.min(minComputeNs, durationNs);
+        if (context.memberCount() > 1 && context.current().step % SPEED_REPORT_INTERVAL == 0) {
+            port.report(new StepNotice.Computed(context.generation(), context.current().step, minComputeNs));
+            minComputeNs = Long.MAX_VALUE;
+        }
+    }
+
+    /**
+     * Reports the stable steps, from member 0 only. A step is stable, and can no longer be lost, once every Prepared of
+     * the next step has arrived.
+     */
+    void reportStable() {
+        if (context.index() != 0) {
+            return;
+        }
+        port.report(new StepNotice.Stable(
+                context.generation(), progress.decidedStep(), unrecorded.through(progress.decidedStep() - 1)));
+    }
+
+    void resendStable(long nowNs) {
+        if (nowNs - stableSentNs > RESEND_STABLE_NS) {
+            stableSentNs = nowNs;
+            reportStable();
+        }
+    }
+
+    /** Reports the first replica whose digest differs from its primary's, and returns whether there is one. */
+    boolean reportReplicaMismatch(List<Prepared> preparedMessages) {
+        for (int peer = 0; peer < preparedMessages.size(); peer++) {
+            int bucket = digests.firstMismatch(preparedMessages.get(peer));
+            if (bucket >= 0) {
+                port.report(new StepNotice.Differs(context.generation(), progress.decidedStep(), bucket, peer));
+                return true;
+            }
+        }
+        return false;
+    }
+
+    void reportNonFinite(OutcomeRule.Outcome outcome) {
+        if (!context.current().reportedNonFinite) {
+            context.current().reportedNonFinite = true;
+            port.report(new StepNotice.NonFinite(
+                    context.generation(),
+                    context.current().step,
+                    outcome.decision().gradientDigest(),
+                    outcome.reason()));
+        }
+    }
+
+    /** Reports the last step once its digests and its validation are complete. */
+    void reportFinished() {
+        if (digests.isPending() || validation.hasPendingBatches()) {
+            return;
+        }
+        reportStable();
+        port.report(new StepNotice.Finished(
+                context.generation(),
+                progress.decidedStep(),
+                progress.lastStep(),
+                Arrays.stream(context.primaryBuckets()).boxed().toList(),
+                progress.isWeightsDigestDue(spec) ? List.of(digests.primaryDigests()) : List.of(),
+                validation.losses()));
+    }
+}

@@ -1,0 +1,51 @@
+package org.steelworks.core.run;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.generation.Decision;
+import org.steelworks.core.generation.StableStep;
+import org.steelworks.core.run.machine.RunNotice;
+
+class DataStallMonitorTest {
+    private static final long SECOND = 1_000_000_000L;
+
+    private final List<RunNotice> events = new ArrayList<>();
+    private final DataStallMonitor waits = new DataStallMonitor(events::add);
+    private long step;
+
+    private StableStep next(long waitNs) {
+        step++;
+        Decision decision =
+                new Decision(step, true, step, 1, 1, 1, 1, new Digest128(1, 1), null, null, null, List.of());
+        return waits.record(new StableStep(decision, 10 * SECOND, waitNs));
+    }
+
+    @Test
+    void shouldRecordTheLongestWaitOfTheGeneration() {
+        waits.generation(2);
+        waits.recordWait(2, 1, 70);
+        waits.recordWait(2, 1, 30);
+        waits.recordWait(1, 1, 900);
+        waits.recordWait(2, 2, 10);
+        assertThat(next(50).blocksWaitNs()).isEqualTo(70);
+        assertThat(next(50).blocksWaitNs()).isEqualTo(50);
+    }
+
+    @Test
+    void shouldAlertOnceAndRecoverOnlyWellBelowTheLimit() {
+        for (long percent : new long[] {9, 20, 30, 7, 4}) {
+            for (int i = 0; i < 5; i++) {
+                next(percent * SECOND / 10);
+            }
+        }
+        assertThat(events)
+                .extracting(RunNotice::type)
+                .containsExactly(RunNotice.Type.DATA_SLOW, RunNotice.Type.DATA_STEADY);
+        assertThat(events).extracting(RunNotice::step).containsExactly(10L, 25L);
+        assertThat(events.get(0).reason()).contains("20 %");
+    }
+}

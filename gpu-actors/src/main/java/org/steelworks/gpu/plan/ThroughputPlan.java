@@ -1,0 +1,181 @@
+package org.steelworks.gpu.plan;
+
+import org.steelworks.core.model.FlopCount;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.tensor.DType;
+
+/**
+ * Estimates a run's speed by extrapolating from measured steps of scaled-down models. A step consists of the busiest
+ * worker's leaves, which scale with layers and vocabulary, and an update, which scales with parameters. Use
+ * {@link #withExtraStepTime} to add communication time.
+ *
+ * @param stepSeconds the duration of a step
+ * @param tokensPerSecond the throughput of all workers together
+ * @param validationSeconds the duration of all validations
+ * @param totalSeconds the duration of all steps and validations
+ */
+public record ThroughputPlan(
+        double stepSeconds, double tokensPerSecond, double validationSeconds, double totalSeconds) {
+    /** The forward pass's fraction of the combined forward and backward time. */
+    private static final double FORWARD_FRACTION = 1.0 / 3;
+
+    /** The assumed PCIe bandwidth. Each step copies bf16 weights to the GPU and gradients back. */
+    private static final double PCIE_BYTES_PER_SECOND = 25e9;
+
+    /**
+     * The dimensions of the measurements, which use the run's model with fewer layers and a different vocabulary.
+     *
+     * @param sequences the sequences per leaf, in one micro-batch
+     * @param length the sequence length
+     * @param smallVocab the vocabulary size of three of the four measurements
+     * @param largeVocab the vocabulary size of the fourth
+     */
+    public record BenchmarkShape(int sequences, int length, int smallVocab, int largeVocab) {
+        private static final int MAX_LENGTH = 512;
+        private static final int MAX_TOKENS = 1024;
+        private static final int MAX_VOCAB = 8192;
+
+        /**
+         * Chooses a shape that is measurable in seconds but has matmuls like the run's. A GPU gets the real micro-batch
+         * and head, because smaller ones would measure only kernel launch overhead.
+         */
+        public static BenchmarkShape of(TrainSpec train, ModelSpec model, int length) {
+            if (train.device() == TrainSpec.Device.CUDA) {
+                return new BenchmarkShape(
+                        train.microBatch(), length, Math.max(1, model.vocabSize() / 4), model.vocabSize());
+            }
+            int cappedLength = Math.min(length, MAX_LENGTH);
+            int large = Math.min(model.vocabSize(), MAX_VOCAB);
+            return new BenchmarkShape(
+                    Math.max(1, Math.min(train.microBatch(), MAX_TOKENS / cappedLength)),
+                    cappedLength,
+                    Math.max(1, large / 4),
+                    large);
+        }
+    }
+
+    /**
+     * The measured step times in seconds.
+     *
+     * @param baseline the baseline: one layer, the small vocabulary and one leaf
+     * @param twoLayers the baseline with two layers
+     * @param largeVocab the baseline with the large vocabulary
+     * @param twoLeaves the baseline with two leaves
+     */
+    public record Times(double baseline, double twoLayers, double largeVocab, double twoLeaves) {}
+
+    /**
+     * The size of one validation.
+     *
+     * @param batches the number of micro-batches, or 0 without validation sets
+     * @param length their sequence length
+     */
+    public record Validation(int batches, int length) {}
+
+    /**
+     * The fractions of a micro-batch's positions that are computed. Shared prompts make them less than 1.
+     *
+     * @param layers the fraction computed by the transformer layers
+     * @param head the fraction computed by the LM head
+     */
+    public record ComputedFractions(double layers, double head) {
+        public static final ComputedFractions ALL = new ComputedFractions(1, 1);
+    }
+
+    /**
+     * @param workers the number of workers
+     * @param replicas the number of holders per bucket
+     * @param coreFraction the fraction of a core available to each worker thread, at most 1
+     */
+    public static ThroughputPlan of(
+            ModelSpec model,
+            TrainSpec train,
+            int length,
+            ComputedFractions computed,
+            BenchmarkShape shape,
+            Times times,
+            int workers,
+            int replicas,
+            double coreFraction,
+            Validation validationSize) {
+        double baselineParameters = parameters(model, 1, shape.smallVocab());
+        // on a busy machine two leaves may be measured as faster than one
+        double leafSeconds = Math.max(times.baseline() / 100, times.twoLeaves() - times.baseline());
+        double secondsPerParameter = Math.max(0, times.baseline() - leafSeconds) / baselineParameters;
+        double layerSeconds = withoutUpdate(
+                times.twoLayers() - times.baseline(),
+                secondsPerParameter * (parameters(model, 2, shape.smallVocab()) - baselineParameters));
+        double vocabularySeconds = withoutUpdate(
+                times.largeVocab() - times.baseline(),
+                secondsPerParameter * (parameters(model, 1, shape.largeVocab()) - baselineParameters));
+        int vocabDifference = Math.max(1, shape.largeVocab() - shape.smallVocab());
+        double secondsPerVocabRow = vocabularySeconds / vocabDifference;
+        double fixedSeconds = Math.max(0, leafSeconds - layerSeconds - secondsPerVocabRow * shape.smallVocab());
+
+        double tokenScale = (double) train.microBatch() * length / (shape.sequences() * (double) shape.length());
+        double layerScale = tokenScale * computed.layers() * flops(model, length) / flops(model, shape.length());
+        double forwardBackwardSeconds = tokenScale
+                        * (computed.layers() * fixedSeconds + computed.head() * secondsPerVocabRow * model.vocabSize())
+                + layerScale * layerSeconds * model.layers();
+        double recomputeSeconds =
+                layerScale * layerSeconds * Math.min(train.recomputeLayers(), model.layers()) * FORWARD_FRACTION;
+        double microBatchSeconds = forwardBackwardSeconds + recomputeSeconds;
+        long leaves = (train.leaves() + (long) workers - 1) / workers;
+        double updateFraction = (1.0 + replicas) / (2.0 * workers);
+        // a worker also copies the buckets that it does not update to and from its GPU
+        int bytes = DType.BF16.bytes() + train.reduceDtype().dtype().bytes();
+        double copySecondsPerParameter =
+                train.device() == TrainSpec.Device.CUDA ? (1 - updateFraction) * bytes / PCIE_BYTES_PER_SECOND : 0;
+        double updateSeconds = (secondsPerParameter * updateFraction + copySecondsPerParameter)
+                * parameters(model, model.layers(), model.vocabSize());
+        double step = (leaves * train.accumulate() * microBatchSeconds + updateSeconds) / coreFraction;
+
+        long batches = (validationSize.batches() + (long) workers - 1) / workers;
+        double validation = validations(train)
+                * batches
+                * forwardBackwardSeconds
+                * FORWARD_FRACTION
+                * validationSize.length()
+                / length
+                / coreFraction;
+        double tokensPerStep = (double) train.globalBatch() * length;
+        return new ThroughputPlan(step, tokensPerStep / step, validation, train.steps() * step + validation);
+    }
+
+    /** Returns a plan in which each step waits the given time for the network. */
+    public ThroughputPlan withExtraStepTime(double seconds, long steps) {
+        double step = stepSeconds + seconds;
+        return new ThroughputPlan(
+                step, tokensPerSecond * stepSeconds / step, validationSeconds, totalSeconds + steps * seconds);
+    }
+
+    /** Returns a plan in which each step adds a forward pass of a reference model. */
+    public ThroughputPlan withReferencePass(long steps) {
+        return withExtraStepTime(stepSeconds * FORWARD_FRACTION, steps);
+    }
+
+    private static double withoutUpdate(double seconds, double updateSeconds) {
+        return Math.max(0, seconds - updateSeconds);
+    }
+
+    /** Counts the validations: one before the first step, one per interval and one after the last step. */
+    private static long validations(TrainSpec train) {
+        long interval = train.validateEvery();
+        if (interval == 0) {
+            return 0;
+        }
+        return 1 + train.steps() / interval + (train.steps() % interval == 0 ? 0 : 1);
+    }
+
+    /** A layer's FLOPs per token, up to a factor that does not depend on the length. */
+    private static double flops(ModelSpec model, int length) {
+        double withLayer = FlopCount.ofSequence(model.withSize(2, 1), length);
+        return (withLayer - FlopCount.ofSequence(model.withSize(1, 1), length)) / length;
+    }
+
+    private static double parameters(ModelSpec model, int layers, int vocab) {
+        return ParameterTable.of(model.withSize(layers, vocab)).elements();
+    }
+}

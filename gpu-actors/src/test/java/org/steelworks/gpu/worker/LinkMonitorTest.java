@@ -1,0 +1,107 @@
+package org.steelworks.gpu.worker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.steelworks.core.aeron.Endpoint;
+
+class LinkMonitorTest {
+    private static final long TICK_NS = 5_000_000;
+    private static final Endpoint LOCAL = new Endpoint("gpu-3", 1, "10.0.0.3:7711");
+    private static final Endpoint NEIGHBOUR = new Endpoint("gpu-3", 2, "10.0.0.3:7712");
+    private static final Endpoint FEED = new Endpoint("node-1", 9, "10.0.0.1:7710");
+
+    private final LinkMonitor links = new LinkMonitor(LOCAL);
+    private long nowNs;
+
+    @BeforeEach
+    void enter() {
+        links.enter(FEED, nowNs);
+    }
+
+    private void advance(long ns, boolean inboundOpen, boolean feedReads) {
+        for (long end = nowNs + ns; nowNs < end; ) {
+            nowNs += TICK_NS;
+            links.update(inboundOpen, feedReads, "", nowNs);
+        }
+    }
+
+    private String refusal() {
+        return links.checkTimeout().english();
+    }
+
+    @Test
+    void shouldNameFullSharedMemoryEvenIfTheLinksWorkedBefore() {
+        advance(TICK_NS, true, true);
+        for (long end = nowNs + LinkMonitor.TIMEOUT_NS; nowNs < end; ) {
+            assertThat(refusal()).isEmpty();
+            nowNs += TICK_NS;
+            links.update(true, true, "/dev/shm is full", nowNs);
+        }
+
+        assertThat(refusal()).isEqualTo("/dev/shm is full");
+    }
+
+    @Test
+    void shouldReportABlockedLocalPort() {
+        advance(LinkMonitor.TIMEOUT_NS - TICK_NS, false, true);
+        assertThat(refusal()).isEmpty();
+
+        advance(TICK_NS, false, true);
+        assertThat(refusal()).startsWith("nothing arrives at UDP port 7711 of 10.0.0.3 from 10.0.0.1, though");
+        assertThat(refusal()).as("said again after the same time").isEmpty();
+        advance(LinkMonitor.TIMEOUT_NS, false, true);
+        assertThat(refusal()).isNotEmpty();
+    }
+
+    @Test
+    void shouldReportABlockedFeedPort() {
+        advance(LinkMonitor.TIMEOUT_NS, true, false);
+
+        assertThat(refusal()).startsWith("nothing arrives at UDP port 7710 of 10.0.0.1 from 10.0.0.3, though");
+    }
+
+    @Test
+    void shouldReportEarlyOnStopAndKeepTheTimerRunning() {
+        advance(LinkMonitor.STOP_TIMEOUT_NS - TICK_NS, true, false);
+        assertThat(links.stop().english()).isEmpty();
+
+        links.enter(FEED, nowNs);
+        advance(TICK_NS, true, false);
+        assertThat(links.stop().english()).startsWith("nothing arrives at UDP port 7710");
+        assertThat(links.stop().english()).as("a Stop that is sent again").isEmpty();
+
+        advance(LinkMonitor.TIMEOUT_NS - LinkMonitor.STOP_TIMEOUT_NS, true, false);
+        assertThat(refusal()).isNotEmpty();
+    }
+
+    @Test
+    void shouldNotReportLinksThatWorkedOnce() {
+        advance(TICK_NS, true, true);
+        advance(10 * LinkMonitor.TIMEOUT_NS, false, false);
+        links.enter(new Endpoint("node-2", 9, "10.0.0.2:7710"), nowNs);
+        advance(10 * LinkMonitor.TIMEOUT_NS, false, false);
+
+        assertThat(refusal()).isEmpty();
+    }
+
+    @Test
+    void shouldNeedNoNetworkForALocalFeed() {
+        LinkMonitor alone = new LinkMonitor(LOCAL);
+        alone.enter(NEIGHBOUR, 0);
+        for (int i = 1; i < 2000; i++) {
+            alone.update(false, false, "", i * TICK_NS);
+        }
+
+        assertThat(alone.stop().english()).isEmpty();
+    }
+
+    @Test
+    void shouldNotCountItsOwnPauses() {
+        nowNs += 100 * LinkMonitor.TIMEOUT_NS;
+        links.update(false, false, "", nowNs);
+
+        assertThat(refusal()).isEmpty();
+    }
+}

@@ -1,0 +1,124 @@
+package org.steelworks.ops.node.dashboard;
+
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.steelworks.core.html.Html;
+import org.steelworks.core.id.JobId;
+import org.steelworks.core.reward.RewardFunction.Verdict;
+import org.steelworks.ops.run.files.Completions;
+
+/** Shows the completions of one step of a GRPO run, with a filter for step and verdict. */
+final class CompletionsSection {
+    /** The maximum number of completions on the page. */
+    static final int MAX_COMPLETIONS = 40;
+
+    /**
+     * The selected filter.
+     *
+     * @param step the step, or 0 for the latest
+     * @param verdict the verdict, or empty for all
+     */
+    record Options(long step, String verdict) {
+        private static final String STEP = "answers_of";
+        private static final String VERDICT = "verdict";
+
+        /** Parses the query parameters, ignoring invalid values. */
+        static Options of(Map<String, String> query) {
+            String step = query.getOrDefault(STEP, "");
+            String verdict = query.getOrDefault(VERDICT, "");
+            return new Options(
+                    step.matches("[1-9]\\d{0,17}") ? Long.parseLong(step) : 0,
+                    Stream.of(Verdict.values())
+                                    .anyMatch(candidate -> candidate.key().equals(verdict))
+                            ? verdict
+                            : "");
+        }
+    }
+
+    private final Html html;
+    private final Words words;
+    private final ComparisonSections textRenderer;
+
+    CompletionsSection(Html html, Words words) {
+        this.html = html;
+        this.words = words;
+        this.textRenderer = new ComparisonSections(html, words);
+    }
+
+    /** Renders nothing if the run has no completions. */
+    void of(JobId job, Options options, Completions completions) {
+        if (completions.step() == 0) {
+            return;
+        }
+        renderFilter(job, options, completions);
+        html.open("section", "id", "answers", "data-section", "");
+        html.element("h2", words.translate("answers.title", Words.count(completions.step())));
+        if (completions.shown().isEmpty()) {
+            html.element("p", words.translate("answers.none"), "class", "nothing");
+        }
+        html.open("ol", "class", "questions");
+        List<Completions.Completion> shown = completions.shown();
+        for (int i = 0; i < shown.size(); ) {
+            int end = i;
+            while (end < shown.size() && shown.get(end).sample() == shown.get(i).sample()) {
+                end++;
+            }
+            renderPromptGroup(shown.subList(i, end), "a" + i);
+            i = end;
+        }
+        html.close("ol").close("section");
+    }
+
+    private void renderPromptGroup(List<Completions.Completion> completions, String id) {
+        html.open("li", "class", "panel");
+        textRenderer.text(id + "-prompt", completions.get(0).prompt());
+        html.open("dl", "class", "answers");
+        for (int i = 0; i < completions.size(); i++) {
+            Completions.Completion completion = completions.get(i);
+            html.open("div").open("dt").raw(words.verdictBadge(completion.verdict()));
+            String rewardText = words.translate(
+                    "answers.worth",
+                    Words.number(completion.reward(), 2),
+                    Words.number(completion.advantage(), 2),
+                    Words.count(completion.tokens()));
+            html.element("span", " " + rewardText, "class", "note").close("dt").open("dd");
+            textRenderer.text(id + "-" + i, completion.text());
+            html.close("dd").close("div");
+        }
+        html.close("dl").close("li");
+    }
+
+    /** The form is outside any section, so that live updates do not reset the selection. */
+    private void renderFilter(JobId job, Options options, Completions completions) {
+        html.open("form", "class", "filter", "action", "/ui/runs/" + job + "#answers", "method", "get");
+        html.open("label").text(words.translate("answers.step") + " ");
+        html.open(
+                "input",
+                "type",
+                "number",
+                "min",
+                "1",
+                "name",
+                Options.STEP,
+                "value",
+                options.step() == 0 ? "" : Long.toString(options.step()),
+                "placeholder",
+                words.translate("answers.newest"));
+        html.close("label").open("label").text(words.translate("answers.show") + " ");
+        html.open("select", "name", Options.VERDICT);
+        html.element("option", words.translate("filter.all"), "value", "");
+        for (Verdict verdict : Verdict.values()) {
+            int count = completions.counts().getOrDefault(verdict.key(), 0);
+            html.element(
+                    "option",
+                    words.translate("verdict." + verdict.key()) + " (" + count + ")",
+                    "value",
+                    verdict.key(),
+                    "selected",
+                    verdict.key().equals(options.verdict()) ? "" : null);
+        }
+        html.close("select").close("label");
+        html.element("button", words.translate("filter.go"), "type", "submit").close("form");
+    }
+}

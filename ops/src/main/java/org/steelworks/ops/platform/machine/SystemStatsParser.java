@@ -1,0 +1,67 @@
+package org.steelworks.ops.platform.machine;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/** Parses {@code /proc} files and the output of {@code nvidia-smi}. */
+public final class SystemStatsParser {
+    private SystemStatsParser() {}
+
+    /**
+     * The CPU time of all cores since boot, in ticks.
+     *
+     * @param idle the idle and I/O wait part of {@code total}
+     */
+    public record Ticks(long total, long idle) {
+        /** The CPU utilization since {@code before} as a fraction, or null if no time has elapsed. */
+        public Double utilizationSince(Ticks before) {
+            long elapsed = total - before.total;
+            return elapsed <= 0 ? null : Math.max(0, 1.0 - (double) (idle - before.idle) / elapsed);
+        }
+    }
+
+    /** Parses the first line of {@code /proc/stat}: user, nice, system, idle, iowait, irq, softirq, steal. */
+    public static Ticks ticks(String stat) {
+        String[] fields = stat.lines().findFirst().orElse("").trim().split("\\s+");
+        long total = 0;
+        for (int i = 1; i < Math.min(fields.length, 9); i++) {
+            total += Long.parseLong(fields[i]);
+        }
+        return new Ticks(total, fields.length < 6 ? 0 : Long.parseLong(fields[4]) + Long.parseLong(fields[5]));
+    }
+
+    /**
+     * Returns an entry of {@code /proc/meminfo}, such as {@code MemAvailable}, in bytes. Returns 0 if it is missing.
+     */
+    public static long memory(String meminfo, String name) {
+        return meminfo.lines()
+                .filter(line -> line.startsWith(name + ":"))
+                .map(line -> Long.parseLong(line.replaceAll("[^0-9]", "")) << 10)
+                .findFirst()
+                .orElse(0L);
+    }
+
+    /**
+     * Parses {@code nvidia-smi} CSV without units, with the columns index, utilization.gpu, memory.total and
+     * memory.used.
+     */
+    public static List<NodeFigures.Device> devices(String csv) {
+        List<NodeFigures.Device> devices = new ArrayList<>();
+        for (String line : csv.lines().toList()) {
+            String[] fields = line.split("\\s*,\\s*");
+            if (fields.length == 4 && fields[0].matches("\\d+")) {
+                devices.add(new NodeFigures.Device(
+                        "cuda:" + fields[0],
+                        number(fields[1]) / 100.0,
+                        number(fields[2]) << 20,
+                        number(fields[3]) << 20));
+            }
+        }
+        return devices;
+    }
+
+    /** Returns 0 for {@code [N/A]}, which some devices report for some values. */
+    private static long number(String field) {
+        return field.matches("\\d+") ? Long.parseLong(field) : 0;
+    }
+}

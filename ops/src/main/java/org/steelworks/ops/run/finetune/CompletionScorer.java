@@ -1,0 +1,182 @@
+package org.steelworks.ops.run.finetune;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.steelworks.checkpoint.huggingface.InferenceDefaults;
+import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.reward.RewardFailed;
+import org.steelworks.core.reward.RewardFunction;
+import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.RunKind;
+import org.steelworks.eval.inference.TrainedChatFormat;
+import org.steelworks.eval.task.answer.ExtractedAnswer;
+import org.steelworks.eval.task.reward.AnswerKey;
+import org.steelworks.eval.task.reward.RewardRule;
+import org.steelworks.text.chat.ChatTemplate;
+import org.steelworks.text.tokens.Tokenizer;
+
+/**
+ * Computes rewards for completions with the recipe's built-in rule or the user's reward program. Opens the tokenizer
+ * lazily, because a worker is assigned to a run before it has the run's files.
+ */
+public final class CompletionScorer implements RewardFunction {
+    private final Path folder;
+    private final boolean includesPrompt;
+    private final List<Integer> listedEnds;
+    /** Null if a program computes the rewards. */
+    private final RewardRule rule;
+    /** Null if a rule computes the rewards. */
+    private final RewardProgram program;
+
+    private Tokenizer tokenizer;
+
+    /** @param folder the folder of the run's tokenizer */
+    CompletionScorer(ObjectiveSpec.Grpo settings, Path folder) {
+        this.folder = folder;
+        this.includesPrompt = settings.seesAll();
+        this.listedEnds = settings.listedEnds();
+        boolean usesProgram = !settings.command().isEmpty();
+        this.rule = usesProgram ? null : RewardRule.named(settings.reward());
+        this.program = usesProgram
+                ? new RewardProgram(settings.command(), RewardProgram.DEFAULT_TIMEOUT, settings.confined())
+                : null;
+    }
+
+    /** Returns a run's reward function, or null unless it is a GRPO run. */
+    public static CompletionScorer of(RunSetup setup) {
+        return setup.objective() == null || setup.objective().kind() != RunKind.GRPO
+                ? null
+                : new CompletionScorer(setup.objective().grpo(), Path.of(setup.init()));
+    }
+
+    private Tokenizer tokenizer() {
+        if (tokenizer == null) {
+            try {
+                tokenizer = Tokenizer.open(folder);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+        return tokenizer;
+    }
+
+    @Override
+    public List<ScoredAnswer> score(int[] prompt, String json, List<Answer> completions, Runnable heartbeat) {
+        RewardRow row = RewardRow.of(json);
+        String promptText = prompt(prompt, json);
+        return completions.stream()
+                .map(completion -> {
+                    heartbeat.run();
+                    String text = tokenizer().decode(completion.ids(), true);
+                    return program == null
+                            ? scoreWithRule(
+                                    row,
+                                    completion,
+                                    text,
+                                    includesPrompt ? decodeFullSequence(prompt, completion) : text)
+                            : scoreWithProgram(row, promptText, completion, text, heartbeat);
+                })
+                .toList();
+    }
+
+    /** Decodes prompt and completion with their special tokens, which is the input of Steel-LLM's reward rules. */
+    private String decodeFullSequence(int[] prompt, Answer completion) {
+        return tokenizer()
+                .decode(
+                        IntStream.concat(IntStream.of(prompt), IntStream.of(completion.ids()))
+                                .toArray(),
+                        false);
+    }
+
+    private ScoredAnswer scoreWithRule(RewardRow row, Answer completion, String text, String ruleInput) {
+        AnswerKey reference = row.referenceAnswer()
+                .orElseThrow(
+                        () -> new RewardFailed("a prompt has no 'answer' to compare answers with: " + row.fields()));
+        Optional<ExtractedAnswer> extracted = rule.extract(ruleInput, reference);
+        AnswerKey canonical = row.canonicalReferenceAnswer().orElse(reference);
+        if (extracted.isPresent()
+                && (rule.isRight(extracted.get(), reference) || rule.isRight(extracted.get(), canonical))) {
+            return new ScoredAnswer(text, 1, Verdict.RIGHT);
+        }
+        boolean explicitAnswer = extracted.isPresent() && !extracted.get().guessed();
+        Verdict fallbackVerdict = extracted.isPresent() ? Verdict.WRONG : Verdict.NO_ANSWER;
+        return new ScoredAnswer(
+                text, 0, explicitAnswer ? Verdict.WRONG : completion.ended() ? fallbackVerdict : Verdict.CUT_OFF);
+    }
+
+    private ScoredAnswer scoreWithProgram(
+            RewardRow row, String promptText, Answer completion, String text, Runnable heartbeat) {
+        double reward = program.reward(row.line(promptText, text), heartbeat);
+        Verdict fallbackVerdict = completion.ended() ? Verdict.WRONG : Verdict.CUT_OFF;
+        return new ScoredAnswer(text, reward, reward > 0 ? Verdict.RIGHT : fallbackVerdict);
+    }
+
+    @Override
+    public String prompt(int[] prompt, String row) {
+        return RewardRow.of(row).prompt().orElseGet(() -> tokenizer().decode(prompt, false));
+    }
+
+    @Override
+    public Set<Integer> stopTokens() {
+        Set<Integer> eosTokenIds;
+        try {
+            eosTokenIds = eosTokenIds(folder, tokenizer());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        eosTokenIds.addAll(listedEnds);
+        if (eosTokenIds.isEmpty()) {
+            throw new RewardFailed("the tokenizer in " + folder + " has neither " + ChatTemplate.END
+                    + " nor another token that ends an answer: set model.tokenizer to a tokenizer that has one");
+        }
+        return eosTokenIds;
+    }
+
+    /** Returns the EOS token ids that workers derive from a tokenizer folder. */
+    public static Set<Integer> eosTokenIds(Path folder) throws IOException {
+        try (Tokenizer tokenizer = Tokenizer.open(folder)) {
+            return eosTokenIds(folder, tokenizer);
+        }
+    }
+
+    /**
+     * Returns the EOS token ids in a new run's generation config that workers cannot derive from the initial model's
+     * folder.
+     */
+    static List<Integer> listedEnds(TrainedChatFormat prompt, Path start) throws IOException {
+        Set<Integer> derivedIds = eosTokenIds(start);
+        return InferenceDefaults.eosTokenIds(prompt.generation()).stream()
+                .filter(id -> !derivedIds.contains(id))
+                .toList();
+    }
+
+    /**
+     * A template's end token counts only if the folder declares it, so that runs of earlier versions resume
+     * bit-exactly.
+     */
+    private static Set<Integer> eosTokenIds(Path folder, Tokenizer tokenizer) throws IOException {
+        Set<Integer> eosTokenIds = new HashSet<>();
+        Map<String, Integer> special = tokenizer.specialTokens().byText();
+        Optional.ofNullable(special.get(ChatTemplate.END)).ifPresent(eosTokenIds::add);
+        tokenizer.specialTokens().eos().ifPresent(eosTokenIds::add);
+        InferenceDefaults.endToken(folder).map(special::get).ifPresent(eosTokenIds::add);
+        return eosTokenIds;
+    }
+
+    @Override
+    public void close() {
+        if (tokenizer != null) {
+            tokenizer.close();
+        }
+        if (program != null) {
+            program.close();
+        }
+    }
+}

@@ -1,0 +1,97 @@
+package org.steelworks.ops.run.finetune;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.OptionalInt;
+import org.steelworks.checkpoint.format.FormatException;
+import org.steelworks.core.hub.StepName;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.data.finetune.example.RowsRequest;
+import org.steelworks.data.finetune.row.InputReport;
+import org.steelworks.eval.inference.ModelFolder;
+import org.steelworks.eval.inference.TrainedChatFormat;
+import org.steelworks.ops.run.files.RunTokenizer;
+import org.steelworks.ops.run.files.SettingsRule;
+import org.steelworks.text.tokens.Tokenizer;
+
+/**
+ * Detects an EOS token that the initial model was never trained on. LoRA freezes the LM head, so it cannot learn that
+ * token. The checks block on disk I/O.
+ *
+ * @param token the token's text, safe to print
+ * @param evidence why its LM head row appears untrained
+ * @param plainEosTrained whether the plain prompt format's EOS token was trained
+ */
+public record UntrainedEos(String token, String evidence, boolean plainEosTrained) {
+    /** Checks the starting model of a fine-tuning recipe, with or without LoRA. */
+    public static Optional<UntrainedEos> of(RunSpec.Training run) throws IOException {
+        RowsRequest request = TuningExamples.request(run);
+        return of(run, new TrainedChatFormat(request.template(), null), request.tokenizer());
+    }
+
+    /**
+     * Returns the warning for a run that has not started. Empty if there is no problem or the weights are not on this
+     * machine.
+     */
+    public static Optional<SettingsRule.Warning> warning(RunSpec.Training run) {
+        try {
+            return usesLora(run) && run.model().init() != null ? of(run).map(UntrainedEos::warning) : Optional.empty();
+        } catch (IOException | FormatException e) {
+            // the run repeats the check, and reports files that it cannot read
+            return Optional.empty();
+        }
+    }
+
+    /** The warning for a run that was just prepared in {@code dir}. */
+    static Optional<SettingsRule.Warning> warning(RunSpec.Training run, Path dir) throws IOException {
+        Path tokenizer = dir.resolve(RunTokenizer.FOLDER);
+        Optional<TrainedChatFormat> prompt = usesLora(run) ? TrainedChatFormat.insideRun(tokenizer) : Optional.empty();
+        return prompt.isEmpty()
+                ? Optional.empty()
+                : of(run, prompt.get(), Path.of(run.model().tokenizer())).map(UntrainedEos::warning);
+    }
+
+    private SettingsRule.Warning warning() {
+        return new SettingsRule.Warning(
+                "lora.rank",
+                "LoRA cannot learn the end token " + token
+                        + ", so answers may not stop. The starting model was not trained"
+                        + " on this token: its row of the output layer " + evidence
+                        + ", and LoRA does not change that layer",
+                (plainEosTrained
+                                ? "Set data.template to plain, which uses the model's own end token"
+                                : "Start from an instruction-tuned model")
+                        + ", or set lora.rank to 0 to train all weights.");
+    }
+
+    private static boolean usesLora(RunSpec.Training run) {
+        return run.kind().isFineTuning() && run.model().spec().hasLora();
+    }
+
+    private static Optional<UntrainedEos> of(RunSpec.Training run, TrainedChatFormat prompt, Path tokenizer)
+            throws IOException {
+        try (ModelFolder model =
+                        ModelFolder.open(StepName.folderOf(Path.of(run.model().init())));
+                Tokenizer openTokenizer = Tokenizer.open(tokenizer)) {
+            OptionalInt eosId = prompt.endToken(openTokenizer);
+            Optional<String> evidence = eosId.isEmpty() ? Optional.empty() : evidence(model, eosId.getAsInt());
+            if (evidence.isEmpty()) {
+                return Optional.empty();
+            }
+            OptionalInt endOfText = openTokenizer.endOfText();
+            return Optional.of(new UntrainedEos(
+                    InputReport.escapeControlCharacters(openTokenizer.decode(new int[] {eosId.getAsInt()}, false)),
+                    evidence.get(),
+                    endOfText.isPresent()
+                            && !endOfText.equals(eosId)
+                            && evidence(model, endOfText.getAsInt()).isEmpty()));
+        }
+    }
+
+    private static Optional<String> evidence(ModelFolder model, int token) throws IOException {
+        return token < model.spec().vocabSize()
+                ? UntrainedRow.find(model.spec(), model.source(), token)
+                : Optional.of("is missing");
+    }
+}

@@ -1,0 +1,204 @@
+package org.steelworks.ops.run.plan;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.Stream;
+import org.steelworks.core.generation.Base;
+import org.steelworks.core.id.RunId;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.tensor.BufferSource;
+import org.steelworks.gpu.kernel.DeviceSettings;
+import org.steelworks.gpu.kernel.DeviceThread;
+import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.plan.NetworkPlan;
+import org.steelworks.gpu.plan.ThroughputPlan;
+import org.steelworks.gpu.plan.ThroughputPlan.BenchmarkShape;
+import org.steelworks.gpu.plan.ThroughputPlan.Times;
+import org.steelworks.gpu.tensor.Placement;
+import org.steelworks.gpu.train.RunDevice;
+import org.steelworks.gpu.train.StepSpecs;
+import org.steelworks.gpu.train.TrainStep;
+import org.steelworks.ops.platform.machine.CudaDevices;
+import org.steelworks.ops.run.finetune.Workload;
+
+/**
+ * Estimates this machine's training speed by running a few steps of shallow versions of a run's model on random tokens.
+ */
+public final class ThroughputProbe {
+    /** The steps per measurement. The first is a warm-up, and the result is the median of the rest. */
+    private static final int STEPS = 4;
+    /**
+     * The maximum depth of the deeper probe model. The per-layer time is a small difference between two measurements,
+     * so more layers reduce its noise.
+     */
+    private static final int MAX_LAYERS = 6;
+
+    private static final long MAX_LAYER_PARAMETERS = 20_000_000;
+
+    /** The maximum number of concurrent probes. Each needs the memory of a few layers. */
+    private static final int MAX_CONCURRENT_PROBES = 4;
+
+    private static final long SEED = 1;
+
+    private final RunSpec.Training run;
+    private final Workload workload;
+    /** The training spec, with batch sizes that count each completion as a row. */
+    private final TrainSpec train;
+
+    private final BenchmarkShape shape;
+    private final Times times;
+    /** The time for all completions of one prompt; 0 unless the run generates. */
+    private final double generationSeconds;
+
+    /** Runs the measurement, which takes a few seconds and the memory of a few layers. */
+    public ThroughputProbe(RunSpec.Training run, Workload workload) {
+        this(run, workload, 1);
+    }
+
+    /** @param workers the number of workers that will share this machine's caches and memory bandwidth */
+    public ThroughputProbe(RunSpec.Training run, Workload workload, int workers) {
+        ObjectiveSpec objective = run.objective();
+        this.run = run;
+        this.workload = workload;
+        this.train = objective == null ? run.train() : run.train().withRowsPerSample(objective.sequencesPerSample());
+        this.shape = BenchmarkShape.of(train, run.model().spec(), workload.length());
+        int maxConcurrency =
+                Runtime.getRuntime().availableProcessors() / run.cluster().threadsPerWorker();
+        int concurrency = train.device() == TrainSpec.Device.CUDA
+                ? 1
+                : Math.min(Math.min(workers, MAX_CONCURRENT_PROBES), maxConcurrency);
+        this.times = measure(run, shape, Math.max(1, concurrency));
+        this.generationSeconds =
+                objective == null || objective.kind() != RunKind.GRPO ? 0 : GenerationProbe.measure(run, shape);
+    }
+
+    /** Runs {@code concurrency} probes concurrently to simulate contention between workers, and returns their mean times. */
+    private static Times measure(RunSpec.Training run, BenchmarkShape shape, int concurrency) {
+        List<DeviceThread> devices = new ArrayList<>();
+        try {
+            while (devices.size() < concurrency) {
+                devices.add(DeviceThread.start(
+                        Placement.of(run.train().device()),
+                        new DeviceSettings(run.cluster().threadsPerWorker(), 1)));
+            }
+            List<CompletableFuture<Times>> others = devices.stream()
+                    .skip(1)
+                    .map(device -> device.submit("measure steps", () -> measure(run, shape)))
+                    .toList();
+            Times first = devices.get(0).call("measure steps", () -> measure(run, shape));
+            List<Times> all = Stream.concat(Stream.of(first), others.stream().map(CompletableFuture::join))
+                    .toList();
+            return new Times(
+                    mean(all, Times::baseline),
+                    mean(all, Times::twoLayers),
+                    mean(all, Times::largeVocab),
+                    mean(all, Times::twoLeaves));
+        } finally {
+            devices.forEach(DeviceThread::close);
+        }
+    }
+
+    private static double mean(List<Times> all, ToDoubleFunction<Times> seconds) {
+        return all.stream().mapToDouble(seconds).average().orElseThrow();
+    }
+
+    private static Times measure(RunSpec.Training run, BenchmarkShape shape) throws IOException, InterruptedException {
+        try (KernelLibrary library = KernelLibrary.open()) {
+            int layers = deepProbeLayers(run.model().spec());
+            double oneLayerSeconds = seconds(library, run, shape, 1, shape.smallVocab(), 1);
+            double deepSeconds = seconds(library, run, shape, layers, shape.smallVocab(), 1);
+            return new Times(
+                    oneLayerSeconds,
+                    oneLayerSeconds + (deepSeconds - oneLayerSeconds) / (layers - 1),
+                    seconds(library, run, shape, 1, shape.largeVocab(), 1),
+                    seconds(library, run, shape, 1, shape.smallVocab(), 2));
+        }
+    }
+
+    private static int deepProbeLayers(ModelSpec model) {
+        long affordableLayers = 1
+                + MAX_LAYER_PARAMETERS
+                        / ParameterTable.of(model.base().withSize(1, 1)).elements();
+        return (int) Math.max(2, Math.min(affordableLayers, Math.min(MAX_LAYERS, model.layers())));
+    }
+
+    private static double seconds(
+            KernelLibrary library, RunSpec.Training run, BenchmarkShape shape, int layers, int vocab, int leaves)
+            throws IOException, InterruptedException {
+        ModelSpec model = run.model().spec().withSize(layers, vocab);
+        TrainSpec train = run.train().withBatch(leaves * shape.sequences(), shape.sequences());
+        RunSetup setup = new RunSetup(new RunId("pace"), model, train, shape.length(), "", "", 1, 0);
+        SplittableRandom random = new SplittableRandom(SEED);
+        int[] tokens = random.ints((long) shape.sequences() * (shape.length() + 1), 0, vocab)
+                .toArray();
+        RepeatingWeights weights = new RepeatingWeights(ParameterTable.of(model), SEED);
+        try (RunDevice device = RunDevice.open(library, setup, weights, BufferSource.PRIVATE, null)) {
+            TrainStep step = new TrainStep(
+                    device, StepSpecs.of(setup, device.memory().buckets().size()));
+            step.load(Base.initial());
+            long[] durationsNs = new long[STEPS];
+            for (int i = 0; i < STEPS; i++) {
+                long startNs = System.nanoTime();
+                step.run(i + 1L, i, leaf -> tokens);
+                durationsNs[i] = System.nanoTime() - startNs;
+            }
+            Arrays.sort(durationsNs, 1, STEPS);
+            return durationsNs[STEPS / 2] / 1e9;
+        }
+    }
+
+    /**
+     * Estimates the run's duration, assuming that no completion ends early.
+     *
+     * @param network null for one machine
+     */
+    public ThroughputPlan plan(WorkerLayout layout, NetworkPlan network) {
+        int workers = layout.activeWorkers(run);
+        int localWorkers = Math.min(workers, layout.workersPerMachine());
+        boolean cuda = train.device() == TrainSpec.Device.CUDA;
+        int busyCores = cuda ? localWorkers : localWorkers * run.cluster().threadsPerWorker();
+        double slowdown = Math.max(
+                1, busyCores / (cuda ? Math.max(1, CudaDevices.detect().names().size()) : layout.usableCores()));
+        ThroughputPlan pace = ThroughputPlan.of(
+                run.model().spec(),
+                train,
+                workload.length(),
+                workload.computed(),
+                shape,
+                times,
+                workers,
+                layout.replicas(run),
+                1 / slowdown,
+                new ThroughputPlan.Validation(workload.validationBatches(), workload.validationLength()));
+        if (run.objective() != null && run.objective().needsReferenceModel()) {
+            pace = pace.withReferencePass(train.steps());
+        }
+        long leaves = (train.leaves() + (long) workers - 1) / workers;
+        pace = pace.withExtraStepTime(
+                leaves * run.train().leafSequences() * generationSeconds * slowdown, train.steps());
+        if (layout.machines() > 1) {
+            double networkSeconds = network.addedSeconds(
+                    layout.traffic(run),
+                    pace.stepSeconds(),
+                    leaves * train.accumulate(),
+                    busyCores,
+                    layout.usableCores());
+            pace = pace.withExtraStepTime(networkSeconds, train.steps());
+        }
+        // as in the metrics of a run, a row counts as data.sequence_length tokens
+        double tokens = (double) train.globalBatch() * run.data().sequenceLength();
+        return new ThroughputPlan(
+                pace.stepSeconds(), tokens / pace.stepSeconds(), pace.validationSeconds(), pace.totalSeconds());
+    }
+}

@@ -1,0 +1,47 @@
+package org.steelworks.ops.node.dashboard;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.steelworks.core.html.Html;
+import org.steelworks.core.id.JobId;
+import org.steelworks.ops.run.files.Completions;
+
+class CompletionsSectionTest {
+    private static final Completions ANSWERS = new Completions(
+            1200,
+            Map.of("right", 2, "cut_off", 1),
+            List.of(
+                    new Completions.Completion(7, "1 + 1 = ?", "#### 2", "right", 1, 0.707, 5),
+                    new Completions.Completion(7, "1 + 1 = ?", "<b>well", "cut_off", 0, -0.707, 16)));
+
+    private static String page(Language language, String verdict, Completions answers) {
+        Html html = new Html();
+        CompletionsSection.Options options =
+                CompletionsSection.Options.of(Map.of("verdict", verdict, "answers_of", "x"));
+        new CompletionsSection(html, new Words(language)).of(new JobId("train-0001"), options, answers);
+        return html.toString();
+    }
+
+    @Test
+    void shouldShowAnswersOfAPromptTogetherWithVerdictAndReward() {
+        assertThat(page(Language.EN, "cut_off", ANSWERS))
+                .containsOnlyOnce("1 + 1 = ?")
+                .contains(
+                        "#### 2",
+                        "&lt;b&gt;well",
+                        "Answers of step 1\u202f200",
+                        "reward 1.00 · advantage 0.71 · 5 tokens")
+                .contains("<option value=\"cut_off\" selected=\"\">Cut off (1)</option>", "No answer found (0)");
+        assertThat(page(Language.ZH, "nonsense", ANSWERS))
+                .contains("被截断", "奖励 1.00")
+                .doesNotContain("selected");
+    }
+
+    @Test
+    void shouldRenderNothingWithoutCompletions() {
+        assertThat(page(Language.EN, "", Completions.NONE)).isEmpty();
+    }
+}

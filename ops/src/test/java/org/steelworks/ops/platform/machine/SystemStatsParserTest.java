@@ -1,0 +1,50 @@
+package org.steelworks.ops.platform.machine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.steelworks.ops.node.status.ResourceSampler;
+
+class SystemStatsParserTest {
+    @Test
+    void shouldComputeCpuUtilizationBetweenTwoSamples() {
+        SystemStatsParser.Ticks before = SystemStatsParser.ticks("cpu  100 0 50 800 50 0 0 0 7 7\ncpu0 1 2 3 4\n");
+        SystemStatsParser.Ticks after = SystemStatsParser.ticks("cpu  160 10 60 860 60 0 0 0 9 9\n");
+
+        assertThat(before).isEqualTo(new SystemStatsParser.Ticks(1000, 850));
+        // 150 ticks, of which 60 idle and 10 waiting for a disk
+        assertThat(after.utilizationSince(before)).isEqualTo(1 - 70.0 / 150);
+        assertThat(after.utilizationSince(after)).isNull();
+    }
+
+    @Test
+    void shouldReadMemoryAndDevices() {
+        String meminfo = "MemTotal:       24576 kB\nMemFree: 1 kB\nMemAvailable:   12288 kB\n";
+
+        assertThat(SystemStatsParser.memory(meminfo, "MemTotal")).isEqualTo(24L << 20);
+        assertThat(SystemStatsParser.memory(meminfo, "MemAvailable")).isEqualTo(12L << 20);
+        assertThat(SystemStatsParser.memory("", "MemTotal")).isZero();
+        assertThat(SystemStatsParser.devices("0, 97, 143771, 70000\n1, [N/A], 143771, 4\nNo devices were found\n"))
+                .containsExactly(
+                        new NodeFigures.Device("cuda:0", 0.97, 143771L << 20, 70000L << 20),
+                        new NodeFigures.Device("cuda:1", 0, 143771L << 20, 4L << 20));
+    }
+
+    @Test
+    void shouldNameEachFileSystemOnce() {
+        Path here = Path.of("").toAbsolutePath();
+
+        List<NodeFigures.Disk> disks =
+                ResourceSampler.disks(here, List.of(here.getParent(), Path.of("/no/such/folder")));
+
+        assertThat(disks)
+                .extracting(NodeFigures.Disk::path)
+                .contains(here.toString())
+                .doesNotContain("/no/such/folder");
+        assertThat(disks.get(0).free())
+                .isPositive()
+                .isLessThanOrEqualTo(disks.get(0).total());
+    }
+}
