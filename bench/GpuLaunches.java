@@ -47,7 +47,7 @@ final class GpuLaunches {
                 DeviceVectors weights = network.bind(zeros)) {
             Decoder<?> decoder = new TorchDecoder(network, weights, 0);
             List<Long> counts = new ArrayList<>();
-            counts.add(launches(() -> decoder.read(new int[Integer.parseInt(arguments[1])], -1, () -> false)));
+            counts.add(launches(() -> decoder.prefillAll(new int[Integer.parseInt(arguments[1])], -1, () -> false)));
             for (int i = 3; i < arguments.length; i++) {
                 counts.add(step(network, weights, Integer.parseInt(arguments[2]), Integer.parseInt(arguments[i])));
             }
@@ -69,10 +69,10 @@ final class GpuLaunches {
 
     private static long step(SteelDecoder network, DeviceVectors weights, int position, int rows) {
         List<KvCache> caches = Stream.generate(() -> network.cache(position + 1)).limit(rows).toList();
-        network.read(new int[position], weights, caches.get(0), () -> false).close();
-        caches.stream().skip(1).forEach(cache -> network.copy(caches.get(0), cache, position));
+        network.prefill(new int[position], weights, caches.get(0), () -> false).close();
+        caches.stream().skip(1).forEach(cache -> network.copyCachePrefix(caches.get(0), cache, position));
         ByteBuffer logits = AlignedBuffers.allocate(DType.F32, (long) rows * network.table().spec().vocabSize());
-        long launches = launches(() -> network.step(new int[rows], weights, caches, rows, logits, () -> false));
+        long launches = launches(() -> network.decodeStep(new int[rows], weights, caches, rows, logits, () -> false));
         caches.forEach(KvCache::close);
         return launches;
     }

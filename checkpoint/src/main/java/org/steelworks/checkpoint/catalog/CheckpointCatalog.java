@@ -151,7 +151,7 @@ public record CheckpointCatalog(Store store) {
     }
 
     /** Renames the checkpoints after step {@code maxStep} so that they are no longer listed. Returns their new names. */
-    public List<String> setAside(long maxStep) throws IOException {
+    public List<String> quarantineAfter(long maxStep) throws IOException {
         List<String> names = new ArrayList<>();
         for (Listing listing : list()) {
             if (listing.step() > maxStep) {

@@ -23,11 +23,11 @@ public final class CheckpointLocation {
      * The result of a checkpoint search.
      *
      * @param checkpoint the checkpoint that passed the check; {@link #find} verifies it in full
-     * @param passedOver one message for each newer checkpoint that was skipped as unusable
+     * @param skipMessages one message for each newer checkpoint that was skipped as unusable
      */
-    public record SearchResult(CheckpointFolder checkpoint, List<String> passedOver) {
+    public record SearchResult(CheckpointFolder checkpoint, List<String> skipMessages) {
         public SearchResult {
-            passedOver = List.copyOf(passedOver);
+            skipMessages = List.copyOf(skipMessages);
         }
     }
 

@@ -230,7 +230,7 @@ public final class CheckpointPublisher {
             checkpoints.add(new RetentionRule.Published(listing.step(), valid, timed));
         }
         RetentionRule.Decision decision = RetentionRule.decide(checkpoints, keepCount, isPermanentStep);
-        if (decision.delete().isEmpty()) {
+        if (decision.stepsToDelete().isEmpty()) {
             return List.of();
         }
         // File sizes and a manifest do not prove that a checkpoint is intact. Verify the new one in full before
@@ -240,12 +240,12 @@ public final class CheckpointPublisher {
             notes.add("nothing was deleted because the new checkpoint does not verify: " + verificationError);
             return List.of();
         }
-        for (long step : decision.delete()) {
+        for (long step : decision.stepsToDelete()) {
             delete(CheckpointMetadata.folder(step));
         }
         store.syncFolder("");
         notes.add(decision.reason());
-        return decision.delete();
+        return decision.stepsToDelete();
     }
 
     /**

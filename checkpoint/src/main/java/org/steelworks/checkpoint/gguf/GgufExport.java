@@ -28,9 +28,9 @@ public record GgufExport(
     /**
      * The result of an export.
      *
-     * @param widened the number of matrices stored in f16 because their row length is not a multiple of the block size
+     * @param f16FallbackCount the number of matrices stored in f16 because their row length is not a multiple of the block size
      */
-    public record Report(long bytes, int widened) {}
+    public record Report(long bytes, int f16FallbackCount) {}
 
     /**
      * Writes the file {@code name} in the root of a store, and replaces a file of that name.

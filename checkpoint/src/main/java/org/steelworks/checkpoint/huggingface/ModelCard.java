@@ -12,22 +12,22 @@ import org.steelworks.core.tensor.DType;
  * The content of an exported model's card, apart from the architecture.
  *
  * @param title the model name
- * @param origin provenance lines, such as {@code step 1000 of recipe …}
+ * @param provenance provenance lines, such as {@code step 1000 of recipe …}
  * @param scores evaluation results, possibly empty
  * @param licence the licence inherited from the starting model, or null for a model trained from scratch
  */
-public record ModelCard(String title, List<String> origin, List<Score> scores, ModelLicence licence) {
+public record ModelCard(String title, List<String> provenance, List<Score> scores, ModelLicence licence) {
     /** An evaluation result. */
     public record Score(String task, String metric, double value) {}
 
     public ModelCard {
-        origin = List.copyOf(origin);
+        provenance = List.copyOf(provenance);
         scores = List.copyOf(scores);
     }
 
     /** Creates the card of a model trained from scratch. */
-    public ModelCard(String title, List<String> origin, List<Score> scores) {
-        this(title, origin, scores, null);
+    public ModelCard(String title, List<String> provenance, List<Score> scores) {
+        this(title, provenance, scores, null);
     }
 
     ModelLicence licenceFor(ModelSpec spec) {
@@ -43,7 +43,7 @@ public record ModelCard(String title, List<String> origin, List<Score> scores, M
                 .append("tags:\n- steelworks\n---\n\n# ")
                 .append(title)
                 .append("\n\n");
-        origin.forEach(line -> text.append("- ").append(line).append('\n'));
+        provenance.forEach(line -> text.append("- ").append(line).append('\n'));
         appendArchitecture(text, spec, dtype);
         appendEvaluation(text);
         appendUsage(text, spec, hasTokenizer);
@@ -58,7 +58,7 @@ public record ModelCard(String title, List<String> origin, List<Score> scores, M
                 .append("library_name: peft\npipeline_tag: text-generation\ntags:\n- lora\n- steelworks\n---\n\n# ")
                 .append(title)
                 .append("\n\n");
-        origin.forEach(line -> text.append("- ").append(line).append('\n'));
+        provenance.forEach(line -> text.append("- ").append(line).append('\n'));
         text.append("\n## Adapter\n\n| item | value |\n|---|---|\n");
         appendRow(text, "base model", base);
         appendRow(text, "rank", lora.rank());

@@ -51,9 +51,9 @@ public final class ModelExport {
      * @param shardBytes the size above which weights are split over several files
      * @param tokenizer the folder whose tokenizer files are copied, or null for none
      * @param card the content of {@code README.md}
-     * @param draws whether the model samples by default instead of decoding greedily
+     * @param doSample whether the model samples by default instead of decoding greedily
      */
-    public record Settings(DType dtype, long shardBytes, Path tokenizer, ModelCard card, boolean draws) {
+    public record Settings(DType dtype, long shardBytes, Path tokenizer, ModelCard card, boolean doSample) {
         /** Creates settings with sampling enabled. */
         public Settings(DType dtype, long shardBytes, Path tokenizer, ModelCard card) {
             this(dtype, shardBytes, tokenizer, card, true);
@@ -127,7 +127,7 @@ public final class ModelExport {
         smallFiles.put(PeftConfig.BASE_FILE, json(PeftConfig.baseDigestJson(model.baseDigest())));
         smallFiles.put(
                 "generation_config.json",
-                json(usage.generationConfigOrDefault(HuggingFaceConfig.generationConfig(spec, settings.draws()))));
+                json(usage.generationConfigOrDefault(HuggingFaceConfig.generationConfig(spec, settings.doSample()))));
         if (settings.tokenizer() != null) {
             smallFiles.putAll(TokenizerFiles.read(settings.tokenizer(), usage.chat()));
         }
@@ -184,7 +184,7 @@ public final class ModelExport {
         smallFiles.put("config.json", json(HuggingFaceConfig.config(spec, settings.dtype())));
         smallFiles.put(
                 "generation_config.json",
-                json(usage.generationConfigOrDefault(HuggingFaceConfig.generationConfig(spec, settings.draws()))));
+                json(usage.generationConfigOrDefault(HuggingFaceConfig.generationConfig(spec, settings.doSample()))));
         if (ModelFamilies.of(spec).needsModellingFile()) {
             smallFiles.put(
                     HuggingFaceConfig.MODELLING_FILE,

@@ -14,11 +14,11 @@ import org.steelworks.core.reason.ReasonCode;
  * verifies that candidate and calls the rule again.
  */
 public final class RecoveryRule {
-    /** The verification state of a candidate. {@code HOLD} means that all checksums match. */
+    /** The verification state of a candidate. {@code VALID} means that all checksums match. */
     public enum Checksums {
         UNKNOWN,
-        HOLD,
-        FAIL
+        VALID,
+        INVALID
     }
 
     /**
@@ -50,7 +50,7 @@ public final class RecoveryRule {
 
         /** Returns a copy with the verification result. {@code fault} is null if all checksums match. */
         public Candidate withVerificationResult(String fault) {
-            Checksums checksumState = fault == null ? Checksums.HOLD : Checksums.FAIL;
+            Checksums checksumState = fault == null ? Checksums.VALID : Checksums.INVALID;
             return new Candidate(step, incomplete, recipeDigest, fingerprint, checksumState, fault);
         }
     }
@@ -139,7 +139,7 @@ public final class RecoveryRule {
         if (candidate.incomplete() != null) {
             return "not complete: " + candidate.incomplete();
         }
-        return candidate.checksums() == Checksums.FAIL ? "damaged: " + candidate.checksumError() : null;
+        return candidate.checksums() == Checksums.INVALID ? "damaged: " + candidate.checksumError() : null;
     }
 
     private static String mismatch(Candidate candidate, Requirements requirements) {

@@ -18,12 +18,12 @@ public final class RetentionRule {
     public record Published(long step, boolean valid, boolean timed) {}
 
     /**
-     * @param delete the steps to delete, oldest first
+     * @param stepsToDelete the steps to delete, oldest first
      * @param reason an explanation of the choice
      */
-    public record Decision(List<Long> delete, String reason) {
+    public record Decision(List<Long> stepsToDelete, String reason) {
         public Decision {
-            delete = List.copyOf(delete);
+            stepsToDelete = List.copyOf(stepsToDelete);
         }
     }
 

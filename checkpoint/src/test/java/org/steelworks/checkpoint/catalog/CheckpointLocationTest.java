@@ -59,7 +59,7 @@ class CheckpointLocationTest {
         CheckpointLocation.SearchResult found = CheckpointLocation.find(run);
 
         assertThat(found.checkpoint().manifest().facts().step()).isEqualTo(10);
-        assertThat(found.passedOver())
+        assertThat(found.skipMessages())
                 .singleElement()
                 .asString()
                 .contains("step 20 was skipped")
@@ -82,7 +82,7 @@ class CheckpointLocationTest {
         CheckpointLocation.SearchResult found = CheckpointLocation.find(run);
 
         assertThat(found.checkpoint().manifest().facts().step()).isEqualTo(10);
-        assertThat(found.passedOver())
+        assertThat(found.skipMessages())
                 .containsExactly("step 20 was skipped: chapter 2 began after step 10 and superseded it");
         assertThat(StepLedgerReader.chapter(new DirectoryStore(run), "")).isEqualTo(second);
     }

@@ -74,7 +74,7 @@ class GgufExportTest {
         GgufExport.Report report = write(llama, type, WEIGHTS);
 
         assertThat(folder.resolve("out")).hasBinaryContent(expected("llama-" + type.key()));
-        assertThat(report.widened()).isEqualTo(type == GgufType.Q8_0 ? 2 : 0);
+        assertThat(report.f16FallbackCount()).isEqualTo(type == GgufType.Q8_0 ? 2 : 0);
     }
 
     @Test

@@ -35,9 +35,9 @@ class PolicyTest {
     @Test
     void shouldKeepTheNewestValidOnes() {
         assertThat(RetentionRule.decide(List.of(valid(10), valid(20), valid(30)), 2)
-                        .delete())
+                        .stepsToDelete())
                 .containsExactly(10L);
-        assertThat(RetentionRule.decide(List.of(valid(10), valid(20)), 3).delete())
+        assertThat(RetentionRule.decide(List.of(valid(10), valid(20)), 3).stepsToDelete())
                 .isEmpty();
     }
 
@@ -45,11 +45,11 @@ class PolicyTest {
     void shouldNeverDeleteTheLastValidOne() {
         List<RetentionRule.Published> checkpoints = List.of(valid(10), broken(20), broken(30), broken(40));
 
-        assertThat(RetentionRule.decide(checkpoints, 1).delete()).isEmpty();
+        assertThat(RetentionRule.decide(checkpoints, 1).stepsToDelete()).isEmpty();
         assertThat(RetentionRule.decide(List.of(broken(5), valid(10), broken(20)), 1)
-                        .delete())
+                        .stepsToDelete())
                 .containsExactly(5L);
-        assertThat(RetentionRule.decide(List.of(broken(5), broken(6)), 1).delete())
+        assertThat(RetentionRule.decide(List.of(broken(5), broken(6)), 1).stepsToDelete())
                 .isEmpty();
         assertThatThrownBy(() -> RetentionRule.decide(checkpoints, 0)).hasMessageContaining("checkpoint.keep");
     }
@@ -57,10 +57,10 @@ class PolicyTest {
     @Test
     void timedCheckpointsNeverEvictTheOthers() {
         List<RetentionRule.Published> all = List.of(valid(10), valid(20), timed(21), timed(22), timed(23));
-        assertThat(RetentionRule.decide(all, 2).delete()).containsExactly(21L);
+        assertThat(RetentionRule.decide(all, 2).stepsToDelete()).containsExactly(21L);
 
         List<RetentionRule.Published> later = List.of(valid(10), valid(20), timed(22), timed(23), valid(30));
-        assertThat(RetentionRule.decide(later, 2).delete()).containsExactly(10L, 22L);
+        assertThat(RetentionRule.decide(later, 2).stepsToDelete()).containsExactly(10L, 22L);
     }
 
     private static RetentionRule.Published timed(long step) {

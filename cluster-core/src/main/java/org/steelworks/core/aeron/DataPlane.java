@@ -165,7 +165,7 @@ public final class DataPlane implements Agent, AutoCloseable {
     }
 
     /** Whether any stream from another machine is currently connected to this inbox. */
-    public boolean isReached() {
+    public boolean hasRemoteSender() {
         return receiver.hasRemoteSender();
     }
 

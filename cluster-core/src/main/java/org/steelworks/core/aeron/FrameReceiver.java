@@ -169,7 +169,7 @@ final class FrameReceiver {
         if (refusal == FrameRejection.NONE && tcp != null && tcp.isReceiving(decoder.key())) {
             refusal = FrameRejection.UNWANTED;
         }
-        boolean isLocation = refusal == FrameRejection.NONE && decoder.isPlace();
+        boolean isLocation = refusal == FrameRejection.NONE && decoder.isLocation();
         if (isLocation) {
             refusal = readFromSharedMemory(decoder.key(), buffer, offset + FrameEncoder.HEADER_LENGTH);
         } else if (refusal == FrameRejection.NONE) {

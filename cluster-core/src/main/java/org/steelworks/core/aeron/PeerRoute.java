@@ -102,7 +102,7 @@ final class PeerRoute {
     boolean isQueued(FrameKey key) {
         return stream.isQueued(key)
                 || (largeStream != null && largeStream.isQueued(key))
-                || (tcp != null && tcp.has(key));
+                || (tcp != null && tcp.isInFlight(key));
     }
 
     int queued() {

@@ -108,7 +108,7 @@ final class SharedMemory implements BufferSource, AutoCloseable {
     }
 
     @Override
-    public boolean shares(ByteBuffer buffer) {
+    public boolean isShared(ByteBuffer buffer) {
         return region(buffer, buffer.position(), buffer.remaining()) != null;
     }
 

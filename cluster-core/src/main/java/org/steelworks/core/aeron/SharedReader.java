@@ -28,7 +28,7 @@ final class SharedReader {
     private final Map<FileId, MappedFile> mappedFiles = new HashMap<>();
 
     /** Identifies a shared file by its process and number. */
-    private record FileId(long pid, long start, int file) {}
+    private record FileId(long pid, long processStartTime, int file) {}
 
     SharedReader(SharedFiles files) {
         this.files = files;
@@ -52,8 +52,8 @@ final class SharedReader {
     }
 
     private MappedFile map(FileId fileId) throws IOException {
-        try (FileChannel file =
-                FileChannel.open(files.file(fileId.pid, fileId.start, fileId.file), StandardOpenOption.READ)) {
+        try (FileChannel file = FileChannel.open(
+                files.file(fileId.pid, fileId.processStartTime, fileId.file), StandardOpenOption.READ)) {
             return new MappedFile(file.map(FileChannel.MapMode.READ_ONLY, 0, file.size()));
         }
     }

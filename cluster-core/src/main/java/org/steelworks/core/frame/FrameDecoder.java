@@ -75,7 +75,7 @@ public final class FrameDecoder {
     }
 
     /** Whether the chunk is a {@link LocationFrame} instead of item data. */
-    public boolean isPlace() {
+    public boolean isLocation() {
         return isLocation;
     }
 

@@ -77,8 +77,8 @@ final class ActiveRuns {
         boolean confined = JobOwner.isConfined(job.owner());
         Behavior<RunCommand> run = RecipeReadResult.readThen(
                 () -> recipe(job),
-                reading -> reading.refusal() != null
-                        ? failed(job, reading.refusal(), updates)
+                reading -> reading.errorMessage() != null
+                        ? failed(job, reading.errorMessage(), updates)
                         : launcher.launch(new RunRequest(
                                 id,
                                 reading.recipe(),
@@ -154,8 +154,8 @@ final class ActiveRuns {
             return;
         }
         context.spawnAnonymous(RecipeReadResult.<Void>readThen(() -> storedRecipe(job), reading -> {
-            if (reading.refusal() != null) {
-                refuse(request, reading.refusal());
+            if (reading.errorMessage() != null) {
+                refuse(request, reading.errorMessage());
                 return Behaviors.stopped();
             }
             return launcher.changeData(new DataRequest(job.id(), reading.recipe(), Path.of(job.dir()), fence, request));

@@ -12,16 +12,16 @@ final class ChangeRule {
     /**
      * The job changes.
      *
-     * @param then the command to send to its run once the event is committed, or null
+     * @param commandAfterCommit the command to send to its run once the event is committed, or null
      */
-    record Change(Job job, JobEvent event, RunCommand then) implements Outcome {}
+    record Change(Job job, JobEvent event, RunCommand commandAfterCommit) implements Outcome {}
 
     /**
      * The job is already in the requested state.
      *
-     * @param again the command to resend to its run, or null
+     * @param commandToResend the command to resend to its run, or null
      */
-    record Unchanged(Job job, RunCommand again) implements Outcome {}
+    record Unchanged(Job job, RunCommand commandToResend) implements Outcome {}
 
     record Refuse(JobAnswer.Refused answer) implements Outcome {}
 

@@ -91,8 +91,8 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
             JobTable table, JobScheduler.Submit submit, RecipeReadResult readResult, long now) {
         SubmitRule.Outcome outcome = SubmitRule.precheck(table, submit, settings);
         if (outcome == null) {
-            if (readResult.refusal() != null) {
-                return invalid(readResult.refusal());
+            if (readResult.errorMessage() != null) {
+                return invalid(readResult.errorMessage());
             }
             Job previousJob = lastJobInDir(table, submit.dir());
             Recipe recipe = readResult.recipe();
@@ -152,7 +152,7 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
     }
 
     private boolean isDuplicateSubmission(Job job, JobScheduler.Submit submit, RecipeReadResult readResult) {
-        if (readResult.refusal() != null) {
+        if (readResult.errorMessage() != null) {
             return false;
         }
         try {
@@ -171,8 +171,8 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
             return unknownKey(revise.clientKey());
         }
         Job job = table.find(earlier.job());
-        if (readResult.refusal() != null) {
-            return invalid(readResult.refusal());
+        if (readResult.errorMessage() != null) {
+            return invalid(readResult.errorMessage());
         }
         Path folder = Path.of(revise.folder());
         Recipe recipe = inheritMixtureWeights(job, readResult.recipe());

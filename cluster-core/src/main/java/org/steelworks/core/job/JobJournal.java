@@ -33,9 +33,9 @@ final class JobJournal extends EventSourcedBehavior<JobJournal.Command, JobEvent
     /**
      * The recovered job table, which the receiver now owns.
      *
-     * @param doubtKept whether the write with an unknown outcome was committed
+     * @param inDoubtWriteCommitted whether the write with an unknown outcome was committed
      */
-    record Opened(JobTable table, boolean doubtKept) implements Reply {}
+    record Opened(JobTable table, boolean inDoubtWriteCommitted) implements Reply {}
 
     record Persisted() implements Reply {}
 
@@ -46,10 +46,10 @@ final class JobJournal extends EventSourcedBehavior<JobJournal.Command, JobEvent
      * The parameters for opening the journal.
      *
      * @param fence the scheduler's fencing token, or 0 at start-up
-     * @param doubt the events of a write with an unknown outcome, or empty
-     * @param holds whether jobs that have not ended become {@link JobState#STOPPED}
+     * @param inDoubtEvents the events of a write with an unknown outcome, or empty
+     * @param stopUnfinishedJobs whether jobs that have not ended become {@link JobState#STOPPED}
      */
-    record OpenOptions(long fence, List<JobEvent> doubt, boolean holds) {}
+    record OpenOptions(long fence, List<JobEvent> inDoubtEvents, boolean stopUnfinishedJobs) {}
 
     /** The state during journal replay. */
     static final class Replay {
@@ -96,7 +96,7 @@ final class JobJournal extends EventSourcedBehavior<JobJournal.Command, JobEvent
 
     @Override
     public Replay emptyState() {
-        return new Replay(options.doubt());
+        return new Replay(options.inDoubtEvents());
     }
 
     @Override
@@ -135,7 +135,7 @@ final class JobJournal extends EventSourcedBehavior<JobJournal.Command, JobEvent
         long fence = table.fence() + 1;
         List<JobEvent> events = new ArrayList<>();
         events.add(new JobEvent.SchedulerStarted(fence, clock.millis(), node));
-        if (options.holds()) {
+        if (options.stopUnfinishedJobs()) {
             table.all().stream()
                     .filter(job -> !job.state().ended())
                     .forEach(job -> events.add(new JobEvent.Interrupted(

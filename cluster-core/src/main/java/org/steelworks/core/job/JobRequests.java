@@ -166,13 +166,13 @@ final class JobRequests {
         if (outcome instanceof ChangeRule.Refuse refused) {
             change.replyTo().tell(refused.answer());
         } else if (outcome instanceof ChangeRule.Unchanged same) {
-            if (same.again() != null) {
-                runs.tell(same.job().id(), same.again());
+            if (same.commandToResend() != null) {
+                runs.tell(same.job().id(), same.commandToResend());
             }
             change.replyTo().tell(new JobAnswer.Accepted(view(same.job().id()), false));
         } else {
             ChangeRule.Change accepted = (ChangeRule.Change) outcome;
-            accept(change, accepted.job(), accepted.event(), accepted.then());
+            accept(change, accepted.job(), accepted.event(), accepted.commandAfterCommit());
         }
     }
 

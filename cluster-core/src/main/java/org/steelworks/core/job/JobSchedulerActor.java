@@ -202,7 +202,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
             timers.startTimerWithFixedDelay(new Publish(), PUBLISH_INTERVAL);
         }
         queueChanged = true;
-        if (inDoubt != null && opened.doubtKept()) {
+        if (inDoubt != null && opened.inDoubtWriteCommitted()) {
             inDoubt.onCommit().run();
         } else if (inDoubt != null && requesterWaiting) {
             requests.retry(inDoubt.asked());

@@ -131,7 +131,7 @@ final class JobWatch {
         } else if (job.state().active() && !waitReason.isEmpty()) {
             reason = waitReason;
         } else if (job.state() == JobState.RUNNING && unitProgress != null) {
-            reason = unitProgress.sentence();
+            reason = unitProgress.message();
         }
         // An evaluation that follows a run may discover more questions after its first progress report.
         long steps = Math.max(job.step(), unitProgress == null ? job.steps() : unitProgress.unitsTotal());
@@ -162,7 +162,7 @@ final class JobWatch {
                 job.dir(),
                 job.submittedMs(),
                 job.changedMs(),
-                unitProgress == null ? null : unitProgress.cleaning(),
+                unitProgress == null ? null : unitProgress.preprocessingStats(),
                 job.owner(),
                 journalled == null ? 0 : journalled.lostSteps(),
                 group == null ? null : new JobView.Training(group.members(), group.device(), stepGeneration));

@@ -20,9 +20,9 @@ import org.steelworks.core.recipe.RecipeException;
  * runs in an actor.
  *
  * @param recipe null on failure
- * @param refusal the error message, or null on success
+ * @param errorMessage the error message, or null on success
  */
-record RecipeReadResult(Recipe recipe, String refusal) {
+record RecipeReadResult(Recipe recipe, String errorMessage) {
     private static final int MAX_THREADS = 64;
     private static final int STASH_CAPACITY = 4096;
     private static final Executor EXECUTOR = createExecutor();

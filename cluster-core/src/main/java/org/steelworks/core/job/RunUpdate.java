@@ -15,10 +15,10 @@ public sealed interface RunUpdate {
     /**
      * The progress of preprocessing or of other work that is divided into units.
      *
-     * @param cleaning the preprocessing statistics, or null for other work
-     * @param sentence a user-facing progress message, or empty if the numbers suffice
+     * @param preprocessingStats the preprocessing statistics, or null for other work
+     * @param message a user-facing progress message, or empty if the numbers suffice
      */
-    record UnitProgress(long unitsDone, long unitsTotal, JobView.Cleaning cleaning, Reason sentence)
+    record UnitProgress(long unitsDone, long unitsTotal, JobView.Cleaning preprocessingStats, Reason message)
             implements RunUpdate {}
 
     /**

@@ -16,8 +16,8 @@ final class ClusterBootstrapRule {
 
     enum Decision {
         WAIT,
-        FOUND,
-        START_OVER
+        BOOTSTRAP,
+        RESTART
     }
 
     private ClusterBootstrapRule() {}
@@ -30,12 +30,12 @@ final class ClusterBootstrapRule {
     static Decision decide(int seedIndex, int quorum, int controlNodes, Collection<Long> outsiderSeconds) {
         if (controlNodes > 0) {
             boolean otherClusterExists = outsiderSeconds.stream().anyMatch(seconds -> seconds >= ROUND_SECONDS);
-            return controlNodes < quorum && otherClusterExists ? Decision.START_OVER : Decision.WAIT;
+            return controlNodes < quorum && otherClusterExists ? Decision.RESTART : Decision.WAIT;
         }
         // Wait until every earlier seed node has had one round in which to bootstrap the cluster.
         long waitingSeeds = outsiderSeconds.stream()
                 .filter(seconds -> seconds >= (seedIndex + 1L) * ROUND_SECONDS)
                 .count();
-        return seedIndex > 0 && waitingSeeds + 1 >= quorum ? Decision.FOUND : Decision.WAIT;
+        return seedIndex > 0 && waitingSeeds + 1 >= quorum ? Decision.BOOTSTRAP : Decision.WAIT;
     }
 }

@@ -79,11 +79,11 @@ final class ClusterBootstrapWatcher extends AbstractBehavior<ClusterBootstrapWat
             return Behaviors.stopped();
         }
         switch (decide(self.address())) {
-            case START_OVER -> {
+            case RESTART -> {
                 onAbandonCluster.run();
                 return Behaviors.stopped();
             }
-            case FOUND -> {
+            case BOOTSTRAP -> {
                 getContext().getLog().warn("The first control node founds no cluster: this one does");
                 cluster.manager().tell(new Join(self.address()));
             }

@@ -44,8 +44,8 @@ final class Chapters {
         this.journal = journal;
         this.mismatchedWorkers = new MismatchedWorkers(assignment);
         this.chapter = reconcile(journalled, onDisk.chapter());
-        this.resumed = chapter.fingerprint() != null || onDisk.recorded() > 0;
-        this.pendingRollback = onDisk.doubt();
+        this.resumed = chapter.fingerprint() != null || onDisk.lastRecordedStep() > 0;
+        this.pendingRollback = onDisk.requiredRollback();
         if (chapter.fingerprint() != null) {
             startPendingRollback(chapter.fingerprint());
         }
@@ -127,7 +127,8 @@ final class Chapters {
     /** Rolls back to the last known-good state and starts a new chapter there. */
     void rollBack(PendingRollback rollback) {
         switchChapter(
-                ports.rollBack(chapter, rollback.trusted(), rollback.reason().english()),
+                ports.rollBack(
+                        chapter, rollback.lastGoodStep(), rollback.reason().english()),
                 ReasonCode.STEPS_RECOMPUTED.of(),
                 "rolling back to a trusted checkpoint");
     }

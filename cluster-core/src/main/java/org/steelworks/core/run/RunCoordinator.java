@@ -82,7 +82,7 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
 
     record DataChangeScheduled(DataPlace place, RunStorage.DataChangeSummary effect) implements Command {}
 
-    record StorageFailed(String what, Throwable failure) implements Command {}
+    record StorageFailed(String operation, Throwable failure) implements Command {}
 
     record FeedFailed(String reason) implements Command {}
 
@@ -92,7 +92,7 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
 
     record CheckpointPublished(long step) implements Command {}
 
-    record CheckpointFailed(long step, Reason why) implements Command {}
+    record CheckpointFailed(long step, Reason reason) implements Command {}
 
     private record Tick() implements Command {}
 
@@ -210,7 +210,7 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
                 .onCommand(CheckpointPublished.class, (state, done) -> process(() -> driver.onPublished(done.step())))
                 .onCommand(
                         CheckpointFailed.class,
-                        (state, failed) -> process(() -> driver.onPublishFailed(failed.step(), failed.why())))
+                        (state, failed) -> process(() -> driver.onPublishFailed(failed.step(), failed.reason())))
                 .onCommand(Tick.class, (state, tick) -> process(() -> driver.onTick()))
                 .onCommand(Flush.class, (state, flush) -> process(() -> {}))
                 .onCommand(StorageFailed.class, this::onStorageFailed)
@@ -283,7 +283,7 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
 
     private Effect<RunEvent, RunState> onStorageFailed(RunState state, StorageFailed failed) {
         throw new IllegalStateException(
-                "run " + run() + ": " + failed.what() + " failed: " + message(failed.failure()), failed.failure());
+                "run " + run() + ": " + failed.operation() + " failed: " + message(failed.failure()), failed.failure());
     }
 
     /** Passes an input to the driver, persists the resulting events, and only then runs their side effects. */

@@ -90,22 +90,23 @@ final class RunDriver implements CoordinatorPort {
         this.log = context.getLog();
         this.startNs = nowNs();
         this.chapters = new Chapters(assignment, state.chapter(), history, ports, context, pendingJournalWrites::add);
-        this.submittedStep = history.recorded();
-        this.durableStep = history.recorded();
-        this.stateMachine = new CoordinatorMachine(assignment.plan(), this, history.recorded(), history.published());
+        this.submittedStep = history.lastRecordedStep();
+        this.durableStep = history.lastRecordedStep();
+        this.stateMachine =
+                new CoordinatorMachine(assignment.plan(), this, history.lastRecordedStep(), history.published());
         this.roster = new WorkerRoster(assignment, slots, stateMachine, chapters, inbox, this::publishEvent, log);
         this.stopRequested = state.stopRequested();
         if (state.plan() != null) {
             boolean feedMoved = state.feed() != null && !state.feed().equals(feed.endpoint());
             stateMachine.takeover().recover(state.plan(), state.stopRequested(), feedMoved);
         }
-        stateMachine.takeover().data(history.data(), history.dataWait());
+        stateMachine.takeover().data(history.data(), history.hasPendingDataChanges());
         if (history.validationMissing()) {
-            stateMachine.takeover().markValidationMissing(history.recorded());
+            stateMachine.takeover().markValidationMissing(history.lastRecordedStep());
         }
         this.stopPending = state.stopRequested();
-        if (history.recorded() > 0) {
-            parent.tell(new RunUpdate.ResumedFrom(history.recorded(), 0));
+        if (history.lastRecordedStep() > 0) {
+            parent.tell(new RunUpdate.ResumedFrom(history.lastRecordedStep(), 0));
         }
         if (!feed.placementReason().isEmpty()) {
             publishEvent(feedNotice(feed.placementReason()));

@@ -26,23 +26,23 @@ public interface RunStorage {
     /**
      * The state found when the run's files are opened.
      *
-     * @param recorded the last step in both the ledger and the metrics
+     * @param lastRecordedStep the last step in both the ledger and the metrics
      * @param published the step of this recipe's newest checkpoint with valid checksums, or 0 if there is none
      * @param data where the newest data changes take effect
-     * @param dataWait whether further data changes have not been assigned a step yet
+     * @param hasPendingDataChanges whether further data changes have not been assigned a step yet
      * @param chapter the current chapter according to the folder. Its fingerprint is null if the folder does not record
      *     it
      * @param validationMissing whether the last recorded step still lacks its validation
-     * @param doubt why the run must roll back before it uses any state, or null
+     * @param requiredRollback why the run must roll back before it uses any state, or null
      */
     record History(
-            long recorded,
+            long lastRecordedStep,
             long published,
             DataPlace data,
-            boolean dataWait,
+            boolean hasPendingDataChanges,
             Chapter chapter,
             boolean validationMissing,
-            PendingRollback doubt) {}
+            PendingRollback requiredRollback) {}
 
     /**
      * Describes applied data changes for the event log. A field is empty if there was no change of its kind.

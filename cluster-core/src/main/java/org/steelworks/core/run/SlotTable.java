@@ -36,9 +36,9 @@ final class SlotTable {
 
     private enum ClaimState {
         FREE,
-        ASKED,
+        REQUESTED,
         HELD,
-        RESTING,
+        BACKING_OFF,
         REFUSED
     }
 
@@ -68,7 +68,7 @@ final class SlotTable {
         }
 
         boolean countsTowardsLimit(long nowNs) {
-            return claim == ClaimState.ASKED
+            return claim == ClaimState.REQUESTED
                     || (claim == ClaimState.HELD && (member != null || nowNs - stateSinceNs < ABSENCE_TIMEOUT_NS));
         }
     }
@@ -96,12 +96,12 @@ final class SlotTable {
     List<ActorRef<ToSlot>> toClaim(int limit, long nowNs) {
         List<ActorRef<ToSlot>> claims = new ArrayList<>();
         for (Slot slot : sortedSlots()) {
-            if (slot.claim == ClaimState.ASKED && nowNs - slot.stateSinceNs >= BACKOFF_NS) {
-                slot.transitionTo(ClaimState.RESTING, nowNs);
-            } else if (slot.claim == ClaimState.ASKED && nowNs - slot.lastClaimSentNs >= CLAIM_RESEND_NS) {
+            if (slot.claim == ClaimState.REQUESTED && nowNs - slot.stateSinceNs >= BACKOFF_NS) {
+                slot.transitionTo(ClaimState.BACKING_OFF, nowNs);
+            } else if (slot.claim == ClaimState.REQUESTED && nowNs - slot.lastClaimSentNs >= CLAIM_RESEND_NS) {
                 slot.lastClaimSentNs = nowNs;
                 claims.add(slot.ref);
-            } else if (slot.claim == ClaimState.RESTING && nowNs - slot.stateSinceNs >= slot.backoffNs) {
+            } else if (slot.claim == ClaimState.BACKING_OFF && nowNs - slot.stateSinceNs >= slot.backoffNs) {
                 slot.transitionTo(ClaimState.FREE, nowNs);
             }
         }
@@ -111,7 +111,7 @@ final class SlotTable {
                         .count();
         for (Slot slot : sortedSlots()) {
             if (vacancies > 0 && slot.claim == ClaimState.FREE) {
-                slot.transitionTo(ClaimState.ASKED, nowNs);
+                slot.transitionTo(ClaimState.REQUESTED, nowNs);
                 slot.lastClaimSentNs = nowNs;
                 claims.add(slot.ref);
                 vacancies--;
@@ -166,7 +166,7 @@ final class SlotTable {
     void backOff(ActorRef<ToSlot> ref, long nowNs) {
         Slot slot = slots.get(ref);
         if (slot != null) {
-            slot.transitionTo(ClaimState.RESTING, nowNs);
+            slot.transitionTo(ClaimState.BACKING_OFF, nowNs);
         }
     }
 
@@ -174,7 +174,7 @@ final class SlotTable {
     void keptOut(ActorRef<ToSlot> ref, Reason reason, long nowNs) {
         Slot slot = slots.get(ref);
         if (slot != null) {
-            slot.transitionTo(ClaimState.RESTING, nowNs);
+            slot.transitionTo(ClaimState.BACKING_OFF, nowNs);
             slot.backoffNs = UNREACHABLE_BACKOFF_NS << Math.min(slot.keptOut++, MAX_BACKOFF_DOUBLINGS);
             slot.refusal = ReasonCode.NAMED.of(slot.worker, reason);
         }
@@ -265,7 +265,7 @@ final class SlotTable {
     /** Returns the slots that are held or have a pending claim. */
     List<ActorRef<ToSlot>> claims() {
         return sortedSlots().stream()
-                .filter(slot -> slot.claim == ClaimState.HELD || slot.claim == ClaimState.ASKED)
+                .filter(slot -> slot.claim == ClaimState.HELD || slot.claim == ClaimState.REQUESTED)
                 .map(slot -> slot.ref)
                 .toList();
     }

@@ -71,7 +71,7 @@ public final class TcpLink implements AutoCloseable {
     }
 
     /** Whether the item is queued here, in a socket buffer or on the network. */
-    public boolean has(FrameKey key) {
+    public boolean isInFlight(FrameKey key) {
         return queued.containsKey(key);
     }
 
@@ -80,7 +80,7 @@ public final class TcpLink implements AutoCloseable {
     }
 
     /**
-     * Queues an item. The link must be open, and the item must not already be {@link #has in flight}.
+     * Queues an item. The link must be open, and the item must not already be {@link #isInFlight in flight}.
      *
      * @param bytes the payload, from position to limit. It must not change while the peer needs it, or until
      *     {@code callback} is called

@@ -83,8 +83,8 @@ class SharedMemoryTest {
         assertThat(memory.find(buffer, 0, 0)).isNull();
         assertThat(memory.find(buffer, 0, BYTES)).isNotNull();
         assertThat(memory.find(buffer, 1, BYTES)).isNull();
-        assertThat(memory.shares(buffer.slice(9, 10))).isTrue();
-        assertThat(memory.shares(AlignedBuffers.allocate(8))).isFalse();
+        assertThat(memory.isShared(buffer.slice(9, 10))).isTrue();
+        assertThat(memory.isShared(AlignedBuffers.allocate(8))).isFalse();
         assertThat(memory.hasSharedCapacity(BYTES)).isTrue();
         assertThat(memory.hasSharedCapacity(Long.MAX_VALUE / 8)).isFalse();
         memory.invalidate(AlignedBuffers.allocate(8));

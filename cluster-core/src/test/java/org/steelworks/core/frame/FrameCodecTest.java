@@ -132,13 +132,13 @@ class FrameCodecTest {
         new FrameEncoder().encodeLocation(buffer, 0, KEY, TOTAL);
 
         assertThat(decoder.decode(buffer, 0, buffer.capacity())).isEqualTo(FrameRejection.NONE);
-        assertThat(decoder.isPlace()).isTrue();
+        assertThat(decoder.isLocation()).isTrue();
         assertThat(decoder.key()).isEqualTo(KEY);
         assertThat(decoder.totalLength()).isEqualTo(TOTAL);
 
         byte[] golden = HexFormat.of().parseHex(GOLDEN);
         assertThat(decode(golden)).isEqualTo(FrameRejection.NONE);
-        assertThat(decoder.isPlace()).isFalse();
+        assertThat(decoder.isLocation()).isFalse();
         assertThat(decodeForged(13, (byte) 1)).as("a place of 13 bytes").isEqualTo(FrameRejection.BOUNDS);
         assertThat(decodeForged(13, (byte) 2)).isEqualTo(FrameRejection.KIND);
         assertThat(decodeForged(13, (byte) 255)).isEqualTo(FrameRejection.KIND);

@@ -43,7 +43,8 @@ class ChangeRuleTest {
             return refused.answer().cause().name();
         }
         return outcome instanceof ChangeRule.Change change
-                ? change.event().getClass().getSimpleName() + (change.then() == null ? "" : " and " + change.then())
+                ? change.event().getClass().getSimpleName()
+                        + (change.commandAfterCommit() == null ? "" : " and " + change.commandAfterCommit())
                 : "same";
     }
 

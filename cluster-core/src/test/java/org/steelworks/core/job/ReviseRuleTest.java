@@ -31,8 +31,8 @@ class ReviseRuleTest {
 
     static Stream<Arguments> decisions() {
         return Stream.of(
-                Arguments.of("same text, same folder", true, same, "/a", List.of(), "Same"),
-                Arguments.of("the same of a job that waits", false, same, "/a", List.of(), "Same"),
+                Arguments.of("same text, same folder", true, same, "/a", List.of(), "Unchanged"),
+                Arguments.of("the same of a job that waits", false, same, "/a", List.of(), "Unchanged"),
                 Arguments.of("other workers", true, otherWorkers, "/a", List.of(), "Change"),
                 Arguments.of("another folder", true, same, "/c", List.of(), "Change"),
                 Arguments.of("other workers of a job that waits", false, otherWorkers, "/a", List.of(), "WRONG_STATE"),

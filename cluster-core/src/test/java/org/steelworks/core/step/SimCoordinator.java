@@ -269,7 +269,7 @@ final class SimCoordinator implements CoordinatorPort {
         long expectedIncarnation = incarnation;
         world.schedule(world.random.nextInt(30) * MS, () -> {
             if (machine != null && incarnation == expectedIncarnation) {
-                world.rollBackTo(machine.pendingRollback().trusted());
+                world.rollBackTo(machine.pendingRollback().lastGoodStep());
                 startingChapter = false;
                 machine.onChapter(world.chapterStartStep);
                 world.schedule(2 * MS, () -> world.corrupted = false);

@@ -110,7 +110,7 @@ class TcpTransportTest {
 
         // one record, which fits the socket buffers and takes longer than the limit for a stall
         send(link, key(1), bytes(RecordHeader.MAX_BODY, 1));
-        await(() -> !link.has(key(1)));
+        await(() -> !link.isInFlight(key(1)));
 
         assertThat(delivered).containsExactly(true);
         assertThat(receiver.complete).containsOnlyKeys(key(1));
@@ -256,7 +256,7 @@ class TcpTransportTest {
         }
         await(() -> {
             skippedNs += TimeUnit.MINUTES.toNanos(1);
-            if (link.isOpen() && !link.has(key(30))) {
+            if (link.isOpen() && !link.isInFlight(key(30))) {
                 send(link, key(30), bytes(ITEM_BYTES, 30));
             }
             return receiver.complete.containsKey(key(30));

@@ -123,7 +123,7 @@ final class FeedDutyCycle implements Agent, ChunkSink {
         int taken = 0;
         for (FeedInbox.Command command = inbox.poll(); command != null; command = inbox.poll()) {
             if (command instanceof FeedInbox.Serve serve) {
-                serve(serve.order(), serve.failed());
+                serve(serve.order(), serve.onFailure());
             } else if (command instanceof FeedInbox.Stop stop) {
                 stop(stop);
             }

@@ -13,8 +13,8 @@ import org.steelworks.core.id.RunId;
 final class FeedInbox {
     sealed interface Command {}
 
-    /** @param failed receives the reason if serving fails */
-    record Serve(FeedAssignment order, Consumer<String> failed) implements Command {}
+    /** @param onFailure receives the reason if serving fails */
+    record Serve(FeedAssignment order, Consumer<String> onFailure) implements Command {}
 
     /** @param done completed once sending has stopped */
     record Stop(RunId run, CompletableFuture<Void> done) implements Command {}
@@ -61,7 +61,7 @@ final class FeedInbox {
 
     private static void refuse(Command command, String reason) {
         if (command instanceof Serve serve) {
-            serve.failed().accept(reason);
+            serve.onFailure().accept(reason);
         } else if (command instanceof Stop stop) {
             stop.done().complete(null);
         }

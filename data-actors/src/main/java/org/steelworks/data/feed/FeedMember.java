@@ -14,11 +14,11 @@ final class FeedMember {
     /** The result of enqueuing a request. */
     enum EnqueueResult {
         /** The request was queued. */
-        WAITS,
+        QUEUED,
         /** The leaf was already queued or in flight. */
-        REPEATED,
+        DUPLICATE,
         /** The queue was full, so this request or one for a later leaf was dropped. */
-        CROWDED
+        QUEUE_FULL
     }
 
     private final PeerId peer;
@@ -40,13 +40,13 @@ final class FeedMember {
 
     EnqueueResult request(LeafRequest request) {
         if (inFlight.contains(request) || !waiting.add(request)) {
-            return EnqueueResult.REPEATED;
+            return EnqueueResult.DUPLICATE;
         }
         if (waiting.size() <= maxWaiting) {
-            return EnqueueResult.WAITS;
+            return EnqueueResult.QUEUED;
         }
         waiting.pollLast();
-        return EnqueueResult.CROWDED;
+        return EnqueueResult.QUEUE_FULL;
     }
 
     /** Returns the earliest requested leaf, or null if there is none. */

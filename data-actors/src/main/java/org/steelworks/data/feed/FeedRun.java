@@ -89,9 +89,9 @@ final class FeedRun {
     private void request(FeedMember member, LeafRequest request) {
         counters.add(Counter.ASKED);
         switch (member.request(request)) {
-            case WAITS -> {}
-            case REPEATED -> counters.add(Counter.REPEATED);
-            case CROWDED -> counters.add(Counter.TURNED_AWAY);
+            case QUEUED -> {}
+            case DUPLICATE -> counters.add(Counter.REPEATED);
+            case QUEUE_FULL -> counters.add(Counter.TURNED_AWAY);
         }
     }
 

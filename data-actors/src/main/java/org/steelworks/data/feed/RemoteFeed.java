@@ -43,13 +43,13 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
     private record Tick() implements Command {}
 
     /** Serves a generation, replacing any earlier one. */
-    record Serve(ShardSupervisor.Serve order) implements Command {}
+    record Serve(ShardSupervisor.Serve command) implements Command {}
 
     /** Opens additional shards. The reply is forwarded to the parent. */
     record Add(ShardRequest.Added added) implements Command {}
 
     /** Rehashes a shard. The reply is forwarded to the parent. */
-    record Check(ShardSupervisor.Check order) implements Command {}
+    record Check(ShardSupervisor.Check command) implements Command {}
 
     /** A message to the parent. */
     sealed interface Event {
@@ -65,7 +65,7 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
     record Status(
             ActorRef<Command> from,
             String node,
-            FeedRule.NodeStatus standing,
+            FeedRule.NodeStatus nodeStatus,
             String reason,
             ShardSupervisor.Opened opened)
             implements Event {}
@@ -82,7 +82,7 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
 
     private final Set<ShardRequest.Added> pendingAdditions = new LinkedHashSet<>();
     private String node;
-    private FeedRule.NodeStatus nodeStatus = FeedRule.NodeStatus.ASKED;
+    private FeedRule.NodeStatus nodeStatus = FeedRule.NodeStatus.QUERIED;
     private ShardSupervisor.Opened opened;
     private ShardSupervisor.Serve serve;
     private ShardSupervisor.Check check;
@@ -148,9 +148,9 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
             onOpened(openedReply);
         } else if (answer instanceof ShardSupervisor.OpenFailed failed) {
             node = failed.node();
-            updateStatus(FeedRule.NodeStatus.LACKS, failed.reason());
+            updateStatus(FeedRule.NodeStatus.MISSING_SHARDS, failed.reason());
         } else if (answer instanceof ShardSupervisor.FeedFailed failed) {
-            updateStatus(FeedRule.NodeStatus.BROKE, failed.reason());
+            updateStatus(FeedRule.NodeStatus.FAILED, failed.reason());
         } else if (answer instanceof ShardSupervisor.Here pong) {
             onPong(pong);
         } else {
@@ -177,17 +177,17 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
             sendAdditions();
             sendServe();
         }
-        if (nodeStatus == FeedRule.NodeStatus.ASKED || nodeStatus == FeedRule.NodeStatus.SILENT) {
-            updateStatus(FeedRule.NodeStatus.HAS, "");
+        if (nodeStatus == FeedRule.NodeStatus.QUERIED || nodeStatus == FeedRule.NodeStatus.UNRESPONSIVE) {
+            updateStatus(FeedRule.NodeStatus.HAS_SHARDS, "");
         }
     }
 
     private void onPong(ShardSupervisor.Here pong) {
-        if (nodeStatus == FeedRule.NodeStatus.ASKED) {
+        if (nodeStatus == FeedRule.NodeStatus.QUERIED) {
             nextOpenResendTick = ticks + RESEND_TICKS_WHILE_OPENING;
         }
-        if (nodeStatus == FeedRule.NodeStatus.SILENT) {
-            updateStatus(FeedRule.NodeStatus.HAS, "");
+        if (nodeStatus == FeedRule.NodeStatus.UNRESPONSIVE) {
+            updateStatus(FeedRule.NodeStatus.HAS_SHARDS, "");
         }
         if (serve != null && pong.generation() < serve.generation()) {
             sendServe();
@@ -207,7 +207,8 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
             lastReplyNs = now;
         }
         lastTickNs = now;
-        boolean awaitingOpen = nodeStatus == FeedRule.NodeStatus.ASKED || nodeStatus == FeedRule.NodeStatus.SILENT;
+        boolean awaitingOpen =
+                nodeStatus == FeedRule.NodeStatus.QUERIED || nodeStatus == FeedRule.NodeStatus.UNRESPONSIVE;
         if (++ticks % RESEND_TICKS == 0) {
             if (awaitingOpen && ticks >= nextOpenResendTick) {
                 host.tell(openRequest);
@@ -217,15 +218,15 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
         }
         if (opened != null) {
             opened.supervisor().tell(new ShardSupervisor.Ping());
-            if (nodeStatus == FeedRule.NodeStatus.HAS && now - lastReplyNs > PING_TIMEOUT_NS) {
-                updateStatus(FeedRule.NodeStatus.SILENT, "");
+            if (nodeStatus == FeedRule.NodeStatus.HAS_SHARDS && now - lastReplyNs > PING_TIMEOUT_NS) {
+                updateStatus(FeedRule.NodeStatus.UNRESPONSIVE, "");
             }
         }
         return this;
     }
 
     private Behavior<Command> onServe(Serve command) {
-        serve = command.order();
+        serve = command.command();
         sendServe();
         return this;
     }
@@ -237,13 +238,13 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
     }
 
     private Behavior<Command> onCheck(Check command) {
-        check = command.order();
+        check = command.command();
         sendCheck();
         return this;
     }
 
     private void sendCheck() {
-        if (check != null && nodeStatus == FeedRule.NodeStatus.HAS) {
+        if (check != null && nodeStatus == FeedRule.NodeStatus.HAS_SHARDS) {
             opened.supervisor().tell(check);
         }
     }

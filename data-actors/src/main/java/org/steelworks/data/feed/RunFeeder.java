@@ -101,11 +101,11 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
      * The node that feeds the run.
      *
      * @param endpoint where workers send their requests
-     * @param own whether it is the coordinator's node
+     * @param local whether it is the coordinator's node
      * @param reason why this node was chosen
      * @param repaired damage that the node found in the shards in the past
      */
-    public record Source(Endpoint endpoint, boolean own, Reason reason, String node, List<ShardDamage> repaired) {}
+    public record Source(Endpoint endpoint, boolean local, Reason reason, String node, List<ShardDamage> repaired) {}
 
     /** The run can start or resume with these shards. */
     public record Ready(ShardListing listing, Source source) implements Report {}
@@ -123,7 +123,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
     public record Damaged(String node, ShardDamage damage) implements Report {}
 
     /** The offered shards are open and may be added. */
-    public record OfferAccepted(ShardRequest.Added added, List<ListedShard> shards, List<PackedWith> packed)
+    public record OfferAccepted(ShardRequest.Added added, List<ListedShard> shards, List<PackedWith> packingInfo)
             implements Report {}
 
     /** The offered shards could not be opened. */
@@ -266,7 +266,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
                         host,
                         isLocal,
                         additions.size(),
-                        new RemoteFeed.Status(child, name, NodeStatus.ASKED, "", null)));
+                        new RemoteFeed.Status(child, name, NodeStatus.QUERIED, "", null)));
         if (pendingOffer != null) {
             child.tell(new RemoteFeed.Add(pendingOffer));
         }
@@ -336,14 +336,14 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
         List<FeedRule.Candidate> statuses = new ArrayList<>();
         children.forEach(child -> statuses.add(effectiveStatus(candidates.get(child))));
         if (localChild == null) {
-            statuses.add(new FeedRule.Candidate(local.name(), true, NodeStatus.UNASKED, ""));
+            statuses.add(new FeedRule.Candidate(local.name(), true, NodeStatus.NOT_QUERIED, ""));
         }
         FeedRule.Retry retryOptions =
                 new FeedRule.Retry(nanoClock.getAsLong() - lastRetryNs >= RETRY_INTERVAL_NS, ready && !finalRetryDone);
         FeedRule.Decision decision = FeedRule.decide(
                 statuses, children.indexOf(activeFeed), failoverReason, request.begins(), joinOutlook(), retryOptions);
         if (decision instanceof FeedRule.SwitchTo select) {
-            select(children.get(select.seat()), select.reason());
+            select(children.get(select.candidateIndex()), select.reason());
         } else if (decision instanceof FeedRule.OpenOnCoordinator) {
             localChild = addCandidate(local.host(), local.name(), true);
         } else if (decision instanceof FeedRule.RetryNodes retry) {
@@ -352,7 +352,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
             retryNodes();
         } else if (decision instanceof FeedRule.Wait wait) {
             // Keep the reported reason unchanged during periodic retries.
-            retryPending &= statuses.stream().anyMatch(candidate -> candidate.status() == NodeStatus.ASKED);
+            retryPending &= statuses.stream().anyMatch(candidate -> candidate.status() == NodeStatus.QUERIED);
             if (!retryPending) {
                 waits(wait.reason().is(ReasonCode.FEED_OPENING) ? hashProgress().orElse(wait.reason()) : wait.reason());
             }
@@ -366,7 +366,8 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
 
     private Optional<Reason> hashProgress() {
         return candidates.values().stream()
-                .filter(candidate -> candidate.hashProgress != null && candidate.status.standing() == NodeStatus.ASKED)
+                .filter(candidate ->
+                        candidate.hashProgress != null && candidate.status.nodeStatus() == NodeStatus.QUERIED)
                 .findFirst()
                 .map(candidate -> candidate.hashProgress);
     }
@@ -374,7 +375,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
     private void retryNodes() {
         lastRetryNs = nanoClock.getAsLong();
         List<ActorRef<RemoteFeed.Command>> lacking = candidates.keySet().stream()
-                .filter(child -> effectiveStatus(candidates.get(child)).status() == NodeStatus.LACKS)
+                .filter(child -> effectiveStatus(candidates.get(child)).status() == NodeStatus.MISSING_SHARDS)
                 .toList();
         for (ActorRef<RemoteFeed.Command> child : lacking) {
             FeedRule.Candidate previous = effectiveStatus(candidates.get(child));
@@ -399,27 +400,28 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
             return FeedRule.JoinOutlook.AWAITED;
         }
         boolean keepWaiting = ready || nanoClock.getAsLong() - startNs < SHARD_WAIT_NS;
-        return keepWaiting ? FeedRule.JoinOutlook.MAY_COME : FeedRule.JoinOutlook.NONE;
+        return keepWaiting ? FeedRule.JoinOutlook.POSSIBLE : FeedRule.JoinOutlook.NONE;
     }
 
     /** Returns a node's status, taking into account the shards added since its initial request. */
     private FeedRule.Candidate effectiveStatus(Candidate candidate) {
         RemoteFeed.Status status = candidate.status;
-        NodeStatus effectiveStatus = status.standing();
+        NodeStatus effectiveStatus = status.nodeStatus();
         String reason = status.reason();
-        boolean opened = effectiveStatus == NodeStatus.HAS || effectiveStatus == NodeStatus.SILENT;
+        boolean opened = effectiveStatus == NodeStatus.HAS_SHARDS || effectiveStatus == NodeStatus.UNRESPONSIVE;
         for (CommitAddition addition :
                 opened ? additions.subList(candidate.initialAdditions, additions.size()) : List.<CommitAddition>of()) {
             ShardSupervisor.Answer answer = candidate.addReplies.get(addition.added());
             if (answer == null) {
-                effectiveStatus = effectiveStatus == NodeStatus.HAS ? NodeStatus.ASKED : effectiveStatus;
+                effectiveStatus = effectiveStatus == NodeStatus.HAS_SHARDS ? NodeStatus.QUERIED : effectiveStatus;
             } else if (answer instanceof ShardSupervisor.AddFailed failed) {
-                return new FeedRule.Candidate(status.node(), candidate.local, NodeStatus.LACKS, failed.reason());
+                return new FeedRule.Candidate(
+                        status.node(), candidate.local, NodeStatus.MISSING_SHARDS, failed.reason());
             } else if (!sameShards(((ShardSupervisor.Added) answer).shards(), addition.shards())) {
                 return new FeedRule.Candidate(
                         status.node(),
                         candidate.local,
-                        NodeStatus.LACKS,
+                        NodeStatus.MISSING_SHARDS,
                         "it has other shards under " + addition.added().paths());
             }
         }
@@ -521,7 +523,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
             Candidate candidate = entry.getValue();
             boolean wasRead =
                     entry.getKey().equals(activeFeed) || pendingCheck.nodes().contains(candidate.status.node());
-            if (wasRead && effectiveStatus(candidate).status() == NodeStatus.HAS) {
+            if (wasRead && effectiveStatus(candidate).status() == NodeStatus.HAS_SHARDS) {
                 passed &= candidate.passedCheckId == latestCheckId;
                 if (candidate.requestedCheckId < latestCheckId) {
                     candidate.requestedCheckId = latestCheckId;
@@ -565,7 +567,9 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
             acceptOffer(added);
             return;
         }
-        if (activeCandidate != null && activeReply == null && activeCandidate.status.standing() == NodeStatus.HAS) {
+        if (activeCandidate != null
+                && activeReply == null
+                && activeCandidate.status.nodeStatus() == NodeStatus.HAS_SHARDS) {
             return;
         }
         boolean awaitingReply = false;
@@ -579,7 +583,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
             if (answer instanceof ShardSupervisor.AddFailed failed) {
                 rejections.add(candidate.status.node() + ": " + failed.reason());
             }
-            awaitingReply |= answer == null && effectiveStatus(candidate).status() == NodeStatus.HAS;
+            awaitingReply |= answer == null && effectiveStatus(candidate).status() == NodeStatus.HAS_SHARDS;
         }
         if (!awaitingReply) {
             ShardRequest.Added refused = pendingOffer;

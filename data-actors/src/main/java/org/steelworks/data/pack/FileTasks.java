@@ -75,7 +75,7 @@ final class FileTasks implements Closeable {
             return () -> readDocument(skip);
         }
         if (container == Container.LINES
-                && container.isDivisible(file.name())
+                && container.isSplittable(file.name())
                 && input.detection().encoding() == Encoding.UTF_8) {
             long start = offset;
             long end = lineStartAfter(start + BATCH_BYTES);

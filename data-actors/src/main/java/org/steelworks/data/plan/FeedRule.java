@@ -13,17 +13,17 @@ public final class FeedRule {
     /** A node's status with respect to a run's shards. */
     public enum NodeStatus {
         /** Not yet asked to open the shards. Applies only to the coordinator's node. */
-        UNASKED,
+        NOT_QUERIED,
         /** The node is opening the shards. */
-        ASKED,
+        QUERIED,
         /** The node has all shards open. */
-        HAS,
+        HAS_SHARDS,
         /** The node has the shards, but has stopped responding. */
-        SILENT,
+        UNRESPONSIVE,
         /** The node cannot open the shards. */
-        LACKS,
+        MISSING_SHARDS,
         /** The node had the shards open, but a shard or its feed failed. */
-        BROKE
+        FAILED
     }
 
     /** Whether more nodes may join the cluster. */
@@ -31,7 +31,7 @@ public final class FeedRule {
         /** No more nodes are expected. */
         NONE,
         /** Nodes may join at any time. */
-        MAY_COME,
+        POSSIBLE,
         /** Earlier nodes are expected to rejoin soon, so the coordinator's node is not asked yet. */
         AWAITED
     }
@@ -61,7 +61,7 @@ public final class FeedRule {
     public record Keep(Reason reason) implements Decision {}
 
     /** Switch to the candidate with this index. */
-    public record SwitchTo(int seat, Reason reason) implements Decision {}
+    public record SwitchTo(int candidateIndex, Reason reason) implements Decision {}
 
     /** Ask the coordinator's node to open the shards. */
     public record OpenOnCoordinator(Reason reason) implements Decision {}
@@ -97,10 +97,10 @@ public final class FeedRule {
             JoinOutlook joinOutlook,
             Retry retry) {
         Candidate currentNode = current < 0 ? null : candidates.get(current);
-        if (currentNode != null && currentNode.status() == NodeStatus.HAS) {
+        if (currentNode != null && currentNode.status() == NodeStatus.HAS_SHARDS) {
             return new Keep(ReasonCode.FEED_STAYS.of(currentNode.node()));
         }
-        List<String> opening = names(candidates, NodeStatus.ASKED);
+        List<String> opening = names(candidates, NodeStatus.QUERIED);
         if (isNewRun && !opening.isEmpty()) {
             return new Wait(ReasonCode.FEED_OPENING.of(String.join(", ", opening)));
         }
@@ -115,15 +115,15 @@ public final class FeedRule {
         if (!opening.isEmpty()) {
             return new Wait(ReasonCode.FEED_OPENING.of(String.join(", ", opening)));
         }
-        boolean anyFailed = candidates.stream().anyMatch(candidate -> candidate.status() == NodeStatus.BROKE);
-        boolean unasked = candidates.stream().anyMatch(candidate -> candidate.status() == NodeStatus.UNASKED);
+        boolean anyFailed = candidates.stream().anyMatch(candidate -> candidate.status() == NodeStatus.FAILED);
+        boolean unasked = candidates.stream().anyMatch(candidate -> candidate.status() == NodeStatus.NOT_QUERIED);
         if (unasked && joinOutlook == JoinOutlook.AWAITED && !anyFailed) {
             return waitOrRetry(ReasonCode.FEED_AWAITS_NODES.of(), candidates, retry);
         }
         if (unasked) {
             return new OpenOnCoordinator(withReasons(ReasonCode.NO_DATA_NODE_HAS_SHARDS.of(), candidates));
         }
-        if (currentNode != null && currentNode.status() == NodeStatus.SILENT) {
+        if (currentNode != null && currentNode.status() == NodeStatus.UNRESPONSIVE) {
             return waitOrRetry(
                     withReasons(ReasonCode.ONLY_FEED_SILENT.of(currentNode.node()), candidates), candidates, retry);
         }
@@ -140,7 +140,7 @@ public final class FeedRule {
     }
 
     private static boolean anyLacksShards(List<Candidate> candidates) {
-        return candidates.stream().anyMatch(candidate -> candidate.status() == NodeStatus.LACKS);
+        return candidates.stream().anyMatch(candidate -> candidate.status() == NodeStatus.MISSING_SHARDS);
     }
 
     private static List<String> names(List<Candidate> candidates, NodeStatus status) {
@@ -156,7 +156,7 @@ public final class FeedRule {
     private static int findNodeWithShards(List<Candidate> candidates) {
         int coordinatorIndex = -1;
         for (int i = 0; i < candidates.size(); i++) {
-            if (candidates.get(i).status() == NodeStatus.HAS) {
+            if (candidates.get(i).status() == NodeStatus.HAS_SHARDS) {
                 if (!candidates.get(i).isCoordinatorNode()) {
                     return i;
                 }
@@ -168,9 +168,10 @@ public final class FeedRule {
 
     private static Reason lossReason(Candidate lost) {
         return switch (lost.status()) {
-            case SILENT -> ReasonCode.FEED_SILENT.of(lost.node());
-            case ASKED -> ReasonCode.FEED_OUTDATED.of(lost.node());
-            case UNASKED, HAS, LACKS, BROKE -> ReasonCode.FEED_BROKE.of(lost.node(), lost.reason());
+            case UNRESPONSIVE -> ReasonCode.FEED_SILENT.of(lost.node());
+            case QUERIED -> ReasonCode.FEED_OUTDATED.of(lost.node());
+            case NOT_QUERIED, HAS_SHARDS, MISSING_SHARDS, FAILED ->
+                ReasonCode.FEED_BROKE.of(lost.node(), lost.reason());
         };
     }
 

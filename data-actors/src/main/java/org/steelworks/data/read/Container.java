@@ -104,7 +104,7 @@ public enum Container {
     }
 
     /** Whether a file can be split into byte ranges that are read independently. */
-    public boolean isDivisible(String name) {
+    public boolean isSplittable(String name) {
         return this == TABLE || (this == LINES && !RawFile.isCompressed(name));
     }
 

@@ -123,7 +123,7 @@ public record OpenRecords(RecordSource records, LongSupplier bytesRead) {
 
     private static OpenRecords openStream(
             Path path, String name, Container container, TableLayout layout, ReadOptions options) throws IOException {
-        boolean splittable = container.isDivisible(name);
+        boolean splittable = container.isSplittable(name);
         boolean fromStart = options.start() == 0;
         RawFile.CountingStream raw = RawFile.open(path, fromStart ? 0 : options.start() - 1);
         try {

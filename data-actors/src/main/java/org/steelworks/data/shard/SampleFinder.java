@@ -56,7 +56,7 @@ public final class SampleFinder implements AutoCloseable {
      */
     @SuppressWarnings("ArrayRecordComponent")
     public record LocatedSample(
-            long number, Path shard, long block, int[] numbers, List<ProvenanceFile.Source> sources) {}
+            long number, Path shard, long block, int[] tokens, List<ProvenanceFile.Source> sources) {}
 
     /** @param roots the files and folders that contain the run's shards, including shards added during the run */
     public SampleFinder(DataRecord record, DataLedger ledger, SampleOrder order, int blockLength, List<Path> roots) {

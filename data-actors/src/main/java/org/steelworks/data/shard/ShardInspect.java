@@ -15,7 +15,7 @@ public final class ShardInspect {
     /**
      * The result of an inspection.
      *
-     * @param originalIdentity the MD5 by which Steel-LLM's loader sorts files
+     * @param steelLlmMd5 the MD5 by which Steel-LLM's loader sorts files
      * @param blocks the number of blocks in the file, including padding
      * @param shown the requested blocks
      */
@@ -24,7 +24,7 @@ public final class ShardInspect {
             long bytes,
             ShardHeader header,
             String sha256,
-            String originalIdentity,
+            String steelLlmMd5,
             int blockLength,
             long blocks,
             List<Block> shown) {}

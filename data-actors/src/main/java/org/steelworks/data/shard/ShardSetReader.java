@@ -20,8 +20,8 @@ final class ShardSetReader {
     private final HashProgress progress;
     private final List<OpenedShard> openedShards = new ArrayList<>();
 
-    /** @param originalIdentity the MD5 by which Steel-LLM sorts shards, or empty if that order is not used */
-    private record OpenedShard(ShardFile shard, long samples, String originalIdentity) {}
+    /** @param steelLlmMd5 the MD5 by which Steel-LLM sorts shards, or empty if that order is not used */
+    private record OpenedShard(ShardFile shard, long samples, String steelLlmMd5) {}
 
     ShardSetReader(ShardSet.Requirements expectation, DigestCache cache, HashProgress progress) {
         this.expectation = expectation;
@@ -64,7 +64,7 @@ final class ShardSetReader {
     List<ShardSet.Member> orderedMembers() {
         Stream<OpenedShard> used = openedShards.stream().filter(candidate -> candidate.samples() != 0);
         if (usesSteelLlmOrder()) {
-            used = used.sorted(Comparator.comparing(OpenedShard::originalIdentity)
+            used = used.sorted(Comparator.comparing(OpenedShard::steelLlmMd5)
                     .thenComparing(candidate -> candidate.shard().file().toString()));
         }
         return used.map(candidate -> new ShardSet.Member(

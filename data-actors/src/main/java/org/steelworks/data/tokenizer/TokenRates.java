@@ -22,7 +22,7 @@ public final class TokenRates {
      * @param characters the number of Unicode code points
      * @param tokens the token count for each tokenizer
      */
-    public record Rate(String writing, long documents, long characters, List<Long> tokens) {
+    public record Rate(String writingSystem, long documents, long characters, List<Long> tokens) {
         public Rate {
             tokens = List.copyOf(tokens);
         }
@@ -75,7 +75,7 @@ public final class TokenRates {
                 sum.documents,
                 sum.characters,
                 Arrays.stream(sum.tokens).boxed().toList())));
-        rates.sort(Comparator.comparingLong(Rate::characters).reversed().thenComparing(Rate::writing));
+        rates.sort(Comparator.comparingLong(Rate::characters).reversed().thenComparing(Rate::writingSystem));
         return rates;
     }
 }

@@ -24,22 +24,22 @@ class FeedMemberTest {
 
     @Test
     void shouldIgnoreRepeatedRequestsUntilTheLeafIsSent() {
-        assertThat(member.request(new LeafRequest(1, 0))).isEqualTo(EnqueueResult.WAITS);
-        assertThat(member.request(new LeafRequest(1, 0))).isEqualTo(EnqueueResult.REPEATED);
+        assertThat(member.request(new LeafRequest(1, 0))).isEqualTo(EnqueueResult.QUEUED);
+        assertThat(member.request(new LeafRequest(1, 0))).isEqualTo(EnqueueResult.DUPLICATE);
         member.markInFlight(new LeafRequest(1, 0));
-        assertThat(member.request(new LeafRequest(1, 0))).isEqualTo(EnqueueResult.REPEATED);
+        assertThat(member.request(new LeafRequest(1, 0))).isEqualTo(EnqueueResult.DUPLICATE);
         assertThat(member.waiting()).isZero();
         member.markDone(new LeafRequest(1, 0));
-        assertThat(member.request(new LeafRequest(1, 0))).isEqualTo(EnqueueResult.WAITS);
+        assertThat(member.request(new LeafRequest(1, 0))).isEqualTo(EnqueueResult.QUEUED);
     }
 
     @Test
     void shouldKeepTheEarliestStepsWhenFull() {
         for (int step = 9; step >= 6; step--) {
             assertThat(member.request(new LeafRequest(step, 0)))
-                    .isEqualTo(step == 6 ? EnqueueResult.CROWDED : EnqueueResult.WAITS);
+                    .isEqualTo(step == 6 ? EnqueueResult.QUEUE_FULL : EnqueueResult.QUEUED);
         }
-        assertThat(member.request(new LeafRequest(20, 0))).isEqualTo(EnqueueResult.CROWDED);
+        assertThat(member.request(new LeafRequest(20, 0))).isEqualTo(EnqueueResult.QUEUE_FULL);
         assertThat(member.waiting()).isEqualTo(3);
         for (int step = 6; step <= 8; step++) {
             assertThat(member.next()).isEqualTo(new LeafRequest(step, 0));

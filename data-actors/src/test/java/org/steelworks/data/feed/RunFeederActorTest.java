@@ -326,7 +326,7 @@ class RunFeederActorTest {
         DataLedger ledger = record(ready.listing()).initialLedger(List.of(1.0));
         List<Integer> trained = new ArrayList<>();
         Endpoint feed = ready.source().endpoint();
-        assertThat(ready.source().own()).isFalse();
+        assertThat(ready.source().local()).isFalse();
 
         serve(feeder, 1, feed, ledger);
         trained.addAll(step(1, 1));
@@ -371,7 +371,7 @@ class RunFeederActorTest {
         new Node("data-1", true);
         ActorRef<RunFeeder.Command> feeder = feeder(coordinatorNode, request());
         RunFeeder.Ready ready = next(RunFeeder.Ready.class);
-        assertThat(ready.source().own()).isTrue();
+        assertThat(ready.source().local()).isTrue();
         assertThat(nodeOf(ready.source())).isSameAs(coordinatorNode);
         DataLedger ledger = record(ready.listing()).initialLedger(List.of(1.0));
         serve(feeder, 1, ready.source().endpoint(), ledger);

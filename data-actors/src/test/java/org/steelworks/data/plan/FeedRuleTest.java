@@ -1,12 +1,12 @@
 package org.steelworks.data.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.steelworks.data.plan.FeedRule.NodeStatus.ASKED;
-import static org.steelworks.data.plan.FeedRule.NodeStatus.BROKE;
-import static org.steelworks.data.plan.FeedRule.NodeStatus.HAS;
-import static org.steelworks.data.plan.FeedRule.NodeStatus.LACKS;
-import static org.steelworks.data.plan.FeedRule.NodeStatus.SILENT;
-import static org.steelworks.data.plan.FeedRule.NodeStatus.UNASKED;
+import static org.steelworks.data.plan.FeedRule.NodeStatus.FAILED;
+import static org.steelworks.data.plan.FeedRule.NodeStatus.HAS_SHARDS;
+import static org.steelworks.data.plan.FeedRule.NodeStatus.MISSING_SHARDS;
+import static org.steelworks.data.plan.FeedRule.NodeStatus.NOT_QUERIED;
+import static org.steelworks.data.plan.FeedRule.NodeStatus.QUERIED;
+import static org.steelworks.data.plan.FeedRule.NodeStatus.UNRESPONSIVE;
 
 import java.util.List;
 import java.util.function.Consumer;
@@ -19,13 +19,13 @@ import org.steelworks.data.plan.FeedRule.Retry;
 
 class FeedRuleTest {
     private static Candidate data(int number, NodeStatus standing) {
-        boolean fault = standing == LACKS || standing == BROKE;
+        boolean fault = standing == MISSING_SHARDS || standing == FAILED;
         return new Candidate("data-" + number, false, standing, fault ? "a.bin is missing" : "");
     }
 
     private static Candidate coordinator(NodeStatus standing) {
         return new Candidate(
-                "control", true, standing, standing == LACKS || standing == BROKE ? "b.bin is missing" : "");
+                "control", true, standing, standing == MISSING_SHARDS || standing == FAILED ? "b.bin is missing" : "");
     }
 
     private static final Retry NO_RETRY = new Retry(false, false);
@@ -36,46 +36,47 @@ class FeedRuleTest {
 
     @Test
     void shouldKeepAWorkingFeed() {
-        assertThat(decide(1, JoinOutlook.NONE, data(1, HAS), data(2, HAS), coordinator(HAS)))
+        assertThat(decide(1, JoinOutlook.NONE, data(1, HAS_SHARDS), data(2, HAS_SHARDS), coordinator(HAS_SHARDS)))
                 .isInstanceOf(FeedRule.Keep.class);
-        assertThat(decide(2, JoinOutlook.NONE, data(1, HAS), data(2, HAS), coordinator(HAS)))
+        assertThat(decide(2, JoinOutlook.NONE, data(1, HAS_SHARDS), data(2, HAS_SHARDS), coordinator(HAS_SHARDS)))
                 .as("the own node too")
                 .isInstanceOf(FeedRule.Keep.class);
     }
 
     @Test
     void shouldPreferDataNodes() {
-        assertThat(decide(-1, JoinOutlook.NONE, coordinator(UNASKED), data(1, LACKS), data(2, HAS)))
+        assertThat(decide(-1, JoinOutlook.NONE, coordinator(NOT_QUERIED), data(1, MISSING_SHARDS), data(2, HAS_SHARDS)))
                 .satisfies(readsLike(new FeedRule.SwitchTo(2, Reason.plain("training data comes from data-2"))));
-        assertThat(decide(-1, JoinOutlook.NONE, coordinator(HAS), data(1, HAS)))
+        assertThat(decide(-1, JoinOutlook.NONE, coordinator(HAS_SHARDS), data(1, HAS_SHARDS)))
                 .satisfies(readsLike(new FeedRule.SwitchTo(1, Reason.plain("training data comes from data-1"))));
-        assertThat(decide(-1, JoinOutlook.NONE, data(1, ASKED), coordinator(UNASKED)))
+        assertThat(decide(-1, JoinOutlook.NONE, data(1, QUERIED), coordinator(NOT_QUERIED)))
                 .satisfies(
                         readsLike(new FeedRule.Wait(Reason.plain("the run waits until data-1 has read its shards"))));
     }
 
     @Test
     void shouldAskTheCoordinatorsNodeIfNoDataNodeHasTheShards() {
-        assertThat(decide(-1, JoinOutlook.NONE, coordinator(UNASKED))).isInstanceOf(FeedRule.OpenOnCoordinator.class);
-        assertThat(decide(-1, JoinOutlook.MAY_COME, data(1, LACKS), coordinator(UNASKED)))
+        assertThat(decide(-1, JoinOutlook.NONE, coordinator(NOT_QUERIED)))
+                .isInstanceOf(FeedRule.OpenOnCoordinator.class);
+        assertThat(decide(-1, JoinOutlook.POSSIBLE, data(1, MISSING_SHARDS), coordinator(NOT_QUERIED)))
                 .satisfies(readsLike(new FeedRule.OpenOnCoordinator(
                         Reason.plain("no data node has the run's shards: data-1: a.bin is missing"))));
-        assertThat(decide(-1, JoinOutlook.AWAITED, coordinator(UNASKED)))
+        assertThat(decide(-1, JoinOutlook.AWAITED, coordinator(NOT_QUERIED)))
                 .satisfies(readsLike(new FeedRule.Wait(Reason.plain("the run waits for data nodes to join"))));
-        assertThat(decide(-1, JoinOutlook.MAY_COME, data(1, LACKS), coordinator(HAS)))
+        assertThat(decide(-1, JoinOutlook.POSSIBLE, data(1, MISSING_SHARDS), coordinator(HAS_SHARDS)))
                 .satisfies(readsLike(new FeedRule.SwitchTo(1, Reason.plain("training data comes from control"))));
     }
 
     @Test
     void shouldFailOverToANodeWithTheShards() {
-        assertThat(decide(0, JoinOutlook.MAY_COME, data(1, SILENT), data(2, HAS), coordinator(HAS)))
+        assertThat(decide(0, JoinOutlook.POSSIBLE, data(1, UNRESPONSIVE), data(2, HAS_SHARDS), coordinator(HAS_SHARDS)))
                 .satisfies(
                         readsLike(
                                 new FeedRule.SwitchTo(
                                         1,
                                         Reason.plain(
                                                 "data-1 does not answer; training data comes from data-2 now, which has the same shards"))));
-        assertThat(decide(0, JoinOutlook.MAY_COME, data(1, BROKE), data(2, ASKED), coordinator(HAS)))
+        assertThat(decide(0, JoinOutlook.POSSIBLE, data(1, FAILED), data(2, QUERIED), coordinator(HAS_SHARDS)))
                 .as("rather than wait for one that still reads")
                 .satisfies(readsLike(new FeedRule.SwitchTo(
                         2,
@@ -83,11 +84,11 @@ class FeedRuleTest {
                                 "data-1 no longer feeds the run: a.bin is missing; training data comes from control now, which has the"
                                         + " same shards"))));
         assertThat(FeedRule.decide(
-                        List.of(data(2, HAS), coordinator(UNASKED)),
+                        List.of(data(2, HAS_SHARDS), coordinator(NOT_QUERIED)),
                         -1,
                         Reason.plain("data-1 left the cluster"),
                         false,
-                        JoinOutlook.MAY_COME,
+                        JoinOutlook.POSSIBLE,
                         NO_RETRY))
                 .satisfies(
                         readsLike(
@@ -95,47 +96,47 @@ class FeedRuleTest {
                                         0,
                                         Reason.plain(
                                                 "data-1 left the cluster; training data comes from data-2 now, which has the same shards"))));
-        assertThat(decide(0, JoinOutlook.MAY_COME, data(1, ASKED), data(2, HAS), coordinator(HAS)))
+        assertThat(decide(0, JoinOutlook.POSSIBLE, data(1, QUERIED), data(2, HAS_SHARDS), coordinator(HAS_SHARDS)))
                 .as("with an addition that the one has read and the other has not")
                 .satisfies(readsLike(new FeedRule.SwitchTo(
                         1,
                         Reason.plain(
                                 "data-1 has not opened the added shards yet; training data comes from data-2 now, which has the same"
                                         + " shards"))));
-        assertThat(decide(0, JoinOutlook.MAY_COME, data(1, SILENT), coordinator(UNASKED)))
+        assertThat(decide(0, JoinOutlook.POSSIBLE, data(1, UNRESPONSIVE), coordinator(NOT_QUERIED)))
                 .isInstanceOf(FeedRule.OpenOnCoordinator.class);
     }
 
     @Test
     void shouldWaitIfNodesMayJoinAndFailOtherwise() {
-        assertThat(decide(0, JoinOutlook.MAY_COME, data(1, SILENT), coordinator(LACKS)))
+        assertThat(decide(0, JoinOutlook.POSSIBLE, data(1, UNRESPONSIVE), coordinator(MISSING_SHARDS)))
                 .isInstanceOfSatisfying(
                         FeedRule.Wait.class, wait -> assertThat(wait.reason().english())
                                 .contains("data-1 does not answer", "control: b.bin is missing"));
-        assertThat(decide(-1, JoinOutlook.MAY_COME, data(1, LACKS), coordinator(LACKS)))
+        assertThat(decide(-1, JoinOutlook.POSSIBLE, data(1, MISSING_SHARDS), coordinator(MISSING_SHARDS)))
                 .satisfies(readsLike(new FeedRule.Wait(
                         Reason.plain("the run waits for a data node: no node has the run's shards: data-1: a.bin is"
                                 + " missing; control: b.bin is missing"))));
-        assertThat(decide(-1, JoinOutlook.NONE, data(1, LACKS), coordinator(LACKS)))
+        assertThat(decide(-1, JoinOutlook.NONE, data(1, MISSING_SHARDS), coordinator(MISSING_SHARDS)))
                 .satisfies(readsLike(new FeedRule.Fail(Reason.plain(
                         "no node has the run's shards: data-1: a.bin is missing; control: b.bin is missing"))));
-        assertThat(decide(-1, JoinOutlook.NONE, coordinator(LACKS)))
+        assertThat(decide(-1, JoinOutlook.NONE, coordinator(MISSING_SHARDS)))
                 .satisfies(readsLike(new FeedRule.Fail(Reason.plain("b.bin is missing"))));
-        assertThat(decide(0, JoinOutlook.MAY_COME, data(1, BROKE), coordinator(LACKS)))
+        assertThat(decide(0, JoinOutlook.POSSIBLE, data(1, FAILED), coordinator(MISSING_SHARDS)))
                 .as("a shard that was changed stops the run")
                 .isInstanceOf(FeedRule.Fail.class);
-        assertThat(decide(0, JoinOutlook.MAY_COME, coordinator(BROKE)))
+        assertThat(decide(0, JoinOutlook.POSSIBLE, coordinator(FAILED)))
                 .satisfies(readsLike(new FeedRule.Fail(Reason.plain("b.bin is missing"))));
     }
 
     @Test
     void shouldRetryPeriodicallyAndBeforeFailing() {
-        List<Candidate> lacking = List.of(data(1, LACKS), coordinator(LACKS));
+        List<Candidate> lacking = List.of(data(1, MISSING_SHARDS), coordinator(MISSING_SHARDS));
         String nobody = "no node has the run's shards: data-1: a.bin is missing; control: b.bin is missing";
-        assertThat(FeedRule.decide(lacking, -1, Reason.NONE, false, JoinOutlook.MAY_COME, new Retry(true, false)))
+        assertThat(FeedRule.decide(lacking, -1, Reason.NONE, false, JoinOutlook.POSSIBLE, new Retry(true, false)))
                 .satisfies(readsLike(
                         new FeedRule.RetryNodes(false, Reason.plain("the run waits for a data node: " + nobody))));
-        assertThat(FeedRule.decide(lacking, -1, Reason.NONE, false, JoinOutlook.MAY_COME, new Retry(false, true)))
+        assertThat(FeedRule.decide(lacking, -1, Reason.NONE, false, JoinOutlook.POSSIBLE, new Retry(false, true)))
                 .as("not before it is due")
                 .isInstanceOf(FeedRule.Wait.class);
         assertThat(FeedRule.decide(lacking, -1, Reason.NONE, false, JoinOutlook.NONE, new Retry(false, true)))
@@ -144,7 +145,7 @@ class FeedRuleTest {
                 .as("once is enough")
                 .isInstanceOf(FeedRule.Fail.class);
         assertThat(FeedRule.decide(
-                        List.of(data(1, ASKED), coordinator(LACKS)),
+                        List.of(data(1, QUERIED), coordinator(MISSING_SHARDS)),
                         -1,
                         Reason.NONE,
                         false,
@@ -153,11 +154,11 @@ class FeedRuleTest {
                 .as("not while one is asked")
                 .isInstanceOf(FeedRule.Wait.class);
         assertThat(FeedRule.decide(
-                        List.of(coordinator(BROKE)), 0, Reason.NONE, false, JoinOutlook.NONE, new Retry(true, true)))
+                        List.of(coordinator(FAILED)), 0, Reason.NONE, false, JoinOutlook.NONE, new Retry(true, true)))
                 .as("what was there and failed")
                 .isInstanceOf(FeedRule.Fail.class);
         assertThat(FeedRule.decide(
-                        List.of(data(1, HAS), data(2, LACKS)),
+                        List.of(data(1, HAS_SHARDS), data(2, MISSING_SHARDS)),
                         0,
                         Reason.NONE,
                         false,
@@ -168,11 +169,11 @@ class FeedRuleTest {
 
     @Test
     void shouldWaitForAllRepliesBeforeANewRun() {
-        List<Candidate> candidates = List.of(data(1, HAS), data(2, ASKED), coordinator(UNASKED));
-        assertThat(FeedRule.decide(candidates, -1, Reason.NONE, true, JoinOutlook.MAY_COME, NO_RETRY))
+        List<Candidate> candidates = List.of(data(1, HAS_SHARDS), data(2, QUERIED), coordinator(NOT_QUERIED));
+        assertThat(FeedRule.decide(candidates, -1, Reason.NONE, true, JoinOutlook.POSSIBLE, NO_RETRY))
                 .satisfies(
                         readsLike(new FeedRule.Wait(Reason.plain("the run waits until data-2 has read its shards"))));
-        assertThat(FeedRule.decide(candidates, -1, Reason.NONE, false, JoinOutlook.MAY_COME, NO_RETRY))
+        assertThat(FeedRule.decide(candidates, -1, Reason.NONE, false, JoinOutlook.POSSIBLE, NO_RETRY))
                 .isInstanceOf(FeedRule.SwitchTo.class);
     }
 

@@ -31,7 +31,7 @@ public record ComparedTask(
     }
 
     /** Whether both evaluations used the same settings and prompts, so that their scores are comparable. */
-    public boolean askedAlike() {
+    public boolean isComparable() {
         return differences.isEmpty() && differentPrompts == 0;
     }
 }

@@ -27,12 +27,12 @@ public record Question(
     /**
      * One model's answer.
      *
-     * @param found the extracted letter, number or program that was scored
+     * @param extracted the extracted letter, number or program that was scored
      * @param rule the extraction rule that matched, or empty if the letters were scored by likelihood
-     * @param drawn whether no rule found a letter, so that a random one was used, which is the same for every model
-     * @param said the full response, or empty if the letters were scored by likelihood
+     * @param randomlyGuessed whether no rule found a letter, so that a random one was used, which is the same for every model
+     * @param response the full response, or empty if the letters were scored by likelihood
      */
-    public record Answer(String found, String rule, boolean drawn, String said) {}
+    public record Answer(String extracted, String rule, boolean randomlyGuessed, String response) {}
 
     public Question {
         options = List.copyOf(options);

@@ -29,8 +29,8 @@ public final class GenerationQueue implements AutoCloseable {
     private record Job(
             int[] prompt,
             TextGenerator.Settings settings,
-            Supplier<Generator.TokenListener> listeners,
-            CompletionHandler receiver) {}
+            Supplier<Generator.TokenListener> listenerFactory,
+            CompletionHandler handler) {}
 
     /** One attempt at a job. The device thread calls it while the caller waits. */
     private final class Attempt implements GenerationListener {
@@ -43,7 +43,7 @@ public final class GenerationQueue implements AutoCloseable {
 
         private Attempt(Job job, int reservedTokens) {
             this.job = job;
-            this.listener = job.listeners.get();
+            this.listener = job.listenerFactory.get();
             this.reservedTokens = reservedTokens;
         }
 
@@ -180,7 +180,7 @@ public final class GenerationQueue implements AutoCloseable {
         });
         while (!finished.isEmpty()) {
             Attempt attempt = finished.remove();
-            attempt.job.receiver.accept(new Completion(attempt.tokens, attempt.finishReason));
+            attempt.job.handler.accept(new Completion(attempt.tokens, attempt.finishReason));
         }
     }
 

@@ -333,7 +333,7 @@ public final class LanguageModel implements AutoCloseable {
         checkLength(ids.length);
         return onDevice("logits", () -> {
             ensureCapacity(ids.length);
-            return decoder.read(ids, -1, cancelled).logits();
+            return decoder.prefillAll(ids, -1, cancelled).logits();
         });
     }
 

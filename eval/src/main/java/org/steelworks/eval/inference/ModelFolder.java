@@ -193,7 +193,7 @@ public final class ModelFolder implements Closeable {
                         : facts.model().base(),
                 weights,
                 tokenizerPaths,
-                found.passedOver());
+                found.skipMessages());
     }
 
     /** {@code owner/name@commit} for the folder of a hub model, and {@code fallback} for any other. */

@@ -46,7 +46,7 @@ public final class SharedGenerator implements AutoCloseable {
             Generator.Request request,
             GenerationListener listener,
             BooleanSupplier cancelled,
-            long bytes) {}
+            long kvCacheBytes) {}
 
     /** Forwards events to a request's listener and releases the request's memory reservation when it finishes. */
     private final class TrackingListener implements GenerationListener {
@@ -128,7 +128,7 @@ public final class SharedGenerator implements AutoCloseable {
 
     private synchronized void release(Job job) {
         activeCount--;
-        reservedBytes -= job.bytes;
+        reservedBytes -= job.kvCacheBytes;
     }
 
     private void loop() {
@@ -196,10 +196,10 @@ public final class SharedGenerator implements AutoCloseable {
                 }
             }
             while (!waiting.isEmpty()
-                    && (activeCount == 0 || reservedBytes + waiting.peek().bytes <= limits.kvCacheBudgetBytes)) {
+                    && (activeCount == 0 || reservedBytes + waiting.peek().kvCacheBytes <= limits.kvCacheBudgetBytes)) {
                 Job job = waiting.remove();
                 activeCount++;
-                reservedBytes += job.bytes;
+                reservedBytes += job.kvCacheBytes;
                 admitted.add(job);
             }
         }

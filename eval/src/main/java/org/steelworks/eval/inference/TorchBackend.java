@@ -95,7 +95,7 @@ record TorchBackend(Digest128 digest, KernelLibrary library, SteelDecoder networ
         List<Likelihood> results = new ArrayList<>();
         for (Continuation continuation : continuations) {
             int[] ids = continuation.ids();
-            Decoder.PrefillResult prefilled = decoder.read(continuation.input(), 1, cancelled);
+            Decoder.PrefillResult prefilled = decoder.prefillAll(continuation.input(), 1, cancelled);
             double sum = 0;
             boolean greedy = true;
             for (int i = continuation.firstScoredIndex(); i < ids.length - 1; i++) {

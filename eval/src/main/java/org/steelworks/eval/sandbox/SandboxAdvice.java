@@ -10,7 +10,7 @@ final class SandboxAdvice {
     private static final String CONTAINER_ADVICE =
             "in a container, start it with  docker run --security-opt seccomp=unconfined --security-opt apparmor=unconfined";
 
-    private record Setting(String name, int forbids, int allows) {}
+    private record Setting(String name, int blockingValue, int allowingValue) {}
 
     private static final List<Setting> SETTINGS = List.of(
             new Setting("kernel.unprivileged_userns_clone", 0, 1),
@@ -35,10 +35,10 @@ final class SandboxAdvice {
     static String forKernelSettings(Path sysctlFolder) {
         return SETTINGS.stream()
                 .filter(setting -> value(sysctlFolder.resolve(setting.name.replace('.', '/')))
-                        .equals(Integer.toString(setting.forbids)))
+                        .equals(Integer.toString(setting.blockingValue)))
                 .findFirst()
                 .map(setting -> "user namespaces are not allowed on this machine. Run as root:  sysctl -w "
-                        + setting.name + "=" + setting.allows)
+                        + setting.name + "=" + setting.allowingValue)
                 .orElse(CONTAINER_ADVICE);
     }
 

@@ -46,7 +46,7 @@ class ComparisonTest {
         assertThat(arts.tally()).isEqualTo(new Tally(1, 1, 1, 0));
         assertThat(arts.first()).isEqualTo(0.5);
         assertThat(arts.second()).isEqualTo(0.5);
-        assertThat(arts.askedAlike()).isTrue();
+        assertThat(arts.isComparable()).isTrue();
         assertThat(comparison.remarks())
                 .map(Object::toString)
                 .containsExactly("the scores are those of 6 and 4 questions, the counts those of the 3 that both were"
@@ -101,7 +101,7 @@ class ComparisonTest {
 
         assertThat(comparison.differences()).extracting(Difference::text).containsExactly("limit 6 / 4");
         ComparedTask benchmark = comparison.tasks().get(0);
-        assertThat(benchmark.askedAlike()).isFalse();
+        assertThat(benchmark.isComparable()).isFalse();
         assertThat(benchmark.differentPrompts()).isEqualTo(2);
         assertThat(benchmark.differences()).extracting(Difference::text).containsExactly("num_fewshot 0 / 5");
         assertThat(comparison.tasks().get(1).differences())

@@ -20,7 +20,7 @@ public final class BatchGenerator<S> implements AutoCloseable {
     /** A round prefills prompts until it has computed this many tokens. */
     private static final int PREFILL_TOKEN_BUDGET = 64;
 
-    private record Active<S>(S sequence, DecodeState text) {}
+    private record Active<S>(S sequence, DecodeState state) {}
 
     private final Decoder<S> decoder;
     private final ModelSpec spec;
@@ -61,8 +61,7 @@ public final class BatchGenerator<S> implements AutoCloseable {
         DecodeState state =
                 new DecodeState(newTokenLimit(spec, prompt.length, maxNewTokens), prompt, request, listener, cancelled);
         prefilling.add(new Active<>(
-                decoder.open(prompt, capacity(spec, prompt.length, maxNewTokens), request.promptAlternatives()),
-                state));
+                decoder.open(prompt, capacity(spec, prompt.length, maxNewTokens), request.promptTopLogProbs()), state));
     }
 
     /** The number of unfinished sequences. */
@@ -89,7 +88,7 @@ public final class BatchGenerator<S> implements AutoCloseable {
     }
 
     private boolean checkNotCancelled(Active<S> active) {
-        if (active.text.cancelled.getAsBoolean()) {
+        if (active.state.cancelled.getAsBoolean()) {
             fail(active, new ComputeCancelled("the next token"));
             return false;
         }
@@ -102,15 +101,15 @@ public final class BatchGenerator<S> implements AutoCloseable {
             List<S> others = Stream.concat(decoding.stream(), prefilling.stream())
                     .map(Active::sequence)
                     .toList();
-            Decoder.PrefillResult prefilled = decoder.prefill(active.sequence, others, active.text.cancelled);
+            Decoder.PrefillResult prefilled = decoder.prefill(active.sequence, others, active.state.cancelled);
             if (prefilled.logits() == null) {
                 prefilling.add(active);
                 return prefilled.tokens();
             }
-            if (active.text.request.promptAlternatives() >= 0) {
-                active.text.listener.onPrompt(prefilled.promptLogProbs());
+            if (active.state.request.promptTopLogProbs() >= 0) {
+                active.state.listener.onPrompt(prefilled.promptLogProbs());
             }
-            if (active.text.request.maxNewTokens() == 0) {
+            if (active.state.request.maxNewTokens() == 0) {
                 finish(active, Completion.FinishReason.LENGTH);
             } else {
                 sample(active, prefilled.logits());
@@ -123,7 +122,7 @@ public final class BatchGenerator<S> implements AutoCloseable {
     }
 
     private void step(List<Active<S>> batch) {
-        int[] ids = batch.stream().mapToInt(active -> active.text.lastToken()).toArray();
+        int[] ids = batch.stream().mapToInt(active -> active.state.lastToken()).toArray();
         List<float[]> logits;
         try {
             logits = decoder.step(batch.stream().map(Active::sequence).toList(), ids, batchSize);
@@ -141,19 +140,19 @@ public final class BatchGenerator<S> implements AutoCloseable {
     }
 
     private void sample(Active<S> active, float[] logits) {
-        active.text
+        active.state
                 .sample(logits)
                 .ifPresentOrElse(finishReason -> finish(active, finishReason), () -> decoding.add(active));
     }
 
     private void finish(Active<S> active, Completion.FinishReason finishReason) {
-        active.text.listener.onEnd(finishReason);
+        active.state.listener.onEnd(finishReason);
         decoder.finish(active.sequence);
     }
 
     private void fail(Active<S> active, RuntimeException cause) {
         decoder.discard(active.sequence);
-        active.text.listener.onFailure(cause);
+        active.state.listener.onFailure(cause);
     }
 
     /** Cancels all sequences and clears the decoder's prefix cache. */

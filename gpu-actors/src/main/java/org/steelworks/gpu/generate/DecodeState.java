@@ -46,9 +46,9 @@ final class DecodeState {
         int id = filter == null
                 ? SamplingRule.next(logits, context, request.sampling(), generated)
                 : SamplingRule.next(logits, context, request.sampling(), generated, filter.allowed());
-        Optional<TopLogProbs> alternatives = request.alternatives() < 0
+        Optional<TopLogProbs> alternatives = request.topLogProbs() < 0
                 ? Optional.empty()
-                : Optional.of(TopLogProbs.of(logits, id, request.alternatives()));
+                : Optional.of(TopLogProbs.of(logits, id, request.topLogProbs()));
         if (length == tokens.length) {
             tokens = Arrays.copyOf(tokens, 2 * length);
         }

@@ -49,7 +49,7 @@ public interface Decoder<S> {
     void clear();
 
     /** Prefills a whole prompt and then releases its sequence to the prefix cache. */
-    default PrefillResult read(int[] prompt, int topLogProbs, BooleanSupplier cancelled) {
+    default PrefillResult prefillAll(int[] prompt, int topLogProbs, BooleanSupplier cancelled) {
         S sequence = open(prompt, prompt.length, topLogProbs);
         PrefillResult result;
         try {

@@ -14,19 +14,19 @@ public final class Generator {
      * @param maxNewTokens the maximum number of tokens to generate. 0 only scores the prompt.
      * @param sampling the sampling settings
      * @param stopIds the tokens that end generation. They are included in the output.
-     * @param alternatives the number of top log-probabilities per generated token, or negative for no log-probabilities
-     * @param promptAlternatives the same for the prompt tokens
+     * @param topLogProbs the number of top log-probabilities per generated token, or negative for no log-probabilities
+     * @param promptTopLogProbs the same for the prompt tokens
      * @param filter restricts the tokens. A request with a filter can be used for only one sequence.
      */
     public record Request(
             int maxNewTokens,
             Sampling sampling,
             Set<Integer> stopIds,
-            int alternatives,
-            int promptAlternatives,
+            int topLogProbs,
+            int promptTopLogProbs,
             Optional<TokenFilter> filter) {
         public Request {
-            if (maxNewTokens < (promptAlternatives < 0 ? 1 : 0)) {
+            if (maxNewTokens < (promptTopLogProbs < 0 ? 1 : 0)) {
                 throw new IllegalArgumentException("max_new_tokens " + maxNewTokens + " must be at least 1");
             }
             stopIds = Set.copyOf(stopIds);
@@ -34,8 +34,8 @@ public final class Generator {
 
         /** Creates a request without a token filter. */
         public Request(
-                int maxNewTokens, Sampling sampling, Set<Integer> stopIds, int alternatives, int promptAlternatives) {
-            this(maxNewTokens, sampling, stopIds, alternatives, promptAlternatives, Optional.empty());
+                int maxNewTokens, Sampling sampling, Set<Integer> stopIds, int topLogProbs, int promptTopLogProbs) {
+            this(maxNewTokens, sampling, stopIds, topLogProbs, promptTopLogProbs, Optional.empty());
         }
 
         /** Creates a request without log-probabilities or a token filter. */

@@ -51,7 +51,7 @@ public final class TorchDecoder implements Decoder<SequenceState> {
         int from = sequence.prefilledLength();
         int end = decoder.mixesPositions() ? prompt.length : sequence.chunkEnd(from);
         int[] ids = Arrays.copyOfRange(prompt, from, end);
-        try (DeviceTensor hiddenStates = decoder.read(ids, weights, sequence.cache, cancelled)) {
+        try (DeviceTensor hiddenStates = decoder.prefill(ids, weights, sequence.cache, cancelled)) {
             List<TopLogProbs> scores = scores(sequence, hiddenStates, ids);
             if (end == prompt.length) {
                 decoder.nextTokenLogits(hiddenStates, weights, logits(1), cancelled);
@@ -77,7 +77,7 @@ public final class TorchDecoder implements Decoder<SequenceState> {
                 prefixCache.longestMatch(others, other -> other.sharedLength(sequence), sequence.prefilledLength());
         if (match != null) {
             int end = match.sharedLength(sequence);
-            decoder.copy(match.cache, sequence.cache, end);
+            decoder.copyCachePrefix(match.cache, sequence.cache, end);
             sequence.copyPrefix(match, end, decoder::lastPosition);
         }
     }
@@ -103,7 +103,7 @@ public final class TorchDecoder implements Decoder<SequenceState> {
     public List<float[]> step(List<SequenceState> sequences, int[] ids, int rows) {
         List<KvCache> caches =
                 sequences.stream().map(sequence -> sequence.cache).toList();
-        decoder.step(ids, weights, caches, rows, logits(rows), () -> false);
+        decoder.decodeStep(ids, weights, caches, rows, logits(rows), () -> false);
         return IntStream.range(0, ids.length).mapToObj(this::row).toList();
     }
 

@@ -267,7 +267,7 @@ public final class SteelDecoder implements AutoCloseable {
     }
 
     /** Copies the cached positions up to {@code end} from a sequence with the same prefix. */
-    public void copy(KvCache from, KvCache to, int end) {
+    public void copyCachePrefix(KvCache from, KvCache to, int end) {
         int first = to.length();
         if (end < first || end > from.length() || end > to.capacity()) {
             throw new IllegalArgumentException("a KV cache of " + to.capacity() + " positions that holds " + first
@@ -278,7 +278,7 @@ public final class SteelDecoder implements AutoCloseable {
     }
 
     /** Prefills tokens after the cached ones and returns the last layer's hidden states, which the caller owns. */
-    public DeviceTensor read(int[] ids, DeviceVectors weights, KvCache cache, BooleanSupplier cancelled) {
+    public DeviceTensor prefill(int[] ids, DeviceVectors weights, KvCache cache, BooleanSupplier cancelled) {
         int pastLength = cache.length();
         checkCapacity(cache, ids.length);
         try (TensorScope scope = new TensorScope()) {
@@ -298,7 +298,7 @@ public final class SteelDecoder implements AutoCloseable {
      *
      * @param rows the batch size. Rows without a sequence are idle.
      */
-    public void step(
+    public void decodeStep(
             int[] ids,
             DeviceVectors weights,
             List<KvCache> caches,

@@ -64,7 +64,7 @@ public final class ReducedMemory implements AutoCloseable {
             return null;
         }
         // If peers cannot map this member's memory, they receive a copy, so no dedicated buffer is needed.
-        boolean dedicated = readByOthers.get(bucket) && source.shares(localRoot);
+        boolean dedicated = readByOthers.get(bucket) && source.isShared(localRoot);
         inSharedBuffer.set(bucket, dedicated);
         if (!dedicated) {
             return localRoot;

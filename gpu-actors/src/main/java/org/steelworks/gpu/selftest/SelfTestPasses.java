@@ -203,10 +203,10 @@ final class SelfTestPasses {
         ByteBuffer logits = AlignedBuffers.allocate(DType.F32, 3L * VOCAB_SIZE);
         try (KvCache first = decoder.cache(2 * PROMPT_LENGTH);
                 KvCache other = decoder.cache(2 * PROMPT_LENGTH)) {
-            decoder.read(tokens(PROMPT_LENGTH), weights, first, () -> false).close();
-            decoder.copy(first, other, PROMPT_LENGTH / 2);
-            decoder.read(tokens(PROMPT_LENGTH), weights, other, () -> false).close();
-            decoder.step(tokens(2), weights, List.of(first, other), 3, logits, () -> false);
+            decoder.prefill(tokens(PROMPT_LENGTH), weights, first, () -> false).close();
+            decoder.copyCachePrefix(first, other, PROMPT_LENGTH / 2);
+            decoder.prefill(tokens(PROMPT_LENGTH), weights, other, () -> false).close();
+            decoder.decodeStep(tokens(2), weights, List.of(first, other), 3, logits, () -> false);
         }
         addResult("logits", logits.asFloatBuffer().limit(2 * VOCAB_SIZE));
     }
@@ -232,10 +232,10 @@ final class SelfTestPasses {
             for (int[] prompt : prompts) {
                 KvCache cache = decoder.cache(prompt.length + 1);
                 caches.add(cache);
-                decoder.read(prompt, weights, cache, () -> false).close();
+                decoder.prefill(prompt, weights, cache, () -> false).close();
             }
             int[] ids = prompts.stream().mapToInt(prompt -> prompt[0]).toArray();
-            decoder.step(ids, weights, caches, 3, logits, () -> false);
+            decoder.decodeStep(ids, weights, caches, 3, logits, () -> false);
         } finally {
             caches.forEach(KvCache::close);
         }
@@ -251,7 +251,7 @@ final class SelfTestPasses {
         int[] prompt = tokens(PROMPT_LENGTH);
         try (KvCache cache = decoder.cache(PROMPT_LENGTH);
                 DeviceTensor previousHidden = decoder.dummyHiddenState();
-                DeviceTensor hiddenStates = decoder.read(prompt, weights, cache, () -> false)) {
+                DeviceTensor hiddenStates = decoder.prefill(prompt, weights, cache, () -> false)) {
             for (float[] row : decoder.topLogProbs(previousHidden, hiddenStates, prompt, weights, 2)) {
                 // Omit the top-k token IDs, whose order depends on rounding.
                 addResult("alternatives", Arrays.copyOf(row, 3));

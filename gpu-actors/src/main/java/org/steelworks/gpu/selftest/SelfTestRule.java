@@ -35,24 +35,24 @@ public final class SelfTestRule {
     static final String BATCHED_LOGITS = "generation: logits of a sequence among others";
 
     /** The largest relative deviation from the CPU, and the name of the result that has it. NaN counts as infinite. */
-    public record Deviation(double size, String result) {}
+    public record Deviation(double relativeError, String result) {}
 
     /**
      * The result of a self-test.
      *
      * @param digest the digest of the device's first run
      * @param repeatable whether the second run has the same digest
-     * @param independent whether a sequence's logits are bit-identical alone and in a batch
-     * @param difference the largest relative L2 error of any result against the CPU. NaN counts as infinite.
-     * @param furthest the name of the result with that error
+     * @param batchInvariant whether a sequence's logits are bit-identical alone and in a batch
+     * @param maxRelativeError the largest relative L2 error of any result against the CPU. NaN counts as infinite.
+     * @param worstResult the name of the result with that error
      * @param norm the largest relative difference between a result's norm and the CPU's
      */
     public record Verdict(
             Digest128 digest,
             boolean repeatable,
-            boolean independent,
-            double difference,
-            String furthest,
+            boolean batchInvariant,
+            double maxRelativeError,
+            String worstResult,
             double tolerance,
             Deviation norm) {
         /** The reason why the device failed, or empty if it passed. */
@@ -60,11 +60,12 @@ public final class SelfTestRule {
             if (!repeatable) {
                 return Optional.of("two computations of the same input gave different bits");
             }
-            if (!independent) {
+            if (!batchInvariant) {
                 return Optional.of("the bits of a generated sequence depend on the other sequences of its batch");
             }
-            return toleranceViolation('"' + furthest + '"', difference, tolerance)
-                    .or(() -> toleranceViolation("the norm of \"" + norm.result + '"', norm.size, NORM_TOLERANCE));
+            return toleranceViolation('"' + worstResult + '"', maxRelativeError, tolerance)
+                    .or(() -> toleranceViolation(
+                            "the norm of \"" + norm.result + '"', norm.relativeError, NORM_TOLERANCE));
         }
 
         private static Optional<String> toleranceViolation(String subject, double actual, double allowed) {
@@ -96,7 +97,13 @@ public final class SelfTestRule {
         double tolerance = precision == TrainSpec.Precision.FP32 ? FP32_TOLERANCE : BF16_TOLERANCE;
         boolean batchInvariant = Arrays.equals(first.get(UNBATCHED_LOGITS), first.get(BATCHED_LOGITS));
         return new Verdict(
-                digest, digest.equals(digest(second)), batchInvariant, distance.size, distance.result, tolerance, norm);
+                digest,
+                digest.equals(digest(second)),
+                batchInvariant,
+                distance.relativeError,
+                distance.result,
+                tolerance,
+                norm);
     }
 
     private static Deviation maxDeviation(
@@ -106,7 +113,7 @@ public final class SelfTestRule {
             double absolute = measure.applyAsDouble(device.get(expected.getKey()), expected.getValue());
             double relative = absolute == 0 ? 0 : absolute / norm(expected.getValue());
             double relativeError = Double.isNaN(relative) ? Double.POSITIVE_INFINITY : relative;
-            if (relativeError > maxDeviation.size) {
+            if (relativeError > maxDeviation.relativeError) {
                 maxDeviation = new Deviation(relativeError, expected.getKey());
             }
         }

@@ -71,8 +71,8 @@ public final class PinnedMemory implements AutoCloseable {
             }
 
             @Override
-            public boolean shares(ByteBuffer buffer) {
-                return source.shares(buffer);
+            public boolean isShared(ByteBuffer buffer) {
+                return source.isShared(buffer);
             }
 
             @Override

@@ -97,7 +97,7 @@ final class RolloutBatch implements AutoCloseable {
         while (!active.isEmpty()) {
             int[] ids = active.stream().mapToInt(Row::lastToken).toArray();
             List<KvCache> caches = active.stream().map(row -> row.cache).toList();
-            decoder.step(ids, weights, caches, ids.length, firstRows(logits, ids.length), cancelled);
+            decoder.decodeStep(ids, weights, caches, ids.length, firstRows(logits, ids.length), cancelled);
             for (int i = 0; i < ids.length; i++) {
                 active.get(i).sample(logits, i);
             }
@@ -117,10 +117,10 @@ final class RolloutBatch implements AutoCloseable {
         group.samplings().forEach(sampling -> active.add(new Row(group.prompt(), sampling)));
         List<Row> rows = List.copyOf(active.subList(first, active.size()));
         KvCache promptCache = rows.get(0).cache;
-        try (DeviceTensor hiddenStates = decoder.read(group.prompt(), weights, promptCache, cancelled)) {
+        try (DeviceTensor hiddenStates = decoder.prefill(group.prompt(), weights, promptCache, cancelled)) {
             decoder.nextTokenLogits(hiddenStates, weights, firstRows(logits, 1), cancelled);
         }
-        rows.stream().skip(1).forEach(row -> decoder.copy(promptCache, row.cache, group.prompt().length));
+        rows.stream().skip(1).forEach(row -> decoder.copyCachePrefix(promptCache, row.cache, group.prompt().length));
         rows.forEach(row -> row.sample(logits, 0));
         return rows;
     }

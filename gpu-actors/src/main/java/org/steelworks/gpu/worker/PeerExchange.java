@@ -132,7 +132,10 @@ final class PeerExchange {
 
     void updateLinkState(LinkMonitor links, long nowNs) {
         links.update(
-                dataPlane.isReached(), dataPlane.connected(FEED), dataPlane.sharedMemoryShortage(connected), nowNs);
+                dataPlane.hasRemoteSender(),
+                dataPlane.connected(FEED),
+                dataPlane.sharedMemoryShortage(connected),
+                nowNs);
     }
 
     void close() {

@@ -168,7 +168,7 @@ public final class WorkerEngine implements AutoCloseable {
     }
 
     /** A run's device and its peak FLOP/s. */
-    private record Opened(RunDevice work, double peakFlops) {}
+    private record Opened(RunDevice runDevice, double peakFlops) {}
 
     /** This worker cannot take part in a run. */
     private static final class Refusal extends IllegalStateException {
@@ -238,7 +238,7 @@ public final class WorkerEngine implements AutoCloseable {
         if (stillNeeded) {
             openingRun = null;
         } else if (error == null) {
-            closeOnDevice(setup.run(), opened.work);
+            closeOnDevice(setup.run(), opened.runDevice);
         }
         if (!stillNeeded) {
             return;
@@ -254,7 +254,7 @@ public final class WorkerEngine implements AutoCloseable {
             return;
         }
         run = setup.run();
-        runDevice = opened.work;
+        runDevice = opened.runDevice;
         snapshots = new SnapshotWriter(
                 runDevice.pins(), dependencies.sink(setup, member.worker().toString()), loop::execute);
         engine = new StepEngine(

@@ -208,7 +208,7 @@ class BatchGeneratorTest {
             List<float[]> unbatched = new ArrayList<>();
             for (int[] prompt : prompts()) {
                 unbatched.add(new TorchDecoder(decoder, weights, 0)
-                        .read(prompt, -1, () -> false)
+                        .prefillAll(prompt, -1, () -> false)
                         .logits());
                 float[] expected = singlePass.nextTokenLogits(prompt, () -> false);
                 for (int id = 0; id < expected.length; id++) {
@@ -217,7 +217,8 @@ class BatchGeneratorTest {
             }
             TorchDecoder cached = new TorchDecoder(decoder, weights, CACHE_BYTES);
             for (int number : new int[] {4, 5, 7, 0, 4, 2, 7, 5, 1, 3, 6}) {
-                assertThat(cached.read(prompts().get(number), -1, () -> false).logits())
+                assertThat(cached.prefillAll(prompts().get(number), -1, () -> false)
+                                .logits())
                         .isEqualTo(unbatched.get(number));
             }
             cached.clear();

@@ -80,7 +80,8 @@ class CudaGenerationSystemTest {
             withModel(placement, precision, tiny(1), (network, weights) -> {
                 TorchDecoder decoder = new TorchDecoder(network, weights, 0);
                 int[] prompt = tokens(1, 1100);
-                List<TopLogProbs> scores = decoder.read(prompt, 1, () -> false).promptLogProbs();
+                List<TopLogProbs> scores =
+                        decoder.prefillAll(prompt, 1, () -> false).promptLogProbs();
                 float[] logProbs = new float[scores.size()];
                 IntStream.range(0, logProbs.length)
                         .forEach(i -> logProbs[i] = (float) scores.get(i).logProb());
@@ -130,7 +131,7 @@ class CudaGenerationSystemTest {
         withModel(Placement.CUDA, BF16_MIXED, tiny(1), (network, weights) -> {
             TorchDecoder decoder =
                     new TorchDecoder(network, weights, network.decoding().cacheBytes(1024));
-            float[] first = decoder.read(tokens(1, 1030), -1, () -> false).logits();
+            float[] first = decoder.prefillAll(tokens(1, 1030), -1, () -> false).logits();
             SequenceState again = decoder.open(tokens(1, 1030), 1030, -1);
             Decoder.PrefillResult rest = decoder.prefill(again, List.of(), () -> false);
 
@@ -207,7 +208,7 @@ class CudaGenerationSystemTest {
             assertThat(step.launches("splitkv")).isZero();
 
             StandIn.resetCounters();
-            decoder.read(new int[2048], -1, () -> false);
+            decoder.prefillAll(new int[2048], -1, () -> false);
             assertThat(StandIn.figures().launches("")).isLessThanOrEqualTo(2500);
         });
     }

@@ -68,9 +68,9 @@ class EvaluationKernelsTest {
                 KvCache cache = decoder.cache(8);
                 KvCache copy = decoder.cache(8);
                 DeviceTensor before = decoder.dummyHiddenState();
-                DeviceTensor h = decoder.read(ids, weights, cache, () -> false)) {
-            decoder.copy(cache, copy, 2);
-            decoder.step(new int[] {1}, weights, List.of(copy), 1, logits, () -> false);
+                DeviceTensor h = decoder.prefill(ids, weights, cache, () -> false)) {
+            decoder.copyCachePrefix(cache, copy, 2);
+            decoder.decodeStep(new int[] {1}, weights, List.of(copy), 1, logits, () -> false);
             return List.of(
                     logits,
                     decoder.topLogProbs(before, h, ids, weights, 1)[1][0],

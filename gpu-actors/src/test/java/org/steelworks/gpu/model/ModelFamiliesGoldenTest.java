@@ -147,14 +147,14 @@ class ModelFamiliesGoldenTest {
             ByteBuffer stepLogits = AlignedBuffers.allocate(DType.F32, 3L * vocabulary);
             try (KvCache first = decoder.cache(LENGTH);
                     KvCache second = decoder.cache(LENGTH)) {
-                decoder.read(Arrays.copyOfRange(ids, 0, 5), weights, first, () -> false)
+                decoder.prefill(Arrays.copyOfRange(ids, 0, 5), weights, first, () -> false)
                         .close();
-                try (DeviceTensor h = decoder.read(Arrays.copyOfRange(ids, 5, 11), weights, first, () -> false)) {
+                try (DeviceTensor h = decoder.prefill(Arrays.copyOfRange(ids, 5, 11), weights, first, () -> false)) {
                     decoder.nextTokenLogits(h, weights, prefillLogits, () -> false);
                 }
-                decoder.read(Arrays.copyOfRange(ids, LENGTH, LENGTH + 7), weights, second, () -> false)
+                decoder.prefill(Arrays.copyOfRange(ids, LENGTH, LENGTH + 7), weights, second, () -> false)
                         .close();
-                decoder.step(
+                decoder.decodeStep(
                         new int[] {ids[11], ids[LENGTH + 7]},
                         weights,
                         List.of(first, second),

@@ -84,7 +84,7 @@ final class ReadableSource implements BufferSource {
     }
 
     @Override
-    public boolean shares(ByteBuffer buffer) {
+    public boolean isShared(ByteBuffer buffer) {
         return find(buffer) != null;
     }
 

@@ -93,7 +93,7 @@ class ReducedMemoryTest {
         assertThat(source.count()).isEqualTo(before);
         assertThat(reduced.bytes(B).getFloat(0)).isEqualTo(2);
         // the dedicated private buffer is sent by copy, whereas the root's memory would be read in place
-        assertThat(source.shares(reduced.bytes(B))).isFalse();
+        assertThat(source.isShared(reduced.bytes(B))).isFalse();
         assertThat(roots.local(B, ROOT).getFloat(0)).isEqualTo(1);
     }
 
@@ -110,7 +110,7 @@ class ReducedMemoryTest {
         reduced.reductionBuffer(0);
 
         assertThat(source.count()).isEqualTo(before + 2);
-        assertThat(source.shares(reduced.bytes(0))).isTrue();
+        assertThat(source.isShared(reduced.bytes(0))).isTrue();
     }
 
     @Test

@@ -76,8 +76,8 @@ class CudaValuesSystemTest {
                     SelfTestRule.Verdict verdict = SelfTest.run(cpu, gpu, test);
 
                     assertThat(verdict.failure()).as(test.name()).isEmpty();
-                    assertThat(verdict.difference())
-                            .as("%s: %s", test.name(), verdict.furthest())
+                    assertThat(verdict.maxRelativeError())
+                            .as("%s: %s", test.name(), verdict.worstResult())
                             .isLessThan(test.precision() == FP32 ? FP32_TOLERANCE : BF16_TOLERANCE);
                 }
             }

@@ -75,7 +75,7 @@ class GpuBranchesTest {
                 for (SelfTestCase test : cases) {
                     SelfTestRule.Verdict verdict = SelfTest.run(cpu, device, test);
                     // fp32 sums in another order; no difference at all would mean that the same code ran twice
-                    assertThat(verdict.difference()).as("%s", verdict).isStrictlyBetween(0.0, 1e-4);
+                    assertThat(verdict.maxRelativeError()).as("%s", verdict).isStrictlyBetween(0.0, 1e-4);
                 }
             }
         });
@@ -90,7 +90,7 @@ class GpuBranchesTest {
                             .replace("store_scaled", "ops.prim.is_cuda(sum)", "True")
                             .open()) {
                 // a fused multiplication and addition in fp32
-                assertThat(SelfTest.run(threePasses, singlePass, test).difference())
+                assertThat(SelfTest.run(threePasses, singlePass, test).maxRelativeError())
                         .isLessThan(1e-6);
             }
         });

@@ -30,7 +30,7 @@ class SelfTestTest {
                 SelfTestRule.Verdict verdict = SelfTest.run(cpu, device, STEEL);
 
                 assertThat(verdict.failure()).isEmpty();
-                assertThat(verdict.difference()).isZero();
+                assertThat(verdict.maxRelativeError()).isZero();
                 assertThat(SelfTest.requirePass(cpu, device, STEEL)).isEqualTo(verdict.digest());
                 assertThat(device.memory().openTensors()).isEqualTo(open);
             }
@@ -53,10 +53,10 @@ class SelfTestTest {
                         SelfTestPasses.compute(cpu, new SelfTestCase(test.name(), test.table(), FP32, test.passes()));
                 SelfTestRule.Verdict verdict = SelfTestRule.judge(rounded, rounded, exact, BF16_MIXED);
 
-                softly.assertThat(verdict.difference())
-                        .as("%s: %s", test.name(), verdict.furthest())
+                softly.assertThat(verdict.maxRelativeError())
+                        .as("%s: %s", test.name(), verdict.worstResult())
                         .isBetween(1e-4, verdict.tolerance() / 3);
-                softly.assertThat(verdict.norm().size())
+                softly.assertThat(verdict.norm().relativeError())
                         .as("%s: norm of %s", test.name(), verdict.norm().result())
                         .isLessThan(SelfTestRule.NORM_TOLERANCE / 3);
             }

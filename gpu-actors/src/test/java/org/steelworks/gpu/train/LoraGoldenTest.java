@@ -244,8 +244,9 @@ class LoraGoldenTest {
                 decoder.logits(MicroBatch.of(longs, longs, ROWS), weights, logits, () -> false);
                 checkLogits("logits", floats(logits), 0);
                 ByteBuffer stepLogits = AlignedBuffers.allocate(DType.F32, 2L * vocabulary);
-                decoder.read(Arrays.copyOf(ids, 7), weights, cache, () -> false).close();
-                decoder.step(new int[] {ids[7]}, weights, List.of(cache), 2, stepLogits, () -> false);
+                decoder.prefill(Arrays.copyOf(ids, 7), weights, cache, () -> false)
+                        .close();
+                decoder.decodeStep(new int[] {ids[7]}, weights, List.of(cache), 2, stepLogits, () -> false);
                 checkLogits("logits of a step", Arrays.copyOf(floats(stepLogits), vocabulary), 7);
             }
         }

@@ -68,7 +68,7 @@ class RolloutsTest {
             }
             return rollouts.generate(groups, weights, ENDS, () -> false).stream()
                     .flatMap(List::stream)
-                    .map(answer -> Arrays.toString(answer.ids()) + answer.ended())
+                    .map(answer -> Arrays.toString(answer.ids()) + answer.hasStopToken())
                     .toList();
         }
     }

@@ -185,10 +185,10 @@ class SameResultsTest {
                     0,
                     SectionListener.NONE,
                     () -> false);
-            decoder.read(new int[] {5, 9, 2}, weights, first, () -> false).close();
-            decoder.copy(first, second, 2);
-            decoder.read(new int[] {4, 8}, weights, second, () -> false).close();
-            decoder.step(new int[] {1, 3}, weights, List.of(first, second), 2, logits, () -> false);
+            decoder.prefill(new int[] {5, 9, 2}, weights, first, () -> false).close();
+            decoder.copyCachePrefix(first, second, 2);
+            decoder.prefill(new int[] {4, 8}, weights, second, () -> false).close();
+            decoder.decodeStep(new int[] {1, 3}, weights, List.of(first, second), 2, logits, () -> false);
         }
         return Stream.concat(gradient.buffers().stream(), Stream.of(logits)).toList();
     }

@@ -45,7 +45,7 @@ final class ActiveCompletion {
      * @throws ApiError if the generator's queue is full
      */
     void begin(Choice.Listener choiceListener) {
-        long seed = params.wishes().seed().orElseGet(() -> ThreadLocalRandom.current()
+        long seed = params.samplingParams().seed().orElseGet(() -> ThreadLocalRandom.current()
                 .nextLong());
         List<CallFormat> toolCallFormats = params.tools().callable().isEmpty() ? List.of() : model.callFormats();
         Set<Integer> tagTokenIds =
@@ -53,7 +53,7 @@ final class ActiveCompletion {
                         ? model.markupTokenIds()
                         : params.reasoning().isPresent() ? model.reasoningTokenIds() : Set.of();
         for (int index = 0; index < params.choiceCount(); index++) {
-            int[] prompt = params.prompts().get(index / params.wishes().choices());
+            int[] prompt = params.prompts().get(index / params.samplingParams().choices());
 
             choices.add(new Choice(
                     index,
@@ -61,15 +61,15 @@ final class ActiveCompletion {
                     decoderFor(prompt),
                     stopIds,
                     tagTokenIds,
-                    params.wishes().stops(),
-                    params.alternatives() >= 0,
+                    params.samplingParams().stopStrings(),
+                    params.topLogprobs() >= 0,
                     params.reasoning(),
                     toolCallFormats.isEmpty()
                             ? choiceListener
                             : new ToolCallExtractor(index, params.tools(), toolCallFormats, choiceListener)));
         }
         for (int index = 0; index < choices.size(); index++) {
-            begin(index, seed + index % params.wishes().choices());
+            begin(index, seed + index % params.samplingParams().choices());
         }
     }
 
@@ -86,9 +86,9 @@ final class ActiveCompletion {
 
     private void begin(int index, long seed) {
         Choice choice = choices.get(index);
-        int[] prompt = params.prompts().get(index / params.wishes().choices());
-        int maxTokens = params.mostTokens().get(index / params.wishes().choices());
-        boolean includePromptLogprobs = params.echo() && params.alternatives() >= 0;
+        int[] prompt = params.prompts().get(index / params.samplingParams().choices());
+        int maxTokens = params.maxTokens().get(index / params.samplingParams().choices());
+        boolean includePromptLogprobs = params.echo() && params.topLogprobs() >= 0;
         if (params.echo() && !includePromptLogprobs) {
             choice.echo(prompt, List.of());
         }
@@ -97,13 +97,16 @@ final class ActiveCompletion {
             return;
         }
         Sampling sampling = model.defaults()
-                .sampling(params.wishes().sampling(), seed, params.wishes().adjustments());
+                .sampling(
+                        params.samplingParams().sampling(),
+                        seed,
+                        params.samplingParams().adjustments());
         Generator.Request request = new Generator.Request(
                 maxTokens,
                 sampling,
                 stopIds,
-                params.alternatives(),
-                includePromptLogprobs ? params.alternatives() : -1,
+                params.topLogprobs(),
+                includePromptLogprobs ? params.topLogprobs() : -1,
                 params.grammars().isEmpty()
                         ? Optional.empty()
                         : Optional.of(new GrammarFilter(params.grammars(), model, stopIds)));

@@ -172,7 +172,9 @@ final class AnswerGrammar {
         Grammar beforeArguments = literalWithOptionalId(format.beforeArguments());
         List<Grammar> functions = new ArrayList<>();
         argumentsByName.forEach((name, arguments) -> functions.add(sequence(
-                literal(format.isObject() ? TextNode.valueOf(name).toString() : name), beforeArguments, arguments)));
+                literal(format.isJsonObject() ? TextNode.valueOf(name).toString() : name),
+                beforeArguments,
+                arguments)));
         Grammar call = choice(functions);
         Grammar additionalCalls = tools.parallel() && !format.between().isEmpty()
                 ? repeat(sequence(literalWithOptionalId(format.between()), call), 0, UNBOUNDED)

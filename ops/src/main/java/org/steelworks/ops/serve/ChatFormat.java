@@ -8,10 +8,11 @@ import org.steelworks.gpu.generate.TopLogProbs;
 /**
  * The response format of {@code /v1/chat/completions}.
  *
- * @param thoughts whether logprobs were requested
- * @param legacy whether a call is sent as {@code function_call}
+ * @param includeLogprobs whether logprobs were requested
+ * @param legacyFunctionCall whether a call is sent as {@code function_call}
  */
-record ChatFormat(String id, long created, String model, TokenLabels labels, boolean thoughts, boolean legacy)
+record ChatFormat(
+        String id, long created, String model, TokenLabels labels, boolean includeLogprobs, boolean legacyFunctionCall)
         implements AnswerFormat {
 
     @Override
@@ -58,7 +59,7 @@ record ChatFormat(String id, long created, String model, TokenLabels labels, boo
 
     private void addToolCall(ToolCall call, ObjectNode message, boolean indexed) {
         ObjectNode function = message.objectNode().put("name", call.name()).put("arguments", call.arguments());
-        if (legacy) {
+        if (legacyFunctionCall) {
             message.set("function_call", function);
             return;
         }
@@ -100,7 +101,7 @@ record ChatFormat(String id, long created, String model, TokenLabels labels, boo
     }
 
     private void addLogprobs(ObjectNode choice, List<OutputToken> tokens) {
-        if (!thoughts) {
+        if (!includeLogprobs) {
             choice.putNull("logprobs");
             return;
         }

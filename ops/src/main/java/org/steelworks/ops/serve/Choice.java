@@ -94,7 +94,7 @@ final class Choice implements GenerationListener {
         this.listener = listener;
         this.detokenizer = detokenizer;
         this.stopStrings = new StopStringMatcher(stopStrings);
-        this.reasoning = options.map(chosen -> new ReasoningScanner(chosen.startsInside()))
+        this.reasoning = options.map(chosen -> new ReasoningScanner(chosen.startsInReasoning()))
                 .orElse(null);
         this.separateReasoning = options.filter(ReasoningOptions::separate).isPresent();
     }

@@ -9,9 +9,9 @@ import org.steelworks.gpu.generate.TopLogProbs;
 /**
  * The response format of {@code /v1/completions}.
  *
- * @param thoughts whether logprobs were requested
+ * @param includeLogprobs whether logprobs were requested
  */
-record CompletionFormat(String id, long created, String model, TokenLabels labels, boolean thoughts)
+record CompletionFormat(String id, long created, String model, TokenLabels labels, boolean includeLogprobs)
         implements AnswerFormat {
     /** The floor for logprobs, because JSON cannot represent negative infinity. */
     static final double MIN_LOGPROB = -9999;
@@ -53,7 +53,7 @@ record CompletionFormat(String id, long created, String model, TokenLabels label
     private void choice(ObjectNode body, int index, String text, List<OutputToken> tokens, String finishReason) {
         ObjectNode choice =
                 body.withArray("choices").addObject().put("index", index).put("text", text);
-        if (thoughts && !tokens.isEmpty()) {
+        if (includeLogprobs && !tokens.isEmpty()) {
             addLogprobs(choice.putObject("logprobs"), tokens);
         } else {
             choice.putNull("logprobs");

@@ -41,9 +41,9 @@ record CompletionHandler(Materializer materializer, ServeMetrics metrics, InFlig
     /**
      * A parsed request and its response format.
      *
-     * @param stops the stop token ids
+     * @param stopTokenIds the stop token ids
      */
-    record Job(GenerationRequest order, Set<Integer> stops, AnswerFormat format) {}
+    record Job(GenerationRequest request, Set<Integer> stopTokenIds, AnswerFormat format) {}
 
     /** Generates the response, and releases the model lease when it completes or fails. */
     CompletionStage<HttpResponse> handle(
@@ -59,8 +59,8 @@ record CompletionHandler(Materializer materializer, ServeMetrics metrics, InFlig
         try {
             Job job = jobFactory.apply(lease.model());
             ActiveCompletion completion =
-                    new ActiveCompletion(lease.model(), job.order, job.stops, client::disconnected);
-            return job.order.wishes().stream()
+                    new ActiveCompletion(lease.model(), job.request, job.stopTokenIds, client::disconnected);
+            return job.request.samplingParams().stream()
                     ? respondStreaming(job, completion, client, release)
                     : respondBuffered(job, completion, release);
         } catch (RuntimeException e) {
@@ -70,14 +70,14 @@ record CompletionHandler(Materializer materializer, ServeMetrics metrics, InFlig
     }
 
     private CompletionStage<HttpResponse> respondBuffered(Job job, ActiveCompletion completion, Runnable release) {
-        BufferedAnswer collector = new BufferedAnswer(job.order.choiceCount());
+        BufferedAnswer collector = new BufferedAnswer(job.request.choiceCount());
         TimingListener timing = new TimingListener(collector);
         completion.begin(timing);
         return collector
                 .done()
                 .whenComplete((done, failure) -> {
                     completion.cancel();
-                    timing.recordMetrics(metrics, job.order.promptTokens(), completion.tokens());
+                    timing.recordMetrics(metrics, job.request.promptTokens(), completion.tokens());
                     release.run();
                 })
                 .thenApply(choices -> {
@@ -90,18 +90,18 @@ record CompletionHandler(Materializer materializer, ServeMetrics metrics, InFlig
     private CompletionStage<HttpResponse> respondStreaming(
             Job job, ActiveCompletion completion, ClientConnection client, Runnable release) {
         // A token that completes a tool call can produce three events: preceding text, the call and following text.
-        int eventsPerToken = job.order.tools().callable().isEmpty() ? 1 : 3;
-        long maxEvents = job.order.mostTokens().stream()
+        int eventsPerToken = job.request.tools().callable().isEmpty() ? 1 : 3;
+        long maxEvents = job.request.maxTokens().stream()
                         .mapToLong(maxTokens -> (long) eventsPerToken * maxTokens + EXTRA_EVENTS)
                         .sum()
-                * job.order.wishes().choices();
+                * job.request.samplingParams().choices();
         Pair<BoundedSourceQueue<ByteString>, Source<ByteString, NotUsed>> queue =
                 Source.<ByteString>queue((int) Math.min(maxEvents, MAX_EVENTS)).preMaterialize(materializer);
         SseResponseWriter stream = new SseResponseWriter(
-                job.order.choiceCount(),
+                job.request.choiceCount(),
                 job.format,
                 queue.first(),
-                job.order.wishes().usage() ? completion::addUsage : null,
+                job.request.samplingParams().streamUsage() ? completion::addUsage : null,
                 () -> {
                     // If the client disconnects before the first event, the termination callback below never runs.
                     if (client.disconnected()) {
@@ -122,7 +122,7 @@ record CompletionHandler(Materializer materializer, ServeMetrics metrics, InFlig
                     done.whenComplete((finished, failure) -> {
                         // This also runs when the client disconnects, and cancels the remaining generation.
                         completion.cancel();
-                        timing.recordMetrics(metrics, job.order.promptTokens(), completion.tokens());
+                        timing.recordMetrics(metrics, job.request.promptTokens(), completion.tokens());
                         release.run();
                     });
                     return notUsed;

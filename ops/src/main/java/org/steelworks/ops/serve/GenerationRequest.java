@@ -7,27 +7,27 @@ import org.steelworks.text.grammar.Automaton;
 /**
  * A validated request with tokenized prompts.
  *
- * @param wishes the sampling and streaming options
- * @param alternatives the number of top logprobs per token, or negative for no logprobs
+ * @param samplingParams the sampling and streaming options
+ * @param topLogprobs the number of top logprobs per token, or negative for no logprobs
  * @param echo whether the output starts with the prompt
- * @param mostTokens the maximum number of new tokens, per prompt
+ * @param maxTokens the maximum number of new tokens, per prompt
  * @param chat whether the output is a new message instead of a continuation of the prompt
  * @param grammars the grammars that every choice must match
  * @param reasoning empty if reasoning is treated like any other text
  */
 record GenerationRequest(
         List<int[]> prompts,
-        SamplingParams wishes,
-        int alternatives,
+        SamplingParams samplingParams,
+        int topLogprobs,
         boolean echo,
-        List<Integer> mostTokens,
+        List<Integer> maxTokens,
         boolean chat,
         ToolOptions tools,
         List<Automaton> grammars,
         Optional<ReasoningOptions> reasoning) {
     /** Returns the total number of choices. The choices of one prompt have consecutive indices. */
     int choiceCount() {
-        return prompts.size() * wishes.choices();
+        return prompts.size() * samplingParams.choices();
     }
 
     int promptTokens() {

@@ -44,11 +44,11 @@ final class ModelRegistry implements AutoCloseable {
     /**
      * The resource limits for serving.
      *
-     * @param memory the bytes available for all weights and KV caches
+     * @param memoryBytes the bytes available for all weights and KV caches
      * @param slots the maximum number of concurrent sequences per model
-     * @param waiting the maximum number of queued requests per model
+     * @param maxQueuedRequests the maximum number of queued requests per model
      */
-    record Settings(ModelDevice device, long memory, int slots, int waiting) {}
+    record Settings(ModelDevice device, long memoryBytes, int slots, int maxQueuedRequests) {}
 
     private static final class ModelEntry {
         private final ModelLocation location;
@@ -115,7 +115,7 @@ final class ModelRegistry implements AutoCloseable {
         this.settings = settings;
         this.gpu = settings.device.isGpu() ? GpuProbe.find() : Optional.empty();
         this.memoryBytes =
-                Math.min(settings.memory, gpu.map(GpuBudget::usableBytes).orElse(Long.MAX_VALUE));
+                Math.min(settings.memoryBytes, gpu.map(GpuBudget::usableBytes).orElse(Long.MAX_VALUE));
     }
 
     /** Returns all model names, starting with the default. */
@@ -226,7 +226,7 @@ final class ModelRegistry implements AutoCloseable {
     }
 
     private boolean isLimitedByGpu() {
-        return memoryBytes < settings.memory;
+        return memoryBytes < settings.memoryBytes;
     }
 
     /**
@@ -248,7 +248,7 @@ final class ModelRegistry implements AutoCloseable {
 
     private SharedGenerator.Limits limits(ModelSize size) {
         long cacheBytes = KvCacheRule.bytes(size, settings.slots, memoryBytes);
-        return new SharedGenerator.Limits(settings.slots, settings.waiting, cacheBytes, cacheBytes / 2);
+        return new SharedGenerator.Limits(settings.slots, settings.maxQueuedRequests, cacheBytes, cacheBytes / 2);
     }
 
     private void evictUntilFits(String name, long unsharedBytes, ModelSize.SharedWeights base) {

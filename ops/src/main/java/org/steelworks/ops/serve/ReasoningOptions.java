@@ -3,7 +3,7 @@ package org.steelworks.ops.serve;
 /**
  * Controls how a request's reasoning output is parsed and returned.
  *
- * @param startsInside whether the prompt ends inside an open reasoning block
+ * @param startsInReasoning whether the prompt ends inside an open reasoning block
  * @param separate whether reasoning is returned in {@code reasoning_content} instead of {@code content}
  */
-record ReasoningOptions(boolean startsInside, boolean separate) {}
+record ReasoningOptions(boolean startsInReasoning, boolean separate) {}

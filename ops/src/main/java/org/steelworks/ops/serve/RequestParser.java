@@ -35,7 +35,7 @@ final class RequestParser {
                 .rejectUnlessNeutral("response_format", "use /v1/chat/completions", Set.of("{\"type\":\"text\"}"))
                 .rejectUnknown();
         // OpenAI's default for this route
-        OptionalLong requestedTokens = sampling.mostTokens().isPresent() ? sampling.mostTokens() : OptionalLong.of(16);
+        OptionalLong requestedTokens = sampling.maxTokens().isPresent() ? sampling.maxTokens() : OptionalLong.of(16);
         List<Integer> maxTokens = prompts.stream()
                 .map(prompt -> MaxTokensRule.of(prompt.length, model.contextLength(), requestedTokens, "prompt"))
                 .toList();
@@ -73,7 +73,7 @@ final class RequestParser {
                 .rejectUnknown();
         ChatRequest conversation = new ChatRequest(messages, tools.definitions(), options);
         int[] prompt = model.encodePrompt(conversation);
-        int maxTokens = MaxTokensRule.of(prompt.length, model.contextLength(), sampling.mostTokens(), "messages");
+        int maxTokens = MaxTokensRule.of(prompt.length, model.contextLength(), sampling.maxTokens(), "messages");
         boolean separate = output == ReasoningOutput.SEPARATE || !grammar.allowsText();
         Optional<ReasoningOptions> reasoning = Optional.empty();
         List<Grammar> grammars = List.of();

@@ -16,21 +16,21 @@ import org.steelworks.gpu.generate.LogitAdjustments;
  * The generation options common to text and chat completions.
  *
  * @param choices the number of completions per prompt
- * @param mostTokens the maximum number of new tokens, or empty if the request sets none
+ * @param maxTokens the maximum number of new tokens, or empty if the request sets none
  * @param seed the sampling seed, or empty for a random one
- * @param stops the stop strings, which are excluded from the output
+ * @param stopStrings the stop strings, which are excluded from the output
  * @param stream whether to stream the response
- * @param usage whether a stream ends with a token usage event
+ * @param streamUsage whether a stream ends with a token usage event
  */
 record SamplingParams(
         int choices,
-        OptionalLong mostTokens,
+        OptionalLong maxTokens,
         GenerationDefaults.Overrides sampling,
         LogitAdjustments adjustments,
         OptionalLong seed,
-        List<String> stops,
+        List<String> stopStrings,
         boolean stream,
-        boolean usage) {
+        boolean streamUsage) {
     private static final int MAX_CHOICES = 128;
     private static final int MAX_STOPS = 16;
     private static final int MAX_STOP_LENGTH = 1000;

@@ -99,7 +99,7 @@ final class ServeRoutes {
                                     clock.instant().getEpochSecond(),
                                     lease.name(),
                                     model.labels(),
-                                    request.alternatives() >= 0));
+                                    request.topLogprobs() >= 0));
                 }));
     }
 
@@ -116,7 +116,7 @@ final class ServeRoutes {
                                     clock.instant().getEpochSecond(),
                                     lease.name(),
                                     model.labels(),
-                                    request.alternatives() >= 0,
+                                    request.topLogprobs() >= 0,
                                     request.tools().legacy()));
                 }));
     }

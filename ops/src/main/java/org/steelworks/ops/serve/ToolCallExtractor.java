@@ -66,7 +66,7 @@ final class ToolCallExtractor implements Choice.Listener, CallScanner.Listener {
 
     @Override
     public boolean wantsMore() {
-        return !scanner.isFull();
+        return !scanner.reachedMaxCalls();
     }
 
     @Override
@@ -74,7 +74,7 @@ final class ToolCallExtractor implements Choice.Listener, CallScanner.Listener {
         scanner.end(finishReason.equals("stop"));
         downstream.end(
                 choice,
-                scanner.isFull() || (scanner.callCount() > 0 && finishReason.equals("stop"))
+                scanner.reachedMaxCalls() || (scanner.callCount() > 0 && finishReason.equals("stop"))
                         ? callFinishReason
                         : finishReason);
     }

@@ -111,7 +111,7 @@ class CampaignSystemTest {
 
     private static List<FaultKind> injectedKinds(List<FaultOutcome> faults) {
         return faults.stream()
-                .filter(result -> result.note().isEmpty())
+                .filter(result -> result.skipReason().isEmpty())
                 .map(result -> result.fault().kind())
                 .toList();
     }

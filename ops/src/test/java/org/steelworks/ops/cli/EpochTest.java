@@ -28,7 +28,7 @@ import org.steelworks.ops.run.replay.RecordedRun;
 /** Tests which rows an epoch over several files contains, and how the commands report it. */
 class EpochTest {
     private static final String FILES = "train: [{path: large.jsonl}, {path: small.jsonl}, {path: medium.jsonl}]";
-    private static final String EQUAL = "train: [{path: large.jsonl, weight: 1}, {path: small.jsonl}]";
+    private static final String EQUALLY_WEIGHTED_FILES = "train: [{path: large.jsonl, weight: 1}, {path: small.jsonl}]";
 
     @TempDir
     private Path folder;
@@ -85,7 +85,7 @@ class EpochTest {
 
     @Test
     void shouldKeepExplicitWeightsAndWarnInTrainPlanAndSubmit() throws IOException {
-        Recipe recipe = recipe("sft", EQUAL + ", sequence_length: 96");
+        Recipe recipe = recipe("sft", EQUALLY_WEIGHTED_FILES + ", sequence_length: 96");
         RunSpec.Training spec = TuningRun.prepare(recipe.training(), run);
         CliRun plan = CliRun.of("plan", folder.resolve("recipe.yaml"), "--workers", 1);
 
@@ -104,7 +104,8 @@ class EpochTest {
 
     @Test
     void shouldReportPassesForPretraining() throws IOException {
-        TuningRun.prepare(recipe("sft", EQUAL + ", sequence_length: 96").training(), run);
+        TuningRun.prepare(
+                recipe("sft", EQUALLY_WEIGHTED_FILES + ", sequence_length: 96").training(), run);
         Path file = Files.writeString(
                 folder.resolve("pretrain.yaml"),
                 """
@@ -119,7 +120,7 @@ class EpochTest {
     }
 
     @Test
-    void shouldResumeANewRunWithoutWeights() throws IOException {
+    void shouldResumeANewRunWithoutMixtureWeights() throws IOException {
         Recipe recipe = recipe("sft", FILES);
         Path recorded = Files.writeString(run.resolve("recipe.resolved.yaml"), recipe.resolvedYaml());
 

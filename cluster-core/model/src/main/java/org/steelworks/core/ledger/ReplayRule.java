@@ -16,10 +16,10 @@ public final class ReplayRule {
     public record Matches(String reason) implements Decision {}
 
     /** The replay differs, so the current run does not reproduce the recorded history. */
-    public record Differs(long step, String what) implements Decision {
+    public record Differs(long step, String differences) implements Decision {
         @Override
         public String reason() {
-            return ReasonCode.STEP_DIFFERS.of(step, what).english();
+            return ReasonCode.STEP_DIFFERS.of(step, differences).english();
         }
     }
 

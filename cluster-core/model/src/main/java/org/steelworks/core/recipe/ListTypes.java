@@ -73,7 +73,7 @@ final class ListTypes {
         public Object read(YamlValue value, Path folder) throws InvalidValueException {
             Object names = value instanceof YamlValue.Scalar ? List.of(scalar(value)) : LIST.read(value, folder);
             if (((List<?>) names).isEmpty()) {
-                throw new InvalidValueException(value.place(), "is an empty list");
+                throw new InvalidValueException(value.location(), "is an empty list");
             }
             return names;
         }
@@ -103,7 +103,7 @@ final class ListTypes {
         @Override
         public Object read(YamlValue value, Path folder) throws InvalidValueException {
             if (!(value instanceof YamlValue.Sequence items) || items.values().size() != 2) {
-                throw new InvalidValueException(value.place(), "is " + value.describe());
+                throw new InvalidValueException(value.location(), "is " + value.describe());
             }
             return List.of(
                     RATE.read(items.values().get(0), folder),
@@ -129,11 +129,12 @@ final class ListTypes {
         public Object read(YamlValue value, Path folder) throws InvalidValueException {
             List<YamlValue> stages = value instanceof YamlValue.Sequence items ? items.values() : List.of();
             if (stages.isEmpty() || stages.size() > MAX_STAGES) {
-                throw new InvalidValueException(value.place(), "is " + value.describe());
+                throw new InvalidValueException(value.location(), "is " + value.describe());
             }
             for (YamlValue stage : stages) {
                 if (!(stage instanceof YamlValue.Mapping || (stage instanceof Scalar path && path.text() != null))) {
-                    throw new InvalidValueException(stage.place(), "has " + stage.describe() + " instead of a recipe");
+                    throw new InvalidValueException(
+                            stage.location(), "has " + stage.describe() + " instead of a recipe");
                 }
             }
             return stages;

@@ -34,7 +34,7 @@ final class PathTypes {
                 return null;
             }
             String text = scalar(value);
-            return keywords.contains(text) ? text : resolve(text, value.place(), folder);
+            return keywords.contains(text) ? text : resolve(text, value.location(), folder);
         }
 
         static String resolve(String text, Location location, Path folder) throws InvalidValueException {
@@ -102,10 +102,10 @@ final class PathTypes {
             List<YamlValue> values = value instanceof YamlValue.Sequence items ? items.values() : List.of(value);
             List<String> paths = new ArrayList<>();
             for (YamlValue element : values) {
-                paths.add(PathType.resolve(scalar(element), element.place(), folder));
+                paths.add(PathType.resolve(scalar(element), element.location(), folder));
             }
             if (paths.isEmpty()) {
-                throw new InvalidValueException(value.place(), "is an empty list");
+                throw new InvalidValueException(value.location(), "is an empty list");
             }
             return paths;
         }
@@ -143,7 +143,7 @@ final class PathTypes {
             List<String> arguments = new ArrayList<>();
             for (Object argument : (List<?>) ARGUMENTS_TYPE.read(value, folder)) {
                 String text = (String) argument;
-                arguments.add(isFile(text, folder) ? PathType.resolve(text, value.place(), folder) : text);
+                arguments.add(isFile(text, folder) ? PathType.resolve(text, value.location(), folder) : text);
             }
             return arguments;
         }
@@ -189,7 +189,7 @@ final class PathTypes {
                 return S3Url.parse(text);
             } catch (IllegalArgumentException e) {
                 throw new InvalidValueException(
-                        value.place(), S3Url.isUrl(text) ? "is " + e.getMessage() : "is not an S3 URL");
+                        value.location(), S3Url.isUrl(text) ? "is " + e.getMessage() : "is not an S3 URL");
             }
         }
 

@@ -3,12 +3,12 @@ package org.steelworks.core.recipe;
 /**
  * One error in a recipe.
  *
- * @param place the file and line (such as {@code recipe.yaml:12}), environment variable or option
+ * @param location the file and line (such as {@code recipe.yaml:12}), environment variable or option
  * @param key the dotted key, or empty if the error concerns the whole text
- * @param what the error and its cause
+ * @param message the error and its cause
  * @param hint how to fix it
  */
-public record RecipeProblem(Code code, String place, String key, String what, String hint) {
+public record RecipeProblem(Code code, String location, String key, String message, String hint) {
     /** The kinds of recipe error, each with a code that users can search for. */
     public enum Code {
         UNREADABLE("STEEL-1001"),
@@ -33,12 +33,16 @@ public record RecipeProblem(Code code, String place, String key, String what, St
 
     @Override
     public String toString() {
-        return place + ": " + (key.isEmpty() ? "" : key + ": ") + what + ". " + hint + " [" + code.number() + "]";
+        return location + ": " + (key.isEmpty() ? "" : key + ": ") + message + ". " + hint + " [" + code.number() + "]";
     }
 
     /** Returns a copy whose key is prefixed with the given pipeline stage, numbered from 1. */
     public RecipeProblem inStage(int stageNumber) {
         return new RecipeProblem(
-                code, place, RecipeKeys.STAGES + "." + stageNumber + (key.isEmpty() ? "" : "." + key), what, hint);
+                code,
+                location,
+                RecipeKeys.STAGES + "." + stageNumber + (key.isEmpty() ? "" : "." + key),
+                message,
+                hint);
     }
 }

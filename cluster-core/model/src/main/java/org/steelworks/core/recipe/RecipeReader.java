@@ -312,7 +312,7 @@ public final class RecipeReader {
     }
 
     private static RecipeException invalidStage(YamlValue kind, String message, String hint) {
-        String location = kind.place().toString();
+        String location = kind.location().toString();
         return new RecipeException(List.of(new RecipeProblem(Code.CONTRADICTION, location, "kind", message, hint)));
     }
 

@@ -45,8 +45,8 @@ public sealed interface RecipeResource {
     /**
      * A command line.
      *
-     * @param written the arguments as written in the recipe
-     * @param resolved the arguments to execute, with files in the recipe's folder resolved to absolute paths
+     * @param rawArguments the arguments as written in the recipe
+     * @param resolvedArguments the arguments to execute, with files in the recipe's folder resolved to absolute paths
      */
-    record Program(String key, List<String> written, List<String> resolved) implements RecipeResource {}
+    record Program(String key, List<String> rawArguments, List<String> resolvedArguments) implements RecipeResource {}
 }

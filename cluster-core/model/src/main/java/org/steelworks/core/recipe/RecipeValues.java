@@ -49,7 +49,7 @@ final class RecipeValues {
     }
 
     void addFile(YamlValue root) {
-        add("", root.place(), root);
+        add("", root.location(), root);
     }
 
     /** Returns the number of pipeline stages. */
@@ -94,7 +94,7 @@ final class RecipeValues {
 
     private void add(String section, Location keyLocation, YamlValue value) {
         if (value instanceof YamlValue.Mapping fields) {
-            fields.fields().forEach((name, field) -> addField(section, name, field.keyPlace(), field.value()));
+            fields.fields().forEach((name, field) -> addField(section, name, field.keyLocation(), field.value()));
         } else if (!(value instanceof YamlValue.Scalar scalar && scalar.text() == null)) {
             addProblem(
                     Code.WRONG_VALUE,
@@ -149,7 +149,7 @@ final class RecipeValues {
     void markInherited(String path) {
         inheritedKeys.add(path);
         YamlValue value = rawValues.get(path);
-        if (value != null && value.place().kind() != Origin.Kind.FILE) {
+        if (value != null && value.location().kind() != Origin.Kind.FILE) {
             addContradiction(path, "a later stage starts from the previous stage's model", "Leave it out");
         }
     }
@@ -200,7 +200,7 @@ final class RecipeValues {
         try {
             Object parsed = key.type().read(value, folder);
             if (S3Keys.isUnsupportedUrl(key, parsed)) {
-                throw new InvalidValueException(value.place(), "is an S3 URL, which this key does not take");
+                throw new InvalidValueException(value.location(), "is an S3 URL, which this key does not take");
             }
             values.put(key.path(), parsed);
             return parsed;
@@ -311,7 +311,7 @@ final class RecipeValues {
     /** Records a problem at the location of a key's value. */
     void addContradiction(String key, String message, String hint) {
         YamlValue value = rawValues.get(key);
-        Location location = value == null ? new Location(Origin.Kind.FILE, file, 1) : value.place();
+        Location location = value == null ? new Location(Origin.Kind.FILE, file, 1) : value.location();
         addProblem(Code.CONTRADICTION, location, key, message, hint);
     }
 
@@ -373,7 +373,7 @@ final class RecipeValues {
     private Origin origin(RecipeKey key) {
         YamlValue value = rawValues.get(key.path());
         if (value != null) {
-            return value.place().origin();
+            return value.location().origin();
         }
         return key.defaultValue().derived()
                 ? new Origin(Origin.Kind.DERIVED, (String) key.defaultValue().value())

@@ -19,28 +19,28 @@ final class ScalarTypes {
     private ScalarTypes() {}
 
     /** One of a fixed set of strings. */
-    record Choice(List<String> words) implements ValueType {
+    record Choice(List<String> options) implements ValueType {
         @Override
         public Object read(YamlValue value, Path folder) throws InvalidValueException {
             String text = scalar(value);
-            if (words.contains(text)) {
+            if (options.contains(text)) {
                 return text;
             }
-            String nearest = NearestName.of(text, words)
+            String nearest = NearestName.of(text, options)
                     .map(word -> " (did you mean " + word + "?)")
                     .orElse("");
-            throw new InvalidValueException(value.place(), "is '" + text + "'" + nearest);
+            throw new InvalidValueException(value.location(), "is '" + text + "'" + nearest);
         }
 
         @Override
         public String describeAllowed() {
-            return words.size() == 1 ? words.get(0) : "one of " + String.join(", ", words);
+            return options.size() == 1 ? options.get(0) : "one of " + String.join(", ", options);
         }
 
         @Override
         public ObjectNode schema() {
             ObjectNode schema = JSON.objectNode();
-            words.forEach(schema.putArray("enum")::add);
+            options.forEach(schema.putArray("enum")::add);
             return schema;
         }
     }
@@ -56,9 +56,9 @@ final class ScalarTypes {
                     return number;
                 }
             } catch (NumberFormatException e) {
-                throw new InvalidValueException(value.place(), "is " + value.describe() + ", not a whole number");
+                throw new InvalidValueException(value.location(), "is " + value.describe() + ", not a whole number");
             }
-            throw new InvalidValueException(value.place(), "is " + text);
+            throw new InvalidValueException(value.location(), "is " + text);
         }
 
         @Override
@@ -94,13 +94,13 @@ final class ScalarTypes {
             try {
                 number = new BigDecimal(text.replace("_", "")).doubleValue();
             } catch (NumberFormatException e) {
-                throw new InvalidValueException(value.place(), "is " + value.describe() + ", not a number");
+                throw new InvalidValueException(value.location(), "is " + value.describe() + ", not a number");
             }
             boolean lowEnough = number < exclusiveMax && !Double.isInfinite(number);
             if (lowEnough && (minExclusive ? number > min : number >= min)) {
                 return number;
             }
-            throw new InvalidValueException(value.place(), "is " + text);
+            throw new InvalidValueException(value.location(), "is " + text);
         }
 
         @Override
@@ -127,7 +127,7 @@ final class ScalarTypes {
             if (SPELLINGS.contains(text)) {
                 return Boolean.valueOf(text);
             }
-            throw new InvalidValueException(value.place(), "is '" + text + "'");
+            throw new InvalidValueException(value.location(), "is '" + text + "'");
         }
 
         @Override

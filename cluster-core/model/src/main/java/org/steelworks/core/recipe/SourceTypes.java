@@ -40,12 +40,12 @@ final class SourceTypes {
             for (YamlValue element : items(value)) {
                 ShardSource source = source(element, folder);
                 if (!seenPaths.add(Path.of(source.path()).normalize())) {
-                    throw new InvalidValueException(element.place(), "names " + source.path() + " twice");
+                    throw new InvalidValueException(element.location(), "names " + source.path() + " twice");
                 }
                 sources.add(source);
             }
             if (sources.isEmpty() && !mayBeEmpty) {
-                throw new InvalidValueException(value.place(), "is an empty list");
+                throw new InvalidValueException(value.location(), "is an empty list");
             }
             return sources;
         }
@@ -55,14 +55,14 @@ final class SourceTypes {
             for (var field : fields.entrySet()) {
                 if (!Set.of("path", "weight").contains(field.getKey())) {
                     throw new InvalidValueException(
-                            field.getValue().keyPlace(),
+                            field.getValue().keyLocation(),
                             "has an element with the unknown key '" + field.getKey() + "'");
                 }
             }
             YamlValue path = fields.get("path").value();
             YamlValue.Field weight = fields.get("weight");
             return new ShardSource(
-                    PathType.resolve(scalar(path), path.place(), folder),
+                    PathType.resolve(scalar(path), path.location(), folder),
                     weight == null ? DEFAULT_WEIGHT : (double) WEIGHT.read(weight.value(), folder));
         }
 
@@ -106,12 +106,12 @@ final class SourceTypes {
             for (YamlValue element : items(value)) {
                 Source source = source(element, folder);
                 if (!seenPaths.add(source.path())) {
-                    throw new InvalidValueException(element.place(), "names " + source.path() + " twice");
+                    throw new InvalidValueException(element.location(), "names " + source.path() + " twice");
                 }
                 sources.add(source);
             }
             if (sources.isEmpty() && !forValidation) {
-                throw new InvalidValueException(value.place(), "is an empty list");
+                throw new InvalidValueException(value.location(), "is an empty list");
             }
             boolean concatenated = sources.size() > 1 && sources.stream().noneMatch(Source::hasWeight);
             return concatenated ? sources : Source.withDefaultWeights(sources);
@@ -124,14 +124,14 @@ final class SourceTypes {
             for (var field : requireFieldsWithPath(element).entrySet()) {
                 YamlValue fieldValue = field.getValue().value();
                 switch (field.getKey()) {
-                    case "path" -> path = PathType.resolve(scalar(fieldValue), fieldValue.place(), folder);
+                    case "path" -> path = PathType.resolve(scalar(fieldValue), fieldValue.location(), folder);
                     case "weight" -> weight = (double) Shards.WEIGHT.read(fieldValue, folder);
                     case "learn" ->
                         learn = LossScope.valueOf(
                                 LEARN.read(fieldValue, folder).toString().toUpperCase(Locale.ROOT));
                     default ->
                         throw new InvalidValueException(
-                                field.getValue().keyPlace(),
+                                field.getValue().keyLocation(),
                                 "has an element with the unknown key '" + field.getKey() + "'");
                 }
             }
@@ -178,7 +178,8 @@ final class SourceTypes {
         if (element instanceof YamlValue.Mapping entry && entry.fields().containsKey("path")) {
             return entry.fields();
         }
-        throw new InvalidValueException(element.place(), "has the element " + element.describe() + " without a path");
+        throw new InvalidValueException(
+                element.location(), "has the element " + element.describe() + " without a path");
     }
 
     /** Returns the schema of a list element with a path and a weight. */

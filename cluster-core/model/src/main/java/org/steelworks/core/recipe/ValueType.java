@@ -44,7 +44,7 @@ interface ValueType {
         if (value instanceof Scalar scalar && scalar.text() != null) {
             return scalar.text();
         }
-        throw new InvalidValueException(value.place(), "is " + value.describe());
+        throw new InvalidValueException(value.location(), "is " + value.describe());
     }
 
     static String quoted(String text) {
@@ -69,6 +69,6 @@ interface ValueType {
         if (value instanceof YamlValue.Sequence items) {
             return items.values();
         }
-        throw new InvalidValueException(value.place(), "is " + value.describe());
+        throw new InvalidValueException(value.location(), "is " + value.describe());
     }
 }

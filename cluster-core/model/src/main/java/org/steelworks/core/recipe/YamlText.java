@@ -159,7 +159,8 @@ public final class YamlText {
             YamlValue.Field first = fields.get(name);
             if (first != null && !dataJuicerMode) {
                 throw syntaxError(
-                        "the key '" + name + "' is repeated; the first is at " + first.keyPlace(), "Keep one of them");
+                        "the key '" + name + "' is repeated; the first is at " + first.keyLocation(),
+                        "Keep one of them");
             }
             parser.nextToken();
             YamlValue value = value(depth + 1);

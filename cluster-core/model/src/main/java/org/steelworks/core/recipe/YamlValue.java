@@ -5,11 +5,11 @@ import java.util.Map;
 
 /** A parsed YAML value and its source location. */
 public sealed interface YamlValue {
-    Location place();
+    Location location();
 
     /** The line on which the value begins, from 1. */
     default int line() {
-        return place().line();
+        return location().line();
     }
 
     /** Describes the value for an error message. */
@@ -33,7 +33,7 @@ public sealed interface YamlValue {
      * @param text the source text, or null for a YAML null
      * @param value the parsed value: String, Long, BigInteger, Double, Boolean or null
      */
-    record Scalar(String text, Object value, Location place) implements YamlValue {
+    record Scalar(String text, Object value, Location location) implements YamlValue {
         @Override
         public String describe() {
             return text == null
@@ -45,14 +45,14 @@ public sealed interface YamlValue {
         }
     }
 
-    record Sequence(List<YamlValue> values, Location place) implements YamlValue {
+    record Sequence(List<YamlValue> values, Location location) implements YamlValue {
         @Override
         public String describe() {
             return "a list of " + values.size();
         }
     }
 
-    record Mapping(Map<String, Field> fields, Location place) implements YamlValue {
+    record Mapping(Map<String, Field> fields, Location location) implements YamlValue {
         @Override
         public String describe() {
             return "a map with the keys " + fields.keySet();
@@ -60,5 +60,5 @@ public sealed interface YamlValue {
     }
 
     /** A map entry: the key's location and the value. */
-    record Field(Location keyPlace, YamlValue value) {}
+    record Field(Location keyLocation, YamlValue value) {}
 }

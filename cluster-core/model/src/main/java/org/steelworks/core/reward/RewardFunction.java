@@ -33,9 +33,9 @@ public interface RewardFunction extends AutoCloseable {
      * A generated answer.
      *
      * @param ids the token IDs, including the stop token
-     * @param ended whether the model generated a stop token
+     * @param hasStopToken whether the model generated a stop token
      */
-    record Answer(int[] ids, boolean ended) {}
+    record Answer(int[] ids, boolean hasStopToken) {}
 
     /**
      * An answer's reward and verdict.

@@ -13,7 +13,7 @@ public interface BufferSource {
         }
 
         @Override
-        public boolean shares(ByteBuffer buffer) {
+        public boolean isShared(ByteBuffer buffer) {
             return false;
         }
 
@@ -41,7 +41,7 @@ public interface BufferSource {
     }
 
     /** Returns whether other processes can read this buffer, or slice of a buffer, in place. Thread-safe. */
-    boolean shares(ByteBuffer buffer);
+    boolean isShared(ByteBuffer buffer);
 
     /** Returns whether this many bytes of shared memory are available. Thread-safe. */
     boolean hasSharedCapacity(long bytes);

@@ -106,15 +106,16 @@ class PipelineRecipeTest {
                 .startsWith("all.yaml:9: stages.3.eval.tasks: ");
         assertThat(problem(STAGES, "stages.2.dpo.bta=1").hint()).contains("dpo.beta");
         assertThat(problem(STAGES, "stages.4.dpo.beta=1").code()).isEqualTo(Code.UNKNOWN_KEY);
-        assertThat(problem(STAGES, "stages.2.model.init=x").what()).contains("starts from the previous stage's model");
-        assertThat(problem(STAGES, "train.steps=5").what()).contains("kind pipeline does not read this key");
-        assertThat(problem("kind: pipeline\nstages: [none.yaml]").what()).contains("there is no such file");
-        assertThat(problem("kind: pipeline\nstages: [[a]]").what()).contains("instead of a recipe");
+        assertThat(problem(STAGES, "stages.2.model.init=x").message())
+                .contains("starts from the previous stage's model");
+        assertThat(problem(STAGES, "train.steps=5").message()).contains("kind pipeline does not read this key");
+        assertThat(problem("kind: pipeline\nstages: [none.yaml]").message()).contains("there is no such file");
+        assertThat(problem("kind: pipeline\nstages: [[a]]").message()).contains("instead of a recipe");
         assertThat(problem("kind: pipeline\nstages: [{kind: prepare, prepare: {in: raw}}]")
-                        .what())
+                        .message())
                 .contains("must be packed");
         Files.writeString(folder.resolve("self.yaml"), "kind: pipeline\nstages: [self.yaml]\n");
-        assertThat(problem(Files.readString(folder.resolve("self.yaml"))).what())
+        assertThat(problem(Files.readString(folder.resolve("self.yaml"))).message())
                 .contains("pipelines cannot be nested");
     }
 }

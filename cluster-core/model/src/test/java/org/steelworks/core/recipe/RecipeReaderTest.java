@@ -115,7 +115,7 @@ class RecipeReaderTest {
                 .singleElement()
                 .satisfies(problem -> {
                     assertThat(problem.code()).isEqualTo(Code.WRONG_VALUE);
-                    assertThat(problem.place()).isEqualTo("recipe.yaml:1");
+                    assertThat(problem.location()).isEqualTo("recipe.yaml:1");
                     assertThat(problem.key()).isEqualTo("kind");
                     assertThat(problem.hint()).contains("pretrain");
                 });
@@ -132,7 +132,7 @@ class RecipeReaderTest {
                 assertThat(e.problems())
                         .as(set)
                         .anyMatch(problem -> problem.key().equals(key.path())
-                                && problem.place().contains(set));
+                                && problem.location().contains(set));
             }
         }
     }
@@ -223,8 +223,8 @@ class RecipeReaderTest {
     private void assertMixtureRefused(String sets, String reason) {
         assertThat(problems(mixture(sets))).as(sets).singleElement().satisfies(problem -> {
             assertThat(problem.key()).isEqualTo("data.train");
-            assertThat(problem.place()).isEqualTo("recipe.yaml:5");
-            assertThat(problem.what()).contains(reason);
+            assertThat(problem.location()).isEqualTo("recipe.yaml:5");
+            assertThat(problem.message()).contains(reason);
         });
     }
 
@@ -373,7 +373,7 @@ class RecipeReaderTest {
         RecipeProblem problem = problems(MINIMAL.replace(find, replace)).get(0);
 
         assertThat(problem.code()).isEqualTo(code);
-        assertThat(problem.place()).isEqualTo("recipe.yaml:" + line);
+        assertThat(problem.location()).isEqualTo("recipe.yaml:" + line);
         assertThat(problem.key()).isEqualTo(key);
         assertThat(problem.hint()).contains(hint);
         assertThat(problem.toString()).contains(code.number());

@@ -610,7 +610,7 @@ public final class CoordinatorMachine {
         Reason description = ReasonCode.NON_FINITE.of(notice.step(), notice.what());
         notices.emit(Type.NON_FINITE, notice.step(), description);
         switch (planner.nonFinite().recordAttempt(notice)) {
-            case ALIKE -> {
+            case REPRODUCIBLE -> {
                 if (settings.skipNonFinite()) {
                     planner.skip(notice.step());
                     changeGeneration(ReasonCode.NON_FINITE_SKIPPED.of(description), nowNs);
@@ -618,10 +618,10 @@ public final class CoordinatorMachine {
                     onFailure(ReasonCode.NON_FINITE_STOPS.of(description), nowNs);
                 }
             }
-            case NEVER_ALIKE ->
+            case NOT_REPRODUCIBLE ->
                 fail(ReasonCode.NON_FINITE_VARIES.of(
                         description, planner.nonFinite().attempts()));
-            case OPEN -> {
+            case UNDECIDED -> {
                 planner.rotateLeafRanges();
                 changeGeneration(ReasonCode.NON_FINITE_RETRIED.of(description), nowNs);
             }

@@ -314,7 +314,7 @@ final class Membership {
      */
     void discardState() {
         for (Member member : List.copyOf(registered)) {
-            if (pendingRollback.members().contains(member)) {
+            if (pendingRollback.suspects().contains(member)) {
                 expel(member, pendingRollback.reason());
             } else {
                 remove(member);

@@ -15,11 +15,11 @@ final class NonFiniteAttempts {
     /** The conclusion after an attempt. */
     enum Diagnosis {
         /** The result is identical to that of an earlier attempt, on any workers. */
-        ALIKE,
+        REPRODUCIBLE,
         /** Every allowed attempt gave a different result. */
-        NEVER_ALIKE,
+        NOT_REPRODUCIBLE,
         /** Inconclusive: other workers should recompute the step. */
-        OPEN
+        UNDECIDED
     }
 
     private final Set<Digest128> seenDigests = new HashSet<>();
@@ -34,9 +34,9 @@ final class NonFiniteAttempts {
         }
         attempts++;
         if (!seenDigests.add(notice.digest())) {
-            return Diagnosis.ALIKE;
+            return Diagnosis.REPRODUCIBLE;
         }
-        return attempts >= MAX_ATTEMPTS ? Diagnosis.NEVER_ALIKE : Diagnosis.OPEN;
+        return attempts >= MAX_ATTEMPTS ? Diagnosis.NOT_REPRODUCIBLE : Diagnosis.UNDECIDED;
     }
 
     /** Returns the number of attempts at the current step. */

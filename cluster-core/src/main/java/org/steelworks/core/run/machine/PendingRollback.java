@@ -7,7 +7,7 @@ import org.steelworks.core.reason.Reason;
 /**
  * The cause of a rollback: replicas have diverged, or the run has read a corrupt shard.
  *
- * @param trusted the last step whose state is known to be good
- * @param members the suspects, one of which has the wrong state. Empty if the data was at fault
+ * @param lastGoodStep the last step whose state is known to be good
+ * @param suspects the suspects, one of which has the wrong state. Empty if the data was at fault
  */
-public record PendingRollback(long trusted, Reason reason, List<Member> members) {}
+public record PendingRollback(long lastGoodStep, Reason reason, List<Member> suspects) {}

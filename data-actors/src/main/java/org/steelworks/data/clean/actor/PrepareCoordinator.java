@@ -333,7 +333,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
 
     private void reportProgress() {
         Reason blockedReason =
-                tracker.isHeldUp() && tracker.runningAttempts().isEmpty() ? nodes.waitReason() : Reason.NONE;
+                tracker.isBlocked() && tracker.runningAttempts().isEmpty() ? nodes.waitReason() : Reason.NONE;
         work.listener().progress(progress.snapshot((int) tracker.busyNodes(), blockedReason));
     }
 
@@ -435,11 +435,11 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
 
     private Behavior<Command> onHosts(Hosts hosts) {
         UnitNodes.Change change = nodes.update(hosts.reachable());
-        change.vanished().forEach(host -> {
+        change.removed().forEach(host -> {
             tracker.close(host);
             reportNodeEvent(EventType.LOST, host, ReasonCode.DATA_NODE_GONE.of());
         });
-        change.appeared().forEach(host -> {
+        change.added().forEach(host -> {
             tracker.open(host);
             reportNodeEvent(EventType.JOINED, host, ReasonCode.DATA_NODE_READY.of());
         });

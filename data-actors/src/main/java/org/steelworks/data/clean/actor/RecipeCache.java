@@ -22,7 +22,7 @@ final class RecipeCache {
      * The recipe for a {@link UnitOrder}, or the reason why this node cannot process the order. Exactly one is
      * non-null.
      */
-    record CheckResult(OperatorRecipe recipe, String obstacle) {}
+    record CheckResult(OperatorRecipe recipe, String rejectionReason) {}
 
     RecipeCache(int capacity) {
         this.capacity = capacity;

@@ -191,7 +191,7 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
                 .pipeToSelf(
                         CompletableFuture.supplyAsync(() -> recipes.check(request.order()), blockingExecutor),
                         (checked, failure) -> failure == null
-                                ? new Checked(attempt, checked.recipe(), checked.obstacle())
+                                ? new Checked(attempt, checked.recipe(), checked.rejectionReason())
                                 : new Checked(attempt, null, FailureText.of(failure)));
         return this;
     }

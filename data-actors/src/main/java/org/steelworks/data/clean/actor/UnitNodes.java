@@ -21,7 +21,7 @@ final class UnitNodes {
     private final Map<String, String> refusals = new TreeMap<>();
 
     /** The IDs of the hosts that a receptionist listing added and removed. */
-    record Change(Set<String> appeared, Set<String> vanished) {}
+    record Change(Set<String> added, Set<String> removed) {}
 
     /** Updates the set of reachable hosts. A removed host may only be slow, and can reappear. */
     Change update(Set<ActorRef<UnitHost.Command>> reachable) {

@@ -48,8 +48,8 @@ public final class UnitWork {
      */
     public Result run(ActorSystem<?> system, LongConsumer bytesRead) throws IOException {
         RecipeCache.CheckResult check = RECIPES.check(order);
-        if (check.obstacle() != null) {
-            return new Result(null, check.obstacle());
+        if (check.rejectionReason() != null) {
+            return new Result(null, check.rejectionReason());
         }
         if (order.search() != null) {
             order.searchWork(check.recipe(), 1).run();

@@ -11,12 +11,12 @@ import org.steelworks.data.clean.WordSplitter;
  * Drops documents that share a band of MinHash values (Broder 1997) with an earlier one. A text shorter than a shingle
  * is treated as one shingle, whereas Data-Juicer fails on it.
  *
- * @param tokens {@code space}, {@code punctuation}, {@code character}, or {@link #SENTENCEPIECE}
- * @param pieces the tokenizer for {@link #SENTENCEPIECE}, otherwise null
+ * @param tokenization {@code space}, {@code punctuation}, {@code character}, or {@link #SENTENCEPIECE}
+ * @param tokenizer the tokenizer for {@link #SENTENCEPIECE}, otherwise null
  * @param window the number of tokens per shingle, at least 1
  */
 public record MinHashDeduplicator(
-        String tokens, WordSplitter pieces, int window, TextNormalizer comparison, MinHashBands bands)
+        String tokenization, WordSplitter tokenizer, int window, TextNormalizer normalizer, MinHashBands bands)
         implements Deduplicator {
     public static final String NAME = "document_minhash_deduplicator";
 
@@ -24,12 +24,12 @@ public record MinHashDeduplicator(
     public static final String SENTENCEPIECE = "sentencepiece";
 
     public MinHashDeduplicator {
-        if (tokens.equals(SENTENCEPIECE) != (pieces != null)) {
+        if (tokenization.equals(SENTENCEPIECE) != (tokenizer != null)) {
             throw new IllegalArgumentException(
                     "tokenization " + SENTENCEPIECE + " and a model belong together; name both or" + " neither");
         }
-        if (pieces == null) {
-            Shingles.Tokenization.of(tokens);
+        if (tokenizer == null) {
+            Shingles.Tokenization.of(tokenization);
         }
         if (window < 1) {
             throw new IllegalArgumentException(
@@ -38,8 +38,8 @@ public record MinHashDeduplicator(
     }
 
     /** Creates a deduplicator that needs no tokenizer model. */
-    public MinHashDeduplicator(String tokens, int window, TextNormalizer comparison, MinHashBands bands) {
-        this(tokens, null, window, comparison, bands);
+    public MinHashDeduplicator(String tokenization, int window, TextNormalizer normalizer, MinHashBands bands) {
+        this(tokenization, null, window, normalizer, bands);
     }
 
     @Override
@@ -54,11 +54,11 @@ public record MinHashDeduplicator(
 
     @Override
     public long[] signature(String text) {
-        String normalized = comparison.normalize(text);
+        String normalized = normalizer.normalize(text);
         MinHashAccumulator accumulator = new MinHashAccumulator(bands);
-        Shingles shingles = pieces == null
-                ? Shingles.of(normalized, Shingles.Tokenization.of(tokens))
-                : Shingles.of(normalized, pieces);
+        Shingles shingles = tokenizer == null
+                ? Shingles.of(normalized, Shingles.Tokenization.of(tokenization))
+                : Shingles.of(normalized, tokenizer);
         shingles.forEach(window, accumulator);
         if (accumulator.shingles == 0) {
             shingles.emitWholeText(accumulator);

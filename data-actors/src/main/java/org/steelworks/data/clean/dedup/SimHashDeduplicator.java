@@ -7,22 +7,22 @@ import org.steelworks.data.clean.MatchCriterion;
  * Drops documents whose SimHash (Charikar 2002) is near that of an earlier one. Each bit is a majority vote over the
  * first eight bytes of the shingles' MD5 digests. A text shorter than a shingle hashes to 0.
  *
- * @param tokens {@code space}, {@code punctuation} or {@code character}
+ * @param tokenization {@code space}, {@code punctuation} or {@code character}
  * @param window the number of tokens per shingle, at least 1
- * @param lastShingle whether to include the last shingle, as Data-Juicer has since April 2025
+ * @param includeLastShingle whether to include the last shingle, as Data-Juicer has since April 2025
  * @param near the Hamming distance criterion
  */
 public record SimHashDeduplicator(
-        String tokens,
+        String tokenization,
         int window,
-        boolean lastShingle,
-        TextNormalizer comparison,
+        boolean includeLastShingle,
+        TextNormalizer normalizer,
         MatchCriterion.WithinHammingDistance near)
         implements Deduplicator {
     public static final String NAME = "document_simhash_deduplicator";
 
     public SimHashDeduplicator {
-        Shingles.Tokenization.of(tokens);
+        Shingles.Tokenization.of(tokenization);
         if (window < 1) {
             throw new IllegalArgumentException(
                     "window_size " + window + " is below 1: a shingle has at least one token");
@@ -42,8 +42,8 @@ public record SimHashDeduplicator(
     @Override
     public long[] signature(String text) {
         Counter counter = new Counter();
-        Shingles shingles = Shingles.of(comparison.normalize(text), Shingles.Tokenization.of(tokens));
-        if (lastShingle) {
+        Shingles shingles = Shingles.of(normalizer.normalize(text), Shingles.Tokenization.of(tokenization));
+        if (includeLastShingle) {
             shingles.forEach(window, counter);
         } else {
             shingles.forEachButLast(window, counter);

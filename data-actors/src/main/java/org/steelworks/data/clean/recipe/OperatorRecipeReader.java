@@ -207,7 +207,7 @@ public final class OperatorRecipeReader {
         if (node instanceof YamlValue.Mapping map) {
             map.fields()
                     .forEach((key, field) ->
-                            entries.add(new Entry(field.keyPlace().line(), key, field.value())));
+                            entries.add(new Entry(field.keyLocation().line(), key, field.value())));
         }
         return entries;
     }

@@ -9,9 +9,9 @@ import org.steelworks.data.read.record.ReadingRules;
 /**
  * Converts OpenBookQA, ARC and LogiQA to examples whose answer is the correct letter and its text.
  *
- * @param question parses a record
+ * @param parser parses a record
  */
-record ChoiceReader(QuestionParser question, ReadingRules rules) implements RawReader {
+record ChoiceReader(QuestionParser parser, ReadingRules rules) implements RawReader {
     private static final String INSTRUCTION =
             "The following is a multiple-choice question. Please choose the most suitable one"
                     + " among A, B, C and D as the answer to this question.\n\n";
@@ -23,7 +23,7 @@ record ChoiceReader(QuestionParser question, ReadingRules rules) implements RawR
 
     @Override
     public RawRecord read(JsonNode record) throws MalformedRecord {
-        ChoiceQuestion parsed = question.parse(record);
+        ChoiceQuestion parsed = parser.parse(record);
         if (rules == ReadingRules.COMPAT && failsInSteelLlm(record, parsed)) {
             return new RawRecord.NoText();
         }

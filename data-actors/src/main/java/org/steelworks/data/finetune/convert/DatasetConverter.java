@@ -156,7 +156,7 @@ public final class DatasetConverter {
         List<TuningReport.OutputFile> files = new ArrayList<>();
         for (SamplingStrategy.OutputFile part :
                 request.set().sampling(request.rules()).outputFiles(read)) {
-            String name = request.set().filePrefix() + part.ending() + ".jsonl";
+            String name = request.set().filePrefix() + part.suffix() + ".jsonl";
             write(part, name);
             files.add(new TuningReport.OutputFile(name, part.examples().length));
         }
@@ -167,7 +167,7 @@ public final class DatasetConverter {
         Path tempFile = request.out().resolve(name + ".whole");
         try (BufferedWriter out = Files.newBufferedWriter(tempFile, StandardCharsets.UTF_8)) {
             for (int example : part.examples()) {
-                out.write(ExampleLine.withPosition(spool.line(example), part.split(), example - part.first()));
+                out.write(ExampleLine.withPosition(spool.line(example), part.split(), example - part.firstIndex()));
                 out.write('\n');
             }
         }

@@ -8,13 +8,13 @@ import org.steelworks.data.read.record.RawRecord;
 /**
  * Copies question-answer pairs unchanged, for Ruozhiba and WebInstruct.
  *
- * @param question the key of the question
+ * @param questionKey the key of the question
  * @param answerKey the key of the answer
  */
-record QuestionAnswerReader(String question, String answerKey) implements RawReader {
+record QuestionAnswerReader(String questionKey, String answerKey) implements RawReader {
     @Override
     public RawRecord read(JsonNode record) throws MalformedRecord {
         return ExampleLine.instruction(
-                Conversation.requiredText(record, question), Conversation.requiredText(record, answerKey));
+                Conversation.requiredText(record, questionKey), Conversation.requiredText(record, answerKey));
     }
 }

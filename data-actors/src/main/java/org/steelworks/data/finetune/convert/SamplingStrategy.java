@@ -40,12 +40,12 @@ enum SamplingStrategy {
     /**
      * An output file.
      *
-     * @param ending the suffix of its name, or empty if there is only one file
+     * @param suffix the suffix of its name, or empty if there is only one file
      * @param split the split name written into its examples, or empty
-     * @param first the index from which the examples are numbered
+     * @param firstIndex the index from which the examples are numbered
      * @param examples the indexes of its examples, in output order
      */
-    record OutputFile(String ending, String split, int first, int[] examples) {}
+    record OutputFile(String suffix, String split, int firstIndex, int[] examples) {}
 
     /** Distributes the examples over the output files. */
     List<OutputFile> outputFiles(List<SplitRange> ranges) {

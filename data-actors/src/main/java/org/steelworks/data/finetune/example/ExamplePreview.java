@@ -51,9 +51,9 @@ public final class ExamplePreview {
             throws IOException {
         stream.forEach(files, tally, (file, outcome) -> {
             if (outcome instanceof RowOutcome.Used example) {
-                boolean isTrain = !QuestionHash.isHeldOut(example.question(), validationFraction);
+                boolean isTrain = !QuestionHash.isHeldOut(example.questionHash(), validationFraction);
                 for (List<int[]> rows : example.samples()) {
-                    viewer.example(new Sample(isTrain, file.path(), example.line(), rows, example.fields()));
+                    viewer.example(new Sample(isTrain, file.path(), example.line(), rows, example.rewardInputs()));
                 }
             } else if (outcome instanceof RowOutcome.Invalid row) {
                 String description = InvalidRowsFile.describe(file, row);

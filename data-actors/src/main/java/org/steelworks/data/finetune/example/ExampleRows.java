@@ -178,7 +178,7 @@ public final class ExampleRows {
         long examplesBefore = train.examples();
         stream.forEach(files, tally, progress, (file, outcome) -> {
             if (outcome instanceof RowOutcome.Used example) {
-                (QuestionHash.isHeldOut(example.question(), validationFraction) ? heldOut : train)
+                (QuestionHash.isHeldOut(example.questionHash(), validationFraction) ? heldOut : train)
                         .add(example, new ProvenanceFile.Source(name(files, file), example.line()));
             } else if (outcome instanceof RowOutcome.Invalid row) {
                 if (row.isFatal()) {

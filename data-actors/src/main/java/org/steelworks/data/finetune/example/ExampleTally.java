@@ -20,7 +20,7 @@ final class ExampleTally {
     /** @param sourceName the name of the data source in the recipe, which may be a folder */
     void add(String sourceName, Path path, RowOutcome outcome) {
         rows++;
-        input.countRow(sourceName, path, outcome.uses());
+        input.countRow(sourceName, path, outcome.fieldUses());
         if (outcome instanceof RowOutcome.Used row) {
             used++;
             format(sourceName, row.format());

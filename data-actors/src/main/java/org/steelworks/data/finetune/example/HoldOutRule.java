@@ -22,11 +22,11 @@ final class HoldOutRule {
     /**
      * An example's hashes and its byte range in a file.
      *
-     * @param question the hash of the first question
+     * @param questionHash the hash of the first question
      * @param promptHash the hash of all messages before the last answer
      * @param contentHash the hash of the whole example
      */
-    record Row(long question, long promptHash, long contentHash, long offset, int bytes) {}
+    record Row(long questionHash, long promptHash, long contentHash, long offset, int bytes) {}
 
     /** The shuffled training and held-out examples, and the number of distinct prompts. */
     record Splits(List<Row> train, List<Row> heldOut, int distinctPrompts) {}
@@ -35,7 +35,7 @@ final class HoldOutRule {
 
     /** @param rows the deduplicated examples */
     static Splits split(Collection<Row> rows) {
-        Map<Long, List<Row>> groups = grouped(rows, Row::question);
+        Map<Long, List<Row>> groups = grouped(rows, Row::questionHash);
         if (groups.size() < MIN_EXAMPLES) {
             // Too few distinct first questions: group by the full prompt, including the system prompt and later turns.
             groups = grouped(rows, Row::promptHash);

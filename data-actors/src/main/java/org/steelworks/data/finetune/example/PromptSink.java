@@ -23,7 +23,7 @@ final class PromptSink implements RowSink {
     @Override
     public void add(RowOutcome.Used example, ProvenanceFile.Source source) throws IOException {
         spool.add(example, source);
-        int bytes = example.fields().getBytes(StandardCharsets.UTF_8).length;
+        int bytes = example.rewardInputs().getBytes(StandardCharsets.UTF_8).length;
         maxSampleLength = Math.max(
                 maxSampleLength, PromptSample.length(example.samples().get(0).get(0).length, bytes));
     }

@@ -83,7 +83,7 @@ public final class RowLengths {
                     if (train.size() + heldOut.size() >= maxExamples) {
                         throw new SampleLimitReached();
                     }
-                    boolean isValidation = QuestionHash.isHeldOut(example.question(), validationFraction);
+                    boolean isValidation = QuestionHash.isHeldOut(example.questionHash(), validationFraction);
                     for (List<int[]> rows : example.samples()) {
                         (isValidation ? heldOut : train)
                                 .add(rows.stream()

@@ -11,7 +11,7 @@ sealed interface RowOutcome {
     long line();
 
     /** How the row's fields were used. Empty for an invalid row. */
-    default List<FieldUse> uses() {
+    default List<FieldUse> fieldUses() {
         return List.of();
     }
 
@@ -20,8 +20,8 @@ sealed interface RowOutcome {
      *
      * @param samples one sample, unless the conversation was split. Each is one token sequence with its loss mask, or a
      *     chosen and a rejected sequence.
-     * @param fields a prompt's reward inputs as JSON, or null for other examples
-     * @param question the hash of the first user message, which determines the train/validation split
+     * @param rewardInputs a prompt's reward inputs as JSON, or null for other examples
+     * @param questionHash the hash of the first user message, which determines the train/validation split
      * @param length the number of tokens before truncation
      * @param notes the modifications made to the example
      */
@@ -29,11 +29,11 @@ sealed interface RowOutcome {
             long line,
             ExampleFormat format,
             List<List<int[]>> samples,
-            String fields,
-            long question,
+            String rewardInputs,
+            long questionHash,
             int length,
             List<Note> notes,
-            List<FieldUse> uses)
+            List<FieldUse> fieldUses)
             implements RowOutcome {}
 
     /**
@@ -41,7 +41,7 @@ sealed interface RowOutcome {
      *
      * @param length the number of tokens before truncation, or 0 if it was not measured
      */
-    record Skipped(long line, ExampleFormat format, SkipReason cause, int length, List<FieldUse> uses)
+    record Skipped(long line, ExampleFormat format, SkipReason cause, int length, List<FieldUse> fieldUses)
             implements RowOutcome {}
 
     /**

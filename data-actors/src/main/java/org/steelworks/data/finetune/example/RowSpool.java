@@ -36,8 +36,9 @@ final class RowSpool implements AutoCloseable {
                 out.writeInt(token);
             }
         }
-        byte[] fields =
-                example.fields() == null ? new byte[0] : example.fields().getBytes(StandardCharsets.UTF_8);
+        byte[] fields = example.rewardInputs() == null
+                ? new byte[0]
+                : example.rewardInputs().getBytes(StandardCharsets.UTF_8);
         out.writeInt(fields.length);
         out.write(fields);
         out.writeUTF(source.file());

@@ -91,7 +91,7 @@ final class TemplateEncoder implements ChatEncoder {
         int encodedTargets = 0;
         for (Span span : sample.targets()) {
             Piece promptPiece = encoder.encode(text, charOffset, span.start());
-            if (!promptPiece.isJoined()) {
+            if (!promptPiece.isTokenAligned()) {
                 return encodedTargets;
             }
             int tokenOffset = 0;
@@ -114,7 +114,7 @@ final class TemplateEncoder implements ChatEncoder {
                     target.ids(),
                     hasLossByMessage.get(span.messageIndex())));
             encodedTargets++;
-            if (!target.isJoined() && encodedTargets < sample.targets().size()) {
+            if (!target.isTokenAligned() && encodedTargets < sample.targets().size()) {
                 return encodedTargets;
             }
         }

@@ -59,12 +59,12 @@ public final class ThinkingRule {
             return template;
         }
         if (switchable.isEmpty() && thinking == Thinking.ON) {
-            throw new InvalidTokenizer(template.where() + ": " + setting + " is on, but this chat template has no"
+            throw new InvalidTokenizer(template.location() + ": " + setting + " is on, but this chat template has no"
                     + " thinking to turn on; omit " + setting + ", or use a reasoning model with its own template");
         }
         return switchable
                 .map(text -> new ChatTemplateText(
-                        template.where() + " with " + setting + " " + thinking.key(),
+                        template.location() + " with " + setting + " " + thinking.key(),
                         SET_DEFAULT_FORMAT.formatted(THINKING_VARIABLE, thinking == Thinking.ON) + text,
                         template.tokens()))
                 .orElse(template);
@@ -90,8 +90,8 @@ public final class ThinkingRule {
 
     private static boolean dependsOn(ModelTemplate template, String variable) {
         try {
-            return template.reactsTo(Map.of(variable, BooleanNode.TRUE))
-                    || template.reactsTo(Map.of(variable, BooleanNode.FALSE));
+            return template.isAffectedBy(Map.of(variable, BooleanNode.TRUE))
+                    || template.isAffectedBy(Map.of(variable, BooleanNode.FALSE));
         } catch (RefusedConversation e) {
             return false;
         }

@@ -22,9 +22,9 @@ final class Turn {
      * A dataset field that contributed to this message.
      *
      * @param use the field's purpose, or null for message content
-     * @param evidence the text that is used to check whether the chat template rendered the field, or null
+     * @param expectedText the text that is used to check whether the chat template rendered the field, or null
      */
-    private record Source(RowValue value, Use use, String evidence) {}
+    private record Source(RowValue value, Use use, String expectedText) {}
 
     private final String role;
     private final String location;
@@ -171,7 +171,7 @@ final class Turn {
             if (source.use() == null) {
                 source.value().use(contentUse, message.content());
             } else {
-                source.value().use(source.use(), source.evidence());
+                source.value().use(source.use(), source.expectedText());
             }
         }
         return message;

@@ -59,10 +59,10 @@ final class BoilerplateRule {
      * @param inArticle whether it is inside {@code main} or {@code article}
      * @param inSection whether it is inside {@code main}, {@code article}, {@code section}, {@code blockquote} or
      *     {@code figure}
-     * @param before the number of prose (non-link) characters before the element
+     * @param proseBefore the number of prose (non-link) characters before the element
      * @param page the statistics of the whole page
      */
-    record Position(boolean inArticle, boolean inSection, int before, ElementStats page) {}
+    record Position(boolean inArticle, boolean inSection, int proseBefore, ElementStats page) {}
 
     private BoilerplateRule() {}
 
@@ -75,7 +75,7 @@ final class BoilerplateRule {
         if (tag.equals("a")) {
             return element.attr("href").startsWith("#")
                     && stats.text() < MAX_LINE_CHARS
-                    && (position.before() == 0 || element.className().contains("skip"))
+                    && (position.proseBefore() == 0 || element.className().contains("skip"))
                     && (element.className().contains("skip")
                             || SKIP_LINK.matcher(element.text()).lookingAt());
         }
@@ -158,7 +158,7 @@ final class BoilerplateRule {
     }
 
     private static boolean isMostlyLinks(ElementStats stats) {
-        return stats.links() > 0 && stats.linked() * 2L >= stats.text();
+        return stats.links() > 0 && stats.linkChars() * 2L >= stats.text();
     }
 
     private static boolean hasBoilerplateName(Element element, ElementStats stats, Position position) {
@@ -193,7 +193,7 @@ final class BoilerplateRule {
                 return true;
             }
             if (words.equals(List.of("header"))
-                    && position.before() == 0
+                    && position.proseBefore() == 0
                     && !position.inSection()
                     && stats.links() > 0) {
                 return true;
@@ -219,17 +219,17 @@ final class BoilerplateRule {
      * Detects menus, cookie notices and copyright lines that lack a descriptive name, at the start or end of a page.
      */
     private static boolean isBoilerplateByContent(Element element, ElementStats stats, Position position) {
-        int proseAfter = position.page().proseChars() - position.before() - stats.proseChars();
-        if (stats.text() == 0 || element.nameIs("span") || position.before() + proseAfter == 0) {
+        int proseAfter = position.page().proseChars() - position.proseBefore() - stats.proseChars();
+        if (stats.text() == 0 || element.nameIs("span") || position.proseBefore() + proseAfter == 0) {
             return false;
         }
-        boolean atEdge = position.before() * 10L <= proseAfter || proseAfter * 10L <= position.before();
-        if (stats.links() >= 2 && stats.proseChars() <= 2L * stats.links() && stats.linked() > stats.proseChars()) {
+        boolean atEdge = position.proseBefore() * 10L <= proseAfter || proseAfter * 10L <= position.proseBefore();
+        if (stats.links() >= 2 && stats.proseChars() <= 2L * stats.links() && stats.linkChars() > stats.proseChars()) {
             boolean partOfTable = element.nameIs("tr")
                     || element.nameIs("td")
                     || element.parent().nameIs("li");
-            boolean outside = Math.min(position.before(), proseAfter) < MAX_LINE_CHARS && atEdge;
-            return (partOfTable ? position.before() == 0 || proseAfter == 0 : outside)
+            boolean outside = Math.min(position.proseBefore(), proseAfter) < MAX_LINE_CHARS && atEdge;
+            return (partOfTable ? position.proseBefore() == 0 || proseAfter == 0 : outside)
                     && !followsHeadingOrColon(element);
         }
         // The limit on blocks keeps the search linear in deeply nested pages.

@@ -32,13 +32,13 @@ record MainContent(List<Element> roots, Predicate<Element> skipped, boolean hasO
 
     private record Visit(Element element, Position position, boolean inMain, int depth) {}
 
-    static MainContent of(Element body, Predicate<Element> hidden, PageStats measures) {
+    static MainContent of(Element body, Predicate<Element> hidden, PageStats pageStats) {
         Set<Element> boilerplate = Collections.newSetFromMap(new IdentityHashMap<>());
         List<Element> mains = new ArrayList<>();
         List<Element> titles = new ArrayList<>();
         List<Element> articles = new ArrayList<>();
         Deque<Visit> stack = new ArrayDeque<>();
-        stack.push(new Visit(body, new Position(false, false, 0, measures.of(body)), false, 0));
+        stack.push(new Visit(body, new Position(false, false, 0, pageStats.of(body)), false, 0));
         int removedProseChars = 0;
         while (!stack.isEmpty()) {
             Visit visit = stack.pop();
@@ -50,11 +50,11 @@ record MainContent(List<Element> roots, Predicate<Element> skipped, boolean hasO
             Position position = new Position(
                     rawPosition.inArticle(),
                     rawPosition.inSection(),
-                    rawPosition.before() - removedProseChars,
+                    rawPosition.proseBefore() - removedProseChars,
                     remainingPageStats);
-            if (visit.depth() > 0 && BoilerplateRule.matches(element, measures.of(element), position)) {
+            if (visit.depth() > 0 && BoilerplateRule.matches(element, pageStats.of(element), position)) {
                 boilerplate.add(element);
-                removedProseChars += measures.of(element).proseChars();
+                removedProseChars += pageStats.of(element).proseChars();
                 continue;
             }
             if (!visit.inMain() && PageStats.isMain(element)) {
@@ -63,11 +63,11 @@ record MainContent(List<Element> roots, Predicate<Element> skipped, boolean hasO
                 if (!element.parent().nameIs("header")) {
                     titles.add(element);
                 }
-            } else if (element.nameIs("article") && measures.of(element).titles() > 0) {
+            } else if (element.nameIs("article") && pageStats.of(element).titles() > 0) {
                 articles.add(element);
             }
             if (visit.depth() < MAX_DEPTH && !CODE.contains(element.normalName())) {
-                List<Visit> children = children(visit, hidden, measures);
+                List<Visit> children = children(visit, hidden, pageStats);
                 Collections.reverse(children);
                 children.forEach(stack::push);
             }
@@ -76,12 +76,12 @@ record MainContent(List<Element> roots, Predicate<Element> skipped, boolean hasO
         return choose(body, mains, articles, titles, skipped, hidden);
     }
 
-    private static List<Visit> children(Visit parent, Predicate<Element> hidden, PageStats measures) {
+    private static List<Visit> children(Visit parent, Predicate<Element> hidden, PageStats pageStats) {
         Element element = parent.element();
         boolean inMain = parent.inMain() || PageStats.isMain(element);
         boolean inArticle = parent.position().inArticle() || inMain || element.nameIs("article");
         boolean inSection = parent.position().inSection() || inArticle || SECTIONS.contains(element.normalName());
-        int proseBefore = parent.position().before();
+        int proseBefore = parent.position().proseBefore();
         List<Visit> children = new ArrayList<>();
         for (Node node : element.childNodes()) {
             if (node instanceof TextNode textNode && !element.nameIs("a")) {
@@ -90,7 +90,7 @@ record MainContent(List<Element> roots, Predicate<Element> skipped, boolean hasO
                 Position position = new Position(
                         inArticle, inSection, proseBefore, parent.position().page());
                 children.add(new Visit(child, position, inMain, parent.depth() + 1));
-                proseBefore += measures.of(child).proseChars();
+                proseBefore += pageStats.of(child).proseChars();
             }
         }
         return children;

@@ -22,24 +22,24 @@ final class PageStats {
      * The counts for an element and its descendants.
      *
      * @param text non-whitespace characters
-     * @param linked non-whitespace characters inside links
+     * @param linkChars non-whitespace characters inside links
      * @param blocks paragraphs, lists, tables and headings
      * @param titles {@code h1} elements that are not just a link
      * @param landmarks {@code main}, {@code article} and {@code pre} elements
      * @param cookies mentions of cookies
      */
     record ElementStats(
-            int text, int linked, int links, int blocks, int titles, int landmarks, int buttons, int cookies) {
+            int text, int linkChars, int links, int blocks, int titles, int landmarks, int buttons, int cookies) {
         static final ElementStats NONE = new ElementStats(0, 0, 0, 0, 0, 0, 0, 0);
 
         int proseChars() {
-            return text - linked;
+            return text - linkChars;
         }
 
         ElementStats plus(ElementStats other) {
             return new ElementStats(
                     text + other.text,
-                    linked + other.linked,
+                    linkChars + other.linkChars,
                     links + other.links,
                     blocks + other.blocks,
                     titles + other.titles,

@@ -177,7 +177,7 @@ public final class UnitTracker {
     }
 
     /** Whether units are queued but no node accepts work. */
-    public boolean isHeldUp() {
+    public boolean isBlocked() {
         return !queuedUnits.isEmpty() && open.isEmpty();
     }
 

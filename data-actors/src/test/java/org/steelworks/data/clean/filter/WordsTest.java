@@ -20,14 +20,14 @@ final class WordsTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4})
-    void shouldCountAndNumberAsStringsDo(long seed) {
+    void shouldMatchReferenceWordCountsAndIds(long seed) {
         Random random = new Random(seed);
         for (int round = 0; round < 3000; round++) {
             StringBuilder text = new StringBuilder();
             for (int i = random.nextInt(40); i > 0; i--) {
                 text.append(PARTS[random.nextInt(PARTS.length)]);
             }
-            List<Integer> expected = numbered(text.toString());
+            List<Integer> expected = referenceWordIds(text.toString());
             assertThat(Words.wordIds(text.toString()))
                     .as("seed %d round %d: %s", seed, round, text)
                     .containsExactly(
@@ -36,7 +36,7 @@ final class WordsTest {
         }
     }
 
-    private static List<Integer> numbered(String text) {
+    private static List<Integer> referenceWordIds(String text) {
         Map<String, Integer> numbers = new HashMap<>();
         List<Integer> words = new ArrayList<>();
         for (String word : text.split("[ \n\t]")) {
@@ -50,9 +50,9 @@ final class WordsTest {
                 end--;
             }
             if (end > start) {
-                String refined = new String(lower, start, end - start);
-                numbers.putIfAbsent(refined, numbers.size());
-                words.add(numbers.get(refined));
+                String normalized = new String(lower, start, end - start);
+                numbers.putIfAbsent(normalized, numbers.size());
+                words.add(numbers.get(normalized));
             }
         }
         return words;

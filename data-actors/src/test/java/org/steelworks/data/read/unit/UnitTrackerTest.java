@@ -46,7 +46,7 @@ class UnitTrackerTest {
         tracker.close("a");
         tracker.requeue(first.get(0).attempt());
         assertThat(tracker.assign()).isEmpty();
-        assertThat(tracker.isHeldUp()).isTrue();
+        assertThat(tracker.isBlocked()).isTrue();
         tracker.open("b");
 
         List<UnitTracker.Assignment> second = tracker.assign();

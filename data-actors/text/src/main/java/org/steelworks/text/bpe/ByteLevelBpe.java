@@ -36,10 +36,10 @@ public final class ByteLevelBpe {
     /**
      * The normalization and pre-tokenization options.
      *
-     * @param composes whether to normalize the text to NFC
-     * @param wholeWords whether a word in the vocabulary is emitted without merging
+     * @param normalizeNfc whether to normalize the text to NFC
+     * @param ignoreMerges whether a word in the vocabulary is emitted without merging
      */
-    public record Options(boolean composes, WordSplit split, PrefixSpace prefixSpace, boolean wholeWords) {}
+    public record Options(boolean normalizeNfc, WordSplit split, PrefixSpace prefixSpace, boolean ignoreMerges) {}
 
     /** The matchers for added tokens, applied before and after normalization. */
     private record AddedTokenMatchers(AddedTokens unnormalized, AddedTokens normalized) {
@@ -70,10 +70,10 @@ public final class ByteLevelBpe {
      */
     public ByteLevelBpe(Options options, Vocabulary vocabulary, MergeList merges, List<AddedToken> added) {
         this.options = options;
-        tables = BpeTables.of(vocabulary, merges, options.wholeWords());
+        tables = BpeTables.of(vocabulary, merges, options.ignoreMerges());
         texts = new TokenTexts(vocabulary);
-        allMatchers = AddedTokenMatchers.of(added, options.composes());
-        withoutAddedTokens = AddedTokenMatchers.of(List.of(), options.composes());
+        allMatchers = AddedTokenMatchers.of(added, options.normalizeNfc());
+        withoutAddedTokens = AddedTokenMatchers.of(List.of(), options.normalizeNfc());
         added.forEach(token -> addedById.put(token.id(), token));
     }
 
@@ -150,7 +150,7 @@ public final class ByteLevelBpe {
         }
 
         private void normalize(byte[] text, int from, int to, AddedTokens normalized) {
-            boolean changes = options.composes() && CanonicalComposition.mayChange(text, from, to);
+            boolean changes = options.normalizeNfc() && CanonicalComposition.mayChange(text, from, to);
             byte[] piece = changes ? CanonicalComposition.of(text, from, to) : text;
             normalized.split(piece, changes ? 0 : from, changes ? piece.length : to, new AddedTokens.Pieces() {
                 @Override

@@ -62,7 +62,7 @@ public record CallFormat(String beforeName, String beforeArguments, String after
     }
 
     /** Whether a call is one JSON object, with the name as a JSON string. Otherwise the name is plain text. */
-    public boolean isObject() {
+    public boolean isJsonObject() {
         return beforeName.contains("{");
     }
 
@@ -73,7 +73,7 @@ public record CallFormat(String beforeName, String beforeArguments, String after
 
     /** The text before the first call's JSON object or plain name; empty if the object starts the answer. */
     public String opening() {
-        return (isObject() ? beforeName.substring(0, beforeName.indexOf('{')) : beforeName).strip();
+        return (isJsonObject() ? beforeName.substring(0, beforeName.indexOf('{')) : beforeName).strip();
     }
 
     /** The first tag of the {@link #opening}. */
@@ -90,9 +90,9 @@ public record CallFormat(String beforeName, String beforeArguments, String after
     String separator() {
         if (between.isEmpty()) {
             // Llama 3 joins calls with a semicolon, although its template allows only one
-            return closing() + (isObject() ? ";" : opening());
+            return closing() + (isJsonObject() ? ";" : opening());
         }
-        return (isObject() ? between.substring(between.indexOf('}') + 1, between.indexOf('{')) : between).strip();
+        return (isJsonObject() ? between.substring(between.indexOf('}') + 1, between.indexOf('{')) : between).strip();
     }
 
     /**

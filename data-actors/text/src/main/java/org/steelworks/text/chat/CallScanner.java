@@ -69,13 +69,13 @@ public final class CallScanner {
     }
 
     /** Whether the maximum number of calls has been reached. */
-    public boolean isFull() {
+    public boolean reachedMaxCalls() {
         return callCount >= maxCalls;
     }
 
     /** Reads the next piece of the answer. */
     public void accept(String chunk) {
-        for (int i = 0; i < chunk.length() && !isFull(); i++) {
+        for (int i = 0; i < chunk.length() && !reachedMaxCalls(); i++) {
             accept(chunk.charAt(i));
         }
         flush();
@@ -192,7 +192,7 @@ public final class CallScanner {
         String rest = buffer.substring(end);
         buffer.setLength(end);
         emitBufferAsText();
-        for (int i = 0; i < rest.length() && !isFull(); i++) {
+        for (int i = 0; i < rest.length() && !reachedMaxCalls(); i++) {
             accept(rest.charAt(i));
         }
     }

@@ -39,7 +39,7 @@ final class CallSyntax {
     /** @param functionNames the names of the callable functions */
     CallSyntax(CallFormat format, Set<String> functionNames) {
         this.functionNames = functionNames;
-        isObject = format.isObject();
+        isObject = format.isJsonObject();
         isBare = format.opening().isEmpty();
         String name = isObject
                 ? "()"

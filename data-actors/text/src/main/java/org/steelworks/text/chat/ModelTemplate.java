@@ -77,7 +77,7 @@ public record ModelTemplate(JinjaTemplate program, Map<String, String> tokens) {
     }
 
     /** Returns whether these template options change the rendered prompt for a single user message. */
-    public boolean reactsTo(Map<String, JsonNode> options) {
+    public boolean isAffectedBy(Map<String, JsonNode> options) {
         return !options.isEmpty()
                 && !render(new ChatRequest(List.of(USER), null, options), true, FIXED_DATE)
                         .equals(render(List.of(USER), true, FIXED_DATE));

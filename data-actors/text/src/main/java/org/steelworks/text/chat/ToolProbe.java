@@ -77,7 +77,7 @@ final class ToolProbe {
     Optional<CallFormat> format(ToolCall call) {
         String twoCalls = renderedCalls(call, call);
         return format(twoCalls)
-                .or(() -> format(renderedCalls(call)).filter(single -> twoCalls.isEmpty() || single.isObject()));
+                .or(() -> format(renderedCalls(call)).filter(single -> twoCalls.isEmpty() || single.isJsonObject()));
     }
 
     /** Extracts the call format by comparing the rendering with that of an ordinary answer. */

@@ -7,9 +7,9 @@ package org.steelworks.text.fasttext;
  * @param subvectors the number of subvectors per row
  * @param subvectorLength the dimension of every subvector except the last
  * @param lastLength the dimension of the last subvector
- * @param floats the centroids, grouped by subvector
+ * @param centroids the centroids, grouped by subvector
  */
-record Codebook(int dimension, int subvectors, int subvectorLength, int lastLength, float[] floats) {
+record Codebook(int dimension, int subvectors, int subvectorLength, int lastLength, float[] centroids) {
     private static final int CENTROIDS = 256;
 
     static Codebook read(FileCursor file, long dimension) throws InvalidFastTextModel {

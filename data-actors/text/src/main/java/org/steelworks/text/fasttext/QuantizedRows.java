@@ -48,7 +48,7 @@ record QuantizedRows(LargeBytes codes, long count, Codebook codebook, LargeBytes
             int centroidOffset = codebook.centroidOffset(subvector, codes.getByte(codeOffset + subvector) & 0xFF);
             int length = codebook.length(subvector);
             for (int i = 0; i < length; i++) {
-                sums[index++] += norm * codebook.floats()[centroidOffset + i];
+                sums[index++] += norm * codebook.centroids()[centroidOffset + i];
             }
         }
     }
@@ -62,13 +62,13 @@ record QuantizedRows(LargeBytes codes, long count, Codebook codebook, LargeBytes
             int centroidOffset = codebook.centroidOffset(subvector, codes.getByte(codeOffset + subvector) & 0xFF);
             int length = codebook.length(subvector);
             for (int i = 0; i < length; i++) {
-                sum += vector[index++] * codebook.floats()[centroidOffset + i];
+                sum += vector[index++] * codebook.centroids()[centroidOffset + i];
             }
         }
         return sum * norm(row);
     }
 
     private float norm(int row) {
-        return norms == null ? 1 : norms.floats()[norms.centroidOffset(0, normCodes.getByte(row) & 0xFF)];
+        return norms == null ? 1 : norms.centroids()[norms.centroidOffset(0, normCodes.getByte(row) & 0xFF)];
     }
 }

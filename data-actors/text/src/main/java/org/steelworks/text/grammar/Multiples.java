@@ -23,27 +23,30 @@ final class Multiples {
     private static final int NO_POINT = -1;
 
     /** The digits so far as one integer, and how many of them are before and after the point. */
-    private record Prefix(Multiples of, BigInteger value, int whole, int fraction) implements DynamicState {
+    private record Prefix(Multiples multiples, BigInteger value, int integerDigits, int fractionDigits)
+            implements DynamicState {
         @Override
         public void expand(Position continuation, Deque<Position> successors) {
-            BigInteger units = value.multiply(POWERS_OF_TEN.get(of.decimals - Math.max(0, fraction)));
-            if (whole > 0 && fraction != 0 && of.hasMultiple(units, units, of.steps.get(of.decimals))) {
+            BigInteger units = value.multiply(POWERS_OF_TEN.get(multiples.decimals - Math.max(0, fractionDigits)));
+            if (integerDigits > 0
+                    && fractionDigits != 0
+                    && multiples.hasMultiple(units, units, multiples.steps.get(multiples.decimals))) {
                 successors.push(continuation);
             }
-            if (whole > 0 && fraction == NO_POINT) {
-                new Prefix(of, value, whole, 0).offer(POINT, continuation, successors);
+            if (integerDigits > 0 && fractionDigits == NO_POINT) {
+                new Prefix(multiples, value, integerDigits, 0).offer(POINT, continuation, successors);
             }
             for (int digit = 0; digit < DIGITS.size() && !isLeadingZero(); digit++) {
                 BigInteger extendedValue = value.multiply(BigInteger.TEN).add(BigInteger.valueOf(digit));
-                Prefix next = fraction == NO_POINT
-                        ? new Prefix(of, extendedValue, whole + 1, NO_POINT)
-                        : new Prefix(of, extendedValue, whole, fraction + 1);
+                Prefix next = fractionDigits == NO_POINT
+                        ? new Prefix(multiples, extendedValue, integerDigits + 1, NO_POINT)
+                        : new Prefix(multiples, extendedValue, integerDigits, fractionDigits + 1);
                 next.offer(DIGITS.get(digit), continuation, successors);
             }
         }
 
         private boolean isLeadingZero() {
-            return whole == 1 && fraction == NO_POINT && value.signum() == 0;
+            return integerDigits == 1 && fractionDigits == NO_POINT && value.signum() == 0;
         }
 
         private void offer(Grammar character, Position continuation, Deque<Position> successors) {
@@ -53,11 +56,12 @@ final class Multiples {
         }
 
         private boolean canFinish() {
-            if (fraction != NO_POINT) {
-                return Math.max(1, fraction) <= of.decimalsAfter(whole) && canFinish(whole, of.decimals - fraction);
+            if (fractionDigits != NO_POINT) {
+                return Math.max(1, fractionDigits) <= multiples.decimalsAfter(integerDigits)
+                        && canFinish(integerDigits, multiples.decimals - fractionDigits);
             }
-            return IntStream.rangeClosed(whole, isLeadingZero() ? 1 : of.maxDigits)
-                    .anyMatch(length -> canFinish(length, of.decimals + length - whole));
+            return IntStream.rangeClosed(integerDigits, isLeadingZero() ? 1 : multiples.maxDigits)
+                    .anyMatch(length -> canFinish(length, multiples.decimals + length - integerDigits));
         }
 
         /**
@@ -67,7 +71,8 @@ final class Multiples {
         private boolean canFinish(int length, int freeDigits) {
             BigInteger width = POWERS_OF_TEN.get(freeDigits);
             BigInteger low = value.multiply(width);
-            return of.hasMultiple(low, low.add(width).subtract(BigInteger.ONE), of.steps.get(of.decimalsAfter(length)));
+            return multiples.hasMultiple(
+                    low, low.add(width).subtract(BigInteger.ONE), multiples.steps.get(multiples.decimalsAfter(length)));
         }
     }
 

@@ -22,8 +22,8 @@ final class UniqueKeysGrammar {
     /** A kind of entry: a JSON value that must be unique, and the grammar that follows it. */
     record Entry(Grammar key, Grammar rest) {}
 
-    /** A partly consumed key. Its canonical text, {@code form}, is null once it is no longer tracked. */
-    private record Prefix(Set<Position> positions, CanonicalJsonPrefix form) {
+    /** A partly consumed key. Its canonical text, {@code canonicalText}, is null once it is no longer tracked. */
+    private record Prefix(Set<Position> positions, CanonicalJsonPrefix canonicalText) {
         static Prefix of(Entry entry) {
             return new Prefix(Position.start(entry.key), CanonicalJsonPrefix.EMPTY);
         }
@@ -41,7 +41,8 @@ final class UniqueKeysGrammar {
             for (int low = 0; low < Position.BYTE_VALUES; low = edges.nextSetBit(low + 1)) {
                 Set<Position> after = Position.after(positions, low);
                 for (int value = low; after != null && value < edges.nextSetBit(low + 1); value++) {
-                    if (!form.isIgnoredWhitespace(value) && test.test(new Prefix(after, form.append(value)))) {
+                    if (!canonicalText.isIgnoredWhitespace(value)
+                            && test.test(new Prefix(after, canonicalText.append(value)))) {
                         return true;
                     }
                 }
@@ -53,8 +54,8 @@ final class UniqueKeysGrammar {
             Set<Prefix> seen = new HashSet<>();
             Deque<Prefix> worklist = new ArrayDeque<>();
             Predicate<Prefix> visit = prefix -> {
-                if (!isPrefixOfAny(prefix.form.text(), usedKeys)
-                        || (prefix.isComplete() && !usedKeys.contains(prefix.form.text()))) {
+                if (!isPrefixOfAny(prefix.canonicalText.text(), usedKeys)
+                        || (prefix.isComplete() && !usedKeys.contains(prefix.canonicalText.text()))) {
                     return true;
                 }
                 if (seen.add(prefix)) {
@@ -116,20 +117,22 @@ final class UniqueKeysGrammar {
      * cache. Masks are therefore computed from a {@link #withoutKeyText} copy, which discards the text once it cannot
      * collide with an earlier key. That copy allows the same bytes, except the comma before the next entry.
      */
-    record InKey(BetweenEntries before, Grammar rest, Prefix prefix, boolean forgets) implements DynamicState {
+    record InKey(BetweenEntries entryStart, Grammar rest, Prefix prefix, boolean discardsText) implements DynamicState {
         @Override
         public void expand(Position continuation, Deque<Position> successors) {
             if (!prefix.isComplete()) {
                 return;
             }
-            if (prefix.form == null) {
+            if (prefix.canonicalText == null) {
                 successors.push(new Position(
-                        rest, 0, before.usedKeys.size() + 1 >= before.grammar.minCount ? continuation : Position.DEAD));
-            } else if (!before.usedKeys.contains(prefix.form.text())) {
-                NavigableSet<String> usedKeys = new TreeSet<>(before.usedKeys);
-                usedKeys.add(prefix.form.text());
+                        rest,
+                        0,
+                        entryStart.usedKeys.size() + 1 >= entryStart.grammar.minCount ? continuation : Position.DEAD));
+            } else if (!entryStart.usedKeys.contains(prefix.canonicalText.text())) {
+                NavigableSet<String> usedKeys = new TreeSet<>(entryStart.usedKeys);
+                usedKeys.add(prefix.canonicalText.text());
                 successors.push(new Position(
-                        rest, 0, new Position(new BetweenEntries(before.grammar, usedKeys), continuation)));
+                        rest, 0, new Position(new BetweenEntries(entryStart.grammar, usedKeys), continuation)));
             }
         }
 
@@ -143,25 +146,27 @@ final class UniqueKeysGrammar {
             if (after == null) {
                 return null;
             }
-            Prefix extended = new Prefix(after, prefix.form == null ? null : prefix.form.append(value));
-            if (extended.form != null && !extended.canCompleteToUnusedKey(before.usedKeys)) {
+            Prefix extended =
+                    new Prefix(after, prefix.canonicalText == null ? null : prefix.canonicalText.append(value));
+            if (extended.canonicalText != null && !extended.canCompleteToUnusedKey(entryStart.usedKeys)) {
                 return null;
             }
-            InKey next = new InKey(before, rest, extended, forgets);
-            return forgets ? next.withoutKeyText() : next;
+            InKey next = new InKey(entryStart, rest, extended, discardsText);
+            return discardsText ? next.withoutKeyText() : next;
         }
 
         InKey withoutKeyText() {
-            boolean needed = prefix.form != null && isPrefixOfAny(prefix.form.text(), before.usedKeys);
+            boolean needed =
+                    prefix.canonicalText != null && isPrefixOfAny(prefix.canonicalText.text(), entryStart.usedKeys);
             return new InKey(
-                    before,
+                    entryStart,
                     rest,
                     needed ? prefix : new Prefix(Position.withoutKeyTracking(prefix.positions), null),
                     true);
         }
 
         void markEdges(BitSet edges) {
-            if (prefix.form == null) {
+            if (prefix.canonicalText == null) {
                 edges.or(Position.byteRangeBoundaries(prefix.positions));
             } else {
                 edges.set(0, Position.BYTE_VALUES);
@@ -170,7 +175,9 @@ final class UniqueKeysGrammar {
 
         long bytes() {
             return Position.estimatedBytes(prefix.positions)
-                    + (prefix.form == null ? 0 : prefix.form.text().length());
+                    + (prefix.canonicalText == null
+                            ? 0
+                            : prefix.canonicalText.text().length());
         }
     }
 
@@ -205,7 +212,7 @@ final class UniqueKeysGrammar {
     /** The number of earlier keys that a state holds. */
     static int usedKeyCount(DynamicState state) {
         return state instanceof InKey key
-                ? key.before.usedKeys.size()
+                ? key.entryStart.usedKeys.size()
                 : state instanceof BetweenEntries between ? between.usedKeys.size() : 0;
     }
 
@@ -219,12 +226,13 @@ final class UniqueKeysGrammar {
         Deque<Prefix> worklist =
                 new ArrayDeque<>(entries.stream().map(Prefix::of).toList());
         Predicate<Prefix> visit = prefix -> {
-            if (!budget.tryCharge(
-                    KEY_BYTE_COST + prefix.positions.size() + prefix.form.text().length())) {
+            if (!budget.tryCharge(KEY_BYTE_COST
+                    + prefix.positions.size()
+                    + prefix.canonicalText.text().length())) {
                 throw RefusedSchema.tooLarge(
                         "minItems or minProperties at " + path + " asks for too many different values");
             }
-            String text = prefix.form.text() + (prefix.isComplete() ? "," : "");
+            String text = prefix.canonicalText.text() + (prefix.isComplete() ? "," : "");
             if (!isPrefixOfAny(text, leaves)) {
                 String shorter = leaves.lower(text);
                 if (shorter != null && text.startsWith(shorter)) {

@@ -21,7 +21,7 @@ class EngineRuleTest {
         for (WordSplit split : WordSplit.values()) {
             EngineRule.ByteLevel accepted = accepted(Definitions.tiny(split), d -> {});
             assertThat(accepted.steps().split()).isEqualTo(split);
-            assertThat(accepted.steps().composes()).isTrue();
+            assertThat(accepted.steps().normalizeNfc()).isTrue();
             assertThat(accepted.steps().prefixSpace()).isEqualTo(PrefixSpace.NOWHERE);
             assertThat(accepted.added()).hasSize(3);
             assertThat(accepted.reason()).contains("our encoder").contains(split.toString());
@@ -47,10 +47,10 @@ class EngineRuleTest {
             ArrayNode merges = model(d).putArray("merges");
             merges.addArray().add("h").add("e");
         });
-        assertThat(plain.steps().composes()).isFalse();
+        assertThat(plain.steps().normalizeNfc()).isFalse();
         assertThat(plain.steps().split()).isEqualTo(WordSplit.GPT2);
         assertThat(plain.steps().prefixSpace()).isEqualTo(PrefixSpace.BEFORE_TEXT);
-        assertThat(plain.steps().wholeWords()).isTrue();
+        assertThat(plain.steps().ignoreMerges()).isTrue();
         EngineRule.ByteLevel words =
                 accepted(Definitions.tiny(), d -> ((ObjectNode) d.at("/pre_tokenizer/pretokenizers/1"))
                         .put("add_prefix_space", true));

@@ -51,21 +51,21 @@ final class ControlProbe {
         try {
             address = new InetSocketAddress(InetAddress.getByName(host), port);
         } catch (UnknownHostException e) {
-            return new ControlProbeResult("", host, port, Outcome.NO_ADDRESS, "");
+            return new ControlProbeResult("", host, port, Outcome.UNKNOWN_HOST, "");
         }
         String localAddress = localAddress(address);
         try (Socket socket = new WriteErrorIgnoringSocket()) {
             socket.connect(address, (int) timeout.toMillis());
-            return handshake(socket, new ControlProbeResult(localAddress, host, port, Outcome.LET_IN, ""));
+            return handshake(socket, new ControlProbeResult(localAddress, host, port, Outcome.ACCEPTED, ""));
         } catch (SocketTimeoutException e) {
             return new ControlProbeResult(
-                    localAddress, host, port, Outcome.SILENT, "waited " + timeout.toSeconds() + " s");
+                    localAddress, host, port, Outcome.TIMED_OUT, "waited " + timeout.toSeconds() + " s");
         } catch (ConnectException e) {
             boolean refused = String.valueOf(e.getMessage()).contains("refused");
             return new ControlProbeResult(
-                    localAddress, host, port, refused ? Outcome.NOTHING_LISTENS : Outcome.NO_WAY, e.getMessage());
+                    localAddress, host, port, refused ? Outcome.CONNECTION_REFUSED : Outcome.NO_ROUTE, e.getMessage());
         } catch (IOException e) {
-            return new ControlProbeResult(localAddress, host, port, Outcome.NO_WAY, e.getMessage());
+            return new ControlProbeResult(localAddress, host, port, Outcome.NO_ROUTE, e.getMessage());
         }
     }
 
@@ -126,12 +126,12 @@ final class ControlProbe {
         tlsSocket.setSoTimeout((int) rejectionTimeout.toMillis());
         try {
             return tlsSocket.getInputStream().read() < 0
-                    ? withOutcome(success, Outcome.NOT_LET_IN, "it closed the connection")
+                    ? withOutcome(success, Outcome.CLIENT_CERTIFICATE_REJECTED, "it closed the connection")
                     : success;
         } catch (SocketTimeoutException e) {
             return success;
         } catch (IOException e) {
-            return withOutcome(success, Outcome.NOT_LET_IN, errorMessage(e));
+            return withOutcome(success, Outcome.CLIENT_CERTIFICATE_REJECTED, errorMessage(e));
         }
     }
 
@@ -141,17 +141,17 @@ final class ControlProbe {
 
     private static Outcome classifyFailure(IOException failure) {
         if (errorMessage(failure).matches(CERTIFICATE_REJECTED)) {
-            return Outcome.NOT_LET_IN;
+            return Outcome.CLIENT_CERTIFICATE_REJECTED;
         }
         Outcome outcome = Outcome.NO_TLS;
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof CertificateExpiredException || cause instanceof CertificateNotYetValidException) {
-                return Outcome.OUT_OF_TIME;
+                return Outcome.CERTIFICATE_DATE_INVALID;
             }
             if (cause instanceof CertPathValidatorException || cause instanceof CertPathBuilderException) {
-                outcome = Outcome.OTHER_AUTHORITY;
+                outcome = Outcome.UNTRUSTED_CA;
             } else if (cause instanceof CertificateException && outcome == Outcome.NO_TLS) {
-                outcome = Outcome.OTHER_HOST;
+                outcome = Outcome.HOSTNAME_MISMATCH;
             }
         }
         return outcome;

@@ -12,28 +12,33 @@ record ControlProbeResult(String localAddress, String host, int port, Outcome ou
     /** How far the connection attempt got. */
     enum Outcome {
         /** Both ends accepted each other's certificate. */
-        LET_IN,
+        ACCEPTED,
         /** The host name cannot be resolved. */
-        NO_ADDRESS,
-        NO_WAY,
+        UNKNOWN_HOST,
+        NO_ROUTE,
         /** The connection attempt timed out. */
-        SILENT,
-        NOTHING_LISTENS,
+        TIMED_OUT,
+        CONNECTION_REFUSED,
         /** TCP connected, but the server did not reply with TLS. */
         NO_TLS,
-        OTHER_AUTHORITY,
+        UNTRUSTED_CA,
         /** The server's certificate has the right authority, but is for another address. */
-        OTHER_HOST,
+        HOSTNAME_MISMATCH,
         /** The server's certificate is expired or not yet valid according to the local clock. */
-        OUT_OF_TIME,
+        CERTIFICATE_DATE_INVALID,
         /** The server rejects this machine's certificate. */
-        NOT_LET_IN
+        CLIENT_CERTIFICATE_REJECTED
     }
 
     boolean connected() {
         return switch (outcome) {
-            case NO_ADDRESS, NO_WAY, SILENT, NOTHING_LISTENS -> false;
-            case LET_IN, NO_TLS, OTHER_AUTHORITY, OTHER_HOST, OUT_OF_TIME, NOT_LET_IN -> true;
+            case UNKNOWN_HOST, NO_ROUTE, TIMED_OUT, CONNECTION_REFUSED -> false;
+            case ACCEPTED,
+                    NO_TLS,
+                    UNTRUSTED_CA,
+                    HOSTNAME_MISMATCH,
+                    CERTIFICATE_DATE_INVALID,
+                    CLIENT_CERTIFICATE_REJECTED -> true;
         };
     }
 }

@@ -127,13 +127,17 @@ public final class GpuCheck {
         try {
             SelfTestRule.Verdict verdict = SelfTest.run(cpu, gpu, test);
             entry.put("digest", verdict.digest().hex()).put("repeatable", verdict.repeatable());
-            entry.put("difference", verdict.difference()).put("tolerance", verdict.tolerance());
-            entry.put("furthest", verdict.furthest()).put("independent", verdict.independent());
+            entry.put("difference", verdict.maxRelativeError()).put("tolerance", verdict.tolerance());
+            entry.put("furthest", verdict.worstResult()).put("independent", verdict.batchInvariant());
             addFinding(verdict.failure()
                     .map(failure -> Finding.missing("self-test", name + failure, SEND_REPORT))
                     .orElse(Finding.ok(
                             "self-test",
-                            name + String.format(Locale.ROOT, "repeatable, %.1e from the CPU", verdict.difference()))));
+                            name
+                                    + String.format(
+                                            Locale.ROOT,
+                                            "repeatable, %.1e from the CPU",
+                                            verdict.maxRelativeError()))));
         } catch (RuntimeException e) {
             entry.put("error", e.getMessage());
             if (DeviceFault.fatal().isDone()) {

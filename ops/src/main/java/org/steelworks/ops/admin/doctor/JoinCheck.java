@@ -54,8 +54,8 @@ public final class JoinCheck {
         // The registry can only be queried if a control node of this cluster is running.
         if (!bundle.roles().contains("control")
                 && facts.controlProbes().stream()
-                        .anyMatch(control -> control.outcome() == ControlProbeResult.Outcome.LET_IN
-                                || control.outcome() == ControlProbeResult.Outcome.NOT_LET_IN)) {
+                        .anyMatch(control -> control.outcome() == ControlProbeResult.Outcome.ACCEPTED
+                                || control.outcome() == ControlProbeResult.Outcome.CLIENT_CERTIFICATE_REJECTED)) {
             findings.add(checkRevocation(bundle));
         }
         return findings;

@@ -177,24 +177,24 @@ final class JoinRule {
         String to = control.host() + ", TCP port " + control.port();
         String route = "from " + control.localAddress() + " to " + to;
         return switch (control.outcome()) {
-            case NO_ADDRESS ->
+            case UNKNOWN_HOST ->
                 Finding.missing(
                         item,
                         control.host() + " is a name that cannot be resolved here",
                         "add the name to the DNS or to /etc/hosts");
-            case NO_WAY ->
+            case NO_ROUTE ->
                 Finding.missing(
                         item,
                         "there is no route " + route + ": " + control.detail(),
                         "check the network:  ip route get " + control.host());
-            case SILENT ->
+            case TIMED_OUT ->
                 Finding.missing(
                         item,
                         "no answer " + route + ": " + control.detail(),
                         "check that the machine is running, and allow TCP port " + control.port()
                                 + " through every firewall between " + control.localAddress() + " and "
                                 + control.host());
-            case NOTHING_LISTENS ->
+            case CONNECTION_REFUSED ->
                 Finding.missing(
                         item,
                         "the connection " + route + ", reaches a closed port",
@@ -207,24 +207,24 @@ final class JoinRule {
         String item = "TLS";
         String address = control.host() + ":" + control.port();
         return switch (control.outcome()) {
-            case OTHER_AUTHORITY ->
+            case UNTRUSTED_CA ->
                 Finding.missing(
                         item,
                         address + " belongs to another cluster: its certificate was signed by another authority",
                         "all join files of a cluster come from one  steel cert init;  create this machine's file"
                                 + " again where the control node's file was created");
-            case OTHER_HOST ->
+            case HOSTNAME_MISMATCH ->
                 Finding.missing(
                         item,
                         "the server at " + address + " has the certificate of another address: " + control.detail(),
                         "start the control node with the join file for its own machine");
-            case OUT_OF_TIME ->
+            case CERTIFICATE_DATE_INVALID ->
                 Finding.missing(
                         item,
                         "the certificate of " + address + " is not valid at " + truncateToSeconds(now)
                                 + ", the time here",
                         "compare  date -u  on both machines");
-            case NOT_LET_IN ->
+            case CLIENT_CERTIFICATE_REJECTED ->
                 Finding.missing(
                         item,
                         address + " refuses this machine's certificate: " + control.detail(),

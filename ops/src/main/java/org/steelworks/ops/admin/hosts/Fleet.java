@@ -122,7 +122,7 @@ public record Fleet(Inventory inventory) {
     }
 
     /** Starts or stops the nodes one at a time. Returns false at the first failure. */
-    public boolean turn(Map<String, Inventory.Host> hosts, boolean running, Consumer<String> progress)
+    public boolean setRunning(Map<String, Inventory.Host> hosts, boolean running, Consumer<String> progress)
             throws IOException {
         for (Map.Entry<String, Inventory.Host> host : hosts.entrySet()) {
             String script = running

@@ -111,7 +111,7 @@ public final class HostsCommand implements Runnable {
 
     private int startOrStop(Path file, List<String> names, boolean start) throws IOException {
         Inventory inventory = Inventory.read(file);
-        return new Fleet(inventory).turn(inventory.select(orEmpty(names)), start, this::printLine)
+        return new Fleet(inventory).setRunning(inventory.select(orEmpty(names)), start, this::printLine)
                 ? 0
                 : CommandFailure.FAILED;
     }

@@ -13,8 +13,8 @@ public final class FittedLine {
     private static final int MAX_BARS = 24;
     private static final String GAP = "  ";
 
-    /** {@code values} is non-null only for a sparkline. The highest {@code rank} is dropped first, and rank 0 never. */
-    private record Part(String text, int rank, List<Double> values) {}
+    /** {@code values} is non-null only for a sparkline. The highest {@code dropPriority} is dropped first, and rank 0 never. */
+    private record Part(String text, int dropPriority, List<Double> values) {}
 
     private final List<Part> parts = new ArrayList<>();
 
@@ -50,8 +50,8 @@ public final class FittedLine {
         List<Part> kept = new ArrayList<>(parts);
         while (columnsOf(kept, width) > columns) {
             Part leastImportant = kept.stream()
-                    .filter(part -> part.rank() > 0)
-                    .max((a, b) -> Integer.compare(a.rank(), b.rank()))
+                    .filter(part -> part.dropPriority() > 0)
+                    .max((a, b) -> Integer.compare(a.dropPriority(), b.dropPriority()))
                     .orElse(null);
             if (leastImportant == null) {
                 return width.truncate(text(kept, 0), columns);

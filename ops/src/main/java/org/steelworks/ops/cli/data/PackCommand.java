@@ -265,7 +265,7 @@ public final class PackCommand implements Callable<Integer> {
         node.put("type", report.header().type().name().toLowerCase(Locale.ROOT));
         node.put("chunk_size", report.header().elements());
         node.put("block_length", report.blockLength()).put("blocks", report.blocks());
-        node.put("sha256", report.sha256()).put("md5_identity", report.originalIdentity());
+        node.put("sha256", report.sha256()).put("md5_identity", report.steelLlmMd5());
         PrintWriter stdout = spec.commandLine().getOut();
         if (asJson) {
             ArrayNode shown = node.putArray("shown");

@@ -199,7 +199,7 @@ public final class TokenizerCommand implements Runnable {
         ArrayNode texts = node.putArray("texts");
         for (TokenRates.Rate rate : rates) {
             ArrayNode tokens = texts.addObject()
-                    .put("writing", rate.writing())
+                    .put("writing", rate.writingSystem())
                     .put("documents", rate.documents())
                     .put("characters", rate.characters())
                     .putArray("tokens");
@@ -235,7 +235,7 @@ public final class TokenizerCommand implements Runnable {
             out.printf(
                     Locale.ROOT,
                     "%-12s %,10d %,14d %s%n",
-                    rate.writing(),
+                    rate.writingSystem(),
                     rate.documents(),
                     rate.characters(),
                     rateText);

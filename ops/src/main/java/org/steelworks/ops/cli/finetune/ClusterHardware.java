@@ -24,9 +24,9 @@ final class ClusterHardware {
     private ClusterHardware() {}
 
     /** @param busy whether a job is running on the node */
-    private record Node(JsonNode figures, int workers, boolean busy) {
+    private record Node(JsonNode status, int workers, boolean busy) {
         JsonNode computeInfo() {
-            return figures.path("processors");
+            return status.path("processors");
         }
 
         int gpus() {
@@ -39,7 +39,7 @@ final class ClusterHardware {
             // GPUs that the node does not use.
             long used = busy
                     ? 0
-                    : elements(figures.path("devices"))
+                    : elements(status.path("devices"))
                             .mapToLong(
                                     device -> device.path("memory_used_bytes").asLong())
                             .sorted()
@@ -73,7 +73,7 @@ final class ClusterHardware {
                         .filter(node -> node.gpus() == 0)
                         .findFirst()
                         .orElseThrow()
-                        .figures()
+                        .status()
                         .path("name")
                         .asText()
                 + " has workers but no GPU that is set up: run steel gpu install there and restart the node";
@@ -85,7 +85,7 @@ final class ClusterHardware {
         } else if (requestedDevice.isEmpty()
                 && workerNodes.stream()
                         .anyMatch(node -> node.gpus() > 0
-                                || !node.figures().path("devices").isEmpty())) {
+                                || !node.status().path("devices").isEmpty())) {
             log.accept("The job will use CPUs, because " + missingGpuMessage + ", or drain it");
         }
         return weakest(cudaRequested ? withGpus : workerNodes, cudaRequested);
@@ -95,7 +95,7 @@ final class ClusterHardware {
         int workers = nodes.stream()
                 .mapToInt(node -> Math.min(
                         node.workers(),
-                        onGpus ? node.gpus() : node.figures().path("cores").asInt(1)))
+                        onGpus ? node.gpus() : node.status().path("cores").asInt(1)))
                 .sum();
         return new Hardware(
                 false,
@@ -110,7 +110,7 @@ final class ClusterHardware {
                 workers,
                 nodes.stream().mapToInt(Node::workers).max().orElseThrow(),
                 nodes.stream()
-                        .mapToLong(node -> node.figures().path("memory_bytes").asLong())
+                        .mapToLong(node -> node.status().path("memory_bytes").asLong())
                         .min()
                         .orElseThrow(),
                 nodes.stream()

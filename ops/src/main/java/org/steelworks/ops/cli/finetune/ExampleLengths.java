@@ -18,10 +18,10 @@ import org.steelworks.text.tokens.Tokenizer;
 /**
  * The token counts of examples, measured without truncation.
  *
- * @param all the lengths in ascending order; a preference pair counts its longer side
- * @param answer the mean number of tokens that count in the loss
+ * @param sortedLengths the lengths in ascending order; a preference pair counts its longer side
+ * @param meanTargetTokens the mean number of tokens that count in the loss
  */
-record ExampleLengths(List<Integer> all, double answer) {
+record ExampleLengths(List<Integer> sortedLengths, double meanTargetTokens) {
     private static final int UNLIMITED = 1 << 28;
 
     /** @throws IllegalArgumentException if training would refuse the examples */
@@ -60,7 +60,7 @@ record ExampleLengths(List<Integer> all, double answer) {
     }
 
     double mean() {
-        return all.stream().mapToInt(Integer::intValue).average().orElseThrow();
+        return sortedLengths.stream().mapToInt(Integer::intValue).average().orElseThrow();
     }
 
     private static ObjectiveSpec unlimited(ObjectiveSpec objective) {

@@ -71,9 +71,9 @@ record FinetuneRule(Model model, Data data, Method method) {
      * The properties of the model to fine-tune.
      *
      * @param dense false for Steel-LLM's MoE layers, which support neither packing nor LoRA
-     * @param knowsMarkers whether the model was trained on the special tokens of the chat template
+     * @param trainedOnChatTokens whether the model was trained on the special tokens of the chat template
      */
-    record Model(long parameters, int width, int context, boolean dense, boolean knowsMarkers) {
+    record Model(long parameters, int hiddenSize, int contextLength, boolean dense, boolean trainedOnChatTokens) {
         boolean isTiny() {
             return parameters < TINY_MODEL_PARAMETERS;
         }
@@ -95,7 +95,8 @@ record FinetuneRule(Model model, Data data, Method method) {
      *
      * @param rows sequences per step
      */
-    record StepConfig(boolean lora, int length, int rows, int microBatch, boolean packed, boolean recomputes) {}
+    record StepConfig(
+            boolean lora, int length, int rows, int microBatch, boolean packed, boolean activationCheckpointing) {}
 
     /** Speed and memory estimates for the training hardware. */
     interface Machine {
@@ -110,7 +111,12 @@ record FinetuneRule(Model model, Data data, Method method) {
 
     /** @param reasons explanations for the user, one line each */
     record Choice(
-            StepConfig shape, long steps, double rate, long warmup, int validationBatches, List<String> reasons) {}
+            StepConfig shape,
+            long steps,
+            double learningRate,
+            long warmupSteps,
+            int validationBatches,
+            List<String> reasons) {}
 
     private record MethodChoice(boolean lora, String reason) {}
 
@@ -181,7 +187,7 @@ record FinetuneRule(Model model, Data data, Method method) {
         if (!fits(machine, minMemoryShape(false))) {
             return new MethodChoice(true, "full training does not fit into memory");
         }
-        if (!model.knowsMarkers() && data.kind() != RunKind.PRETRAIN) {
+        if (!model.trainedOnChatTokens() && data.kind() != RunKind.PRETRAIN) {
             return new MethodChoice(false, "the model's embeddings must learn the turn markers of the chat format");
         }
         return new MethodChoice(true, "it is faster than full training and learns as much from this amount of data");
@@ -189,14 +195,14 @@ record FinetuneRule(Model model, Data data, Method method) {
 
     /** Returns the sequence length that covers all examples except long outliers, which would slow down every step. */
     int maxLength() {
-        if (data.lengthQuantile(0.5) > model.context()) {
+        if (data.lengthQuantile(0.5) > model.contextLength()) {
             throw new IllegalArgumentException(format(
                     "most examples are longer than the model's context of %,d tokens (the median is %,d): shorten or"
                             + " split them, or use a model with a longer context",
-                    model.context(), data.lengthQuantile(0.5)));
+                    model.contextLength(), data.lengthQuantile(0.5)));
         }
         int outlierLimit = Math.max(ALWAYS_KEPT_TOKENS, data.lengthQuantile(0.95) * 3 / 2);
-        int limit = Math.min(outlierLimit, model.context());
+        int limit = Math.min(outlierLimit, model.contextLength());
         int maxLength = data.lengths().stream()
                 .filter(length -> length <= limit)
                 .max(Integer::compare)
@@ -243,7 +249,7 @@ record FinetuneRule(Model model, Data data, Method method) {
         if (packed) {
             double tokens = (batchSize + 0.5) * meanLength();
             int targetLength = Math.max(length, (int) Math.min(PACKED_TOKENS, tokens));
-            length = Math.min(model.context(), (targetLength + 7) / 8 * 8);
+            length = Math.min(model.contextLength(), (targetLength + 7) / 8 * 8);
             rows = Integer.highestOneBit((int) Math.max(1, Math.round(tokens / length)));
         }
         int microBatch = Math.min(rows, Integer.highestOneBit(Math.max(1, microBatchTokens / length)));
@@ -316,7 +322,7 @@ record FinetuneRule(Model model, Data data, Method method) {
      * supervised training.
      */
     private double learningRate(boolean lora) {
-        double widthScale = Math.min(2, BASE_HIDDEN_SIZE / model.width());
+        double widthScale = Math.min(2, BASE_HIDDEN_SIZE / model.hiddenSize());
         double supervisedRate = lora ? 6e-4 * Math.sqrt(widthScale) : 1e-4 * widthScale;
         if (model.isTiny()) {
             supervisedRate = 2e-3;
@@ -338,9 +344,10 @@ record FinetuneRule(Model model, Data data, Method method) {
                 "Batch:  %.0f per step, in sequences of up to %,d tokens%s; small batches give a short run more steps",
                 examples(shape),
                 shape.length(),
-                shape.recomputes() ? ", with activation checkpointing to fit into memory" : ""));
+                shape.activationCheckpointing() ? ", with activation checkpointing to fit into memory" : ""));
         lines.add(format(
-                "Rate:   %.1e, for this method and a model of width %,d", learningRate(shape.lora()), model.width()));
+                "Rate:   %.1e, for this method and a model of width %,d",
+                learningRate(shape.lora()), model.hiddenSize()));
         lines.add(format(
                 "Steps:  %,d of about %s s, or %.2f epochs; %s",
                 steps,
@@ -358,8 +365,8 @@ record FinetuneRule(Model model, Data data, Method method) {
                             + " them to train on them",
                     100.0 * tooLong / data.lengths().size(),
                     shape.length(),
-                    data.lengthQuantile(1) > model.context()
-                            ? format("the model's context is %,d", model.context())
+                    data.lengthQuantile(1) > model.contextLength()
+                            ? format("the model's context is %,d", model.contextLength())
                             : "far more than the others"));
         }
         return lines;

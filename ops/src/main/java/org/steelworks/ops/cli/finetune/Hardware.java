@@ -15,11 +15,12 @@ import org.steelworks.ops.run.plan.WorkerNeeds;
  *
  * @param local false for a cluster
  * @param gpus each worker's GPU budget, in order of use; empty for a run on CPUs
- * @param perMachine the maximum number of workers on one machine
+ * @param maxWorkersPerMachine the maximum number of workers on one machine
  * @param memoryBytes the host memory of the smallest machine
  * @param cpuBf16 whether all CPUs have bf16 instructions
  */
-record Hardware(boolean local, List<GpuBudget> gpus, int workers, int perMachine, long memoryBytes, boolean cpuBf16) {
+record Hardware(
+        boolean local, List<GpuBudget> gpus, int workers, int maxWorkersPerMachine, long memoryBytes, boolean cpuBf16) {
     /** The memory reserved for the node process. */
     private static final long NODE_BYTES = 1L << 30;
 
@@ -42,7 +43,7 @@ record Hardware(boolean local, List<GpuBudget> gpus, int workers, int perMachine
     Hardware withoutGpus() {
         return local
                 ? ofThisMachine(List.of())
-                : new Hardware(false, List.of(), workers, perMachine, memoryBytes, cpuBf16);
+                : new Hardware(false, List.of(), workers, maxWorkersPerMachine, memoryBytes, cpuBf16);
     }
 
     /** Returns the host memory that the busiest machine needs for a run with {@code workerCount} workers. */
@@ -52,7 +53,9 @@ record Hardware(boolean local, List<GpuBudget> gpus, int workers, int perMachine
                         run, workerCount, length, hasGpus() ? gpus.get(0).freeBytes() : 0)
                 .host();
         // the workers of a machine share the starting weights
-        return NODE_BYTES + plan.reference() + Math.min(workerCount, perMachine) * (plan.total() - plan.reference());
+        return NODE_BYTES
+                + plan.reference()
+                + Math.min(workerCount, maxWorkersPerMachine) * (plan.total() - plan.reference());
     }
 
     /** Returns the memory shortage of a run with {@code workerCount} workers, or empty if it fits. */

@@ -157,12 +157,12 @@ final class Planner implements FinetuneRule.Machine {
         }
         RecipeDraft chosen = draftForShape(choice.shape())
                 .with("train.steps", choice.steps())
-                .with("train.optimizer.lr", String.format(Locale.ROOT, "%.1e", choice.rate()))
+                .with("train.optimizer.lr", String.format(Locale.ROOT, "%.1e", choice.learningRate()))
                 .with("train.optimizer.weight_decay", 0.0)
                 .with("train.optimizer.grad_clip", 1.0)
                 .with("train.schedule.name", "linear")
-                .with("train.schedule.warmup_steps", choice.warmup())
-                .with("train.schedule.min_lr", String.format(Locale.ROOT, "%.1e", choice.rate() / 10))
+                .with("train.schedule.warmup_steps", choice.warmupSteps())
+                .with("train.schedule.min_lr", String.format(Locale.ROOT, "%.1e", choice.learningRate() / 10))
                 .with("train.seed", 3407)
                 .with("train.validate_every", choice.steps())
                 .with("train.validate_batches", choice.validationBatches())
@@ -296,7 +296,7 @@ final class Planner implements FinetuneRule.Machine {
         FinetuneRule rule = rule(
                 model,
                 trainedOnChatTokens,
-                new FinetuneRule.Data(kind, split.train(), lengths.all(), lengths.answer()));
+                new FinetuneRule.Data(kind, split.train(), lengths.sortedLengths(), lengths.meanTargetTokens()));
         if (kind == RunKind.GRPO) {
             chooseSampling(rule.maxLength(), lengths);
         }
@@ -375,7 +375,8 @@ final class Planner implements FinetuneRule.Machine {
             return original;
         }
         double saving = 1 - shorter.mean() / original.mean();
-        if (saving < MIN_TOKEN_SAVING || shorter.all().size() < original.all().size()) {
+        if (saving < MIN_TOKEN_SAVING
+                || shorter.sortedLengths().size() < original.sortedLengths().size()) {
             return original;
         }
         log.accept(String.format(
@@ -513,7 +514,7 @@ final class Planner implements FinetuneRule.Machine {
                 .with("train.global_batch", shape.rows())
                 .with("train.micro_batch", shape.microBatch())
                 .with("train.accumulate", microBatches / workers)
-                .with("train.recompute_layers", shape.recomputes() ? layers : 0)
+                .with("train.recompute_layers", shape.activationCheckpointing() ? layers : 0)
                 .with("cluster.workers.max", workers);
     }
 

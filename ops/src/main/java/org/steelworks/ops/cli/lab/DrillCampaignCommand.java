@@ -168,7 +168,7 @@ final class DrillCampaignCommand implements Callable<Integer> {
         }
     }
 
-    private record Outcome(List<FaultOutcome> faults, TimeBudget time, Map<CpuCategory, Double> processor) {}
+    private record Outcome(List<FaultOutcome> faults, TimeBudget time, Map<CpuCategory, Double> cpuSeconds) {}
 
     /** @param warmUpEnd the campaign time at which the warm-up ended, in seconds */
     private Outcome injectFaults(LabCluster lab, Campaign campaign, List<Fault> plan, StepClock steps, double warmUpEnd)
@@ -266,7 +266,7 @@ final class DrillCampaignCommand implements Callable<Integer> {
                 lastStep,
                 outcome.faults(),
                 outcome.time(),
-                outcome.processor(),
+                outcome.cpuSeconds(),
                 hash(run, lastStep),
                 hash(referenceDir, lastStep),
                 sameLedger);

@@ -132,7 +132,7 @@ final class EvalCompareCommand implements Callable<Integer> {
     }
 
     private static String describePrompting(ComparedTask task) {
-        if (task.askedAlike()) {
+        if (task.isComparable()) {
             return "in the same way";
         }
         List<String> differences = new ArrayList<>(
@@ -157,7 +157,7 @@ final class EvalCompareCommand implements Callable<Integer> {
             row.put("only_first_right", tally.onlyFirstCorrect()).put("only_second_right", tally.onlySecondCorrect());
             row.put("both_wrong", tally.neitherCorrect())
                     .put("p", tally.questions() > 0 ? (Double) tally.pValue() : null);
-            row.put("asked_alike", task.askedAlike()).put("other_prompts", task.differentPrompts());
+            row.put("asked_alike", task.isComparable()).put("other_prompts", task.differentPrompts());
             put(row.putArray("differences"), task.differences());
             task.remarks().stream().map(Reason::english).forEach(row.putArray("remarks")::add);
         }

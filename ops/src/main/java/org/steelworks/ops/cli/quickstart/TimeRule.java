@@ -42,11 +42,11 @@ record TimeRule(double budgetSeconds, double postTrainingSeconds, long maxSteps)
      *
      * @param step the number of completed steps
      * @param steps the total steps in the current recipe
-     * @param warmup the number of warmup steps
+     * @param warmupSteps the number of warmup steps
      * @param stepSeconds the recent wall time per step; NaN if it is not known yet
-     * @param now the seconds of the budget used so far
+     * @param elapsedSeconds the seconds of the budget used so far
      */
-    record Position(long step, long steps, long warmup, double stepSeconds, double now) {}
+    record Position(long step, long steps, long warmupSteps, double stepSeconds, double elapsedSeconds) {}
 
     /** The time at which training stops, even if steps are left. */
     double deadline() {
@@ -61,7 +61,8 @@ record TimeRule(double budgetSeconds, double postTrainingSeconds, long maxSteps)
 
     /** Whether the run must stop now, because the step in progress would end after the deadline. */
     boolean timeIsUp(Position position) {
-        return position.now() + (Double.isNaN(position.stepSeconds()) ? 0 : position.stepSeconds()) >= deadline();
+        return position.elapsedSeconds() + (Double.isNaN(position.stepSeconds()) ? 0 : position.stepSeconds())
+                >= deadline();
     }
 
     /**
@@ -70,23 +71,23 @@ record TimeRule(double budgetSeconds, double postTrainingSeconds, long maxSteps)
      */
     long steps(Position position) {
         long minimum = minSteps(position);
-        double projectedEnd = position.now() + (position.steps() - position.step()) * position.stepSeconds();
+        double projectedEnd = position.elapsedSeconds() + (position.steps() - position.step()) * position.stepSeconds();
         if (Double.isNaN(projectedEnd)
                 || minimum >= position.steps()
                 || Math.abs(projectedEnd - target()) <= TOLERANCE * budgetSeconds) {
             return position.steps();
         }
-        long stepsThatFit = position.step() + (long) ((target() - position.now()) / position.stepSeconds());
+        long stepsThatFit = position.step() + (long) ((target() - position.elapsedSeconds()) / position.stepSeconds());
         long revised = Math.max(minimum, Math.min(maxSteps, stepsThatFit));
         long smallerCount = Math.min(revised, position.steps());
         boolean correctEarly = Math.max(revised, position.steps()) > LARGE_ERROR_FACTOR * smallerCount
-                && position.now() >= EARLY_CORRECTION_FRACTION * budgetSeconds;
+                && position.elapsedSeconds() >= EARLY_CORRECTION_FRACTION * budgetSeconds;
         return correctEarly || position.step() >= LATE_CORRECTION_FRACTION * smallerCount ? revised : position.steps();
     }
 
     /** Returns the smallest step count whose decay starts after the completed steps. */
     private static long minSteps(Position position) {
-        double stableSteps = Math.max(0, position.step() - position.warmup());
-        return position.warmup() + (long) Math.ceil(stableSteps / LearningRateSchedule.STABLE_FRACTION) + 1;
+        double stableSteps = Math.max(0, position.step() - position.warmupSteps());
+        return position.warmupSteps() + (long) Math.ceil(stableSteps / LearningRateSchedule.STABLE_FRACTION) + 1;
     }
 }

@@ -202,7 +202,7 @@ public final class CheckpointCommand implements Runnable {
             return checkpoint;
         }
         CheckpointLocation.SearchResult found = CheckpointLocation.find(folder);
-        found.passedOver().forEach(spec.commandLine().getErr()::println);
+        found.skipMessages().forEach(spec.commandLine().getErr()::println);
         long foundStep = found.checkpoint().manifest().facts().step();
         if (step != null && step != foundStep) {
             throw new NoSuchFileException(dir + " is the checkpoint of step " + foundStep + ", not of step " + step

@@ -298,9 +298,9 @@ public final class PrepareJob extends AbstractBehavior<PrepareJob.Message> {
                             text.percent(text.droppedBytes()),
                             cause.operator(),
                             text.percent(cause.bytes()),
-                            cause.place(),
+                            cause.location(),
                             cause.example(),
-                            String.join(", ", cause.skip())));
+                            String.join(", ", cause.operatorsToSkip())));
         }
     }
 

@@ -55,7 +55,7 @@ final class FailoverFeed implements RunFeed {
 
     @Override
     public Reason placementReason() {
-        return source.own() ? Reason.NONE : source.reason();
+        return source.local() ? Reason.NONE : source.reason();
     }
 
     @Override

@@ -16,7 +16,7 @@ import org.steelworks.ops.run.files.CheckpointScrub;
  */
 final class Scrubber {
     enum Command {
-        LOOK
+        TICK
     }
 
     private Scrubber() {}
@@ -32,7 +32,7 @@ final class Scrubber {
             return Behaviors.empty();
         }
         return Behaviors.withTimers(timers -> {
-            timers.startTimerWithFixedDelay(Command.LOOK, interval);
+            timers.startTimerWithFixedDelay(Command.TICK, interval);
             CheckpointScrub[] scrub = new CheckpointScrub[1];
             return Behaviors.receive((context, tick) -> {
                 try {

@@ -88,7 +88,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
 
     private record FeederReport(RunFeeder.Report report) implements Message {}
 
-    private record Opened(RunDataState book, List<ReplayStage> replay, Throwable failure) implements Message {}
+    private record Opened(RunDataState dataState, List<ReplayStage> replay, Throwable failure) implements Message {}
 
     private record ShardsValidated(Addition addition, Throwable failure) implements Message {}
 
@@ -500,7 +500,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         return dataState.addition(
                 offered.added(),
                 offered.shards(),
-                offered.packed(),
+                offered.packingInfo(),
                 ChildTasks.of(getContext().getSystem()));
     }
 
@@ -524,7 +524,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         if (opened.failure() != null || failure != null) {
             return opened.failure() == null ? this : fail(opened.failure());
         }
-        dataState = opened.book();
+        dataState = opened.dataState();
         feed.dataState(dataState);
         dataState.notes().forEach(note -> getContext().getLog().info("run {}: {}", request.job(), note));
         RunId run = run();

@@ -45,7 +45,7 @@ public final class Campaign {
 
     private record Undo(double atSeconds, int machine, InjectedFault.Action act) {}
 
-    private record PendingFault(Fault planned, double untilSeconds) {}
+    private record PendingFault(Fault planned, double deadlineSeconds) {}
 
     /**
      * An injected fault that awaits recovery. {@code generation} is the one that it hit, or -1 if it does not change
@@ -107,7 +107,7 @@ public final class Campaign {
             pollUntil(now() + POLL_MS / 1e3);
         }
         recovering.forEach(entry -> outcomes.add(entry.initialOutcome));
-        outcomes.sort(Comparator.comparingDouble(FaultOutcome::beganSeconds));
+        outcomes.sort(Comparator.comparingDouble(FaultOutcome::startSeconds));
         List<FaultOutcome> results = List.copyOf(outcomes);
         recovering.clear();
         outcomes.clear();
@@ -166,7 +166,7 @@ public final class Campaign {
             steps.poll(now());
             collectRecoveries();
             for (PendingFault entry : List.copyOf(pendingFaults)) {
-                if (tryInject(entry.planned(), now() > entry.untilSeconds())) {
+                if (tryInject(entry.planned(), now() > entry.deadlineSeconds())) {
                     pendingFaults.remove(entry);
                 }
             }
@@ -177,12 +177,12 @@ public final class Campaign {
     private void collectRecoveries() {
         recovering.removeIf(entry -> {
             FaultOutcome initialOutcome = entry.initialOutcome;
-            double recoverySeconds = recoveryTime(entry) - initialOutcome.beganSeconds();
+            double recoverySeconds = recoveryTime(entry) - initialOutcome.startSeconds();
             if (Double.isNaN(recoverySeconds)) {
                 return false;
             }
             FaultOutcome done = new FaultOutcome(
-                    initialOutcome.fault(), initialOutcome.beganSeconds(), initialOutcome.step(), recoverySeconds, "");
+                    initialOutcome.fault(), initialOutcome.startSeconds(), initialOutcome.step(), recoverySeconds, "");
             outcomes.add(done);
             progress.accept(formatOutcome(done));
             return true;
@@ -194,7 +194,7 @@ public final class Campaign {
         if (entry.generation < 0) {
             return steps.lastStep() > entry.initialOutcome.step() ? now() : Double.NaN;
         }
-        double began = entry.initialOutcome.beganSeconds();
+        double began = entry.initialOutcome.startSeconds();
         if (steps.lastStepTimeOf(entry.generation) > began + METRICS_LAG_SECONDS) {
             // The generation kept completing steps, which requires all members. The lost worker therefore was not a
             // member.
@@ -210,13 +210,13 @@ public final class Campaign {
         return String.format(
                 Locale.ROOT,
                 "%6.1f s  step %d  %s%s: %s",
-                entry.beganSeconds(),
+                entry.startSeconds(),
                 entry.step(),
                 entry.fault().kind().key(),
                 entry.fault().workers() > 0 ? " to " + entry.fault().workers() : where,
-                entry.note().isEmpty()
+                entry.skipReason().isEmpty()
                         ? String.format(Locale.ROOT, "next step after %.2f s", entry.recoverySeconds())
-                        : entry.note());
+                        : entry.skipReason());
     }
 
     /**
@@ -235,13 +235,13 @@ public final class Campaign {
         if (!skipReason.isEmpty()) {
             if (deadlinePassed) {
                 FaultOutcome skipped = new FaultOutcome(
-                        fault, initialOutcome.beganSeconds(), initialOutcome.step(), Double.NaN, skipReason);
+                        fault, initialOutcome.startSeconds(), initialOutcome.step(), Double.NaN, skipReason);
                 outcomes.add(skipped);
                 progress.accept(formatOutcome(skipped));
             }
             return deadlinePassed;
         }
-        if (fault.lastsSeconds() > 0) {
+        if (fault.durationSeconds() > 0) {
             faultedMachines.add(fault.machine());
         }
         // A slow machine remains a member.
@@ -322,6 +322,6 @@ public final class Campaign {
         if (takesMachineDown(fault.kind())) {
             downMachines.add(fault.machine());
         }
-        undos.add(new Undo(now() + fault.lastsSeconds(), fault.machine(), act));
+        undos.add(new Undo(now() + fault.durationSeconds(), fault.machine(), act));
     }
 }

@@ -48,7 +48,7 @@ public record CampaignReport(
         root.put("seed", seed).put("mtbf_seconds", mtbfSeconds).put("seconds", round(time.seconds()));
         root.put("steps", steps).put("effective_time", round(time.goodput()));
         ObjectNode timeNode = root.putObject("time_seconds").put("useful", round(time.useful()));
-        timeNode.put("slower", round(time.slower())).put("stalled", round(time.stalled()));
+        timeNode.put("slower", round(time.slowdown())).put("stalled", round(time.stalled()));
         ObjectNode cpuNode = root.putObject("processor_seconds");
         cpuSeconds.forEach((category, seconds) -> cpuNode.put(category.key(), round(seconds)));
         root.put("hash", hash).put("calm_hash", referenceHash);
@@ -59,15 +59,15 @@ public record CampaignReport(
                 .forEach(entry -> put(kinds.putObject(entry.kind().key()), entry.recoveries()));
         ArrayNode list = root.putArray("faults");
         for (FaultOutcome entry : faults) {
-            ObjectNode node = list.addObject().put("at", round(entry.beganSeconds()));
+            ObjectNode node = list.addObject().put("at", round(entry.startSeconds()));
             node.put("kind", entry.fault().kind().key())
                     .put("machine", entry.fault().machine());
             node.put("workers", entry.fault().workers())
-                    .put("lasts", round(entry.fault().lastsSeconds()));
+                    .put("lasts", round(entry.fault().durationSeconds()));
             node.put("step", entry.step())
                     .put("promised_seconds", entry.fault().kind().recoveryObjectiveSeconds());
             node.put("next_step_seconds", round(entry.recoverySeconds())).put("kept", entry.metRecoveryObjective());
-            node.put("note", entry.note());
+            node.put("note", entry.skipReason());
         }
         return root;
     }
@@ -123,7 +123,7 @@ public record CampaignReport(
         for (FaultOutcome entry : faults) {
             out.append(format(
                     "<tr><td class=n>%.1f s<td>%s%s<td class=n>%s<td class=n>%d",
-                    entry.beganSeconds(),
+                    entry.startSeconds(),
                     entry.fault().kind().key().replace('_', ' '),
                     entry.fault().workers() > 0 ? " to " + entry.fault().workers() : "",
                     entry.fault().machine() == 0
@@ -136,8 +136,8 @@ public record CampaignReport(
                             : format(
                                     "<td class='n %s'>%.2f s",
                                     entry.metRecoveryObjective() ? "good" : "bad", entry.recoverySeconds()));
-            out.append(
-                    format("<td class=n>%.0f s<td>%s", entry.fault().kind().recoveryObjectiveSeconds(), entry.note()));
+            out.append(format(
+                    "<td class=n>%.0f s<td>%s", entry.fault().kind().recoveryObjectiveSeconds(), entry.skipReason()));
         }
         return out.append("</table></html>\n").toString();
     }
@@ -145,7 +145,7 @@ public record CampaignReport(
     private void profile(StringBuilder out) {
         out.append("<h2>Where the time went</h2><table>");
         appendBarRow(out, "steps, at their normal duration", time.useful(), time.seconds());
-        appendBarRow(out, "steps, beyond their normal duration", time.slower(), time.seconds());
+        appendBarRow(out, "steps, beyond their normal duration", time.slowdown(), time.seconds());
         appendBarRow(out, "no step under way", time.stalled(), time.seconds());
         out.append("</table><h2>CPU time by use</h2><table>");
         double all =

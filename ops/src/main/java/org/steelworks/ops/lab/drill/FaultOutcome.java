@@ -6,9 +6,9 @@ package org.steelworks.ops.lab.drill;
  * @param step the last decided step when it began
  * @param recoverySeconds the time until the next decided step, in a new generation if the fault changed the membership.
  *     NaN if the fault was skipped or the campaign ended first
- * @param note why the fault was skipped, or empty
+ * @param skipReason why the fault was skipped, or empty
  */
-public record FaultOutcome(Fault fault, double beganSeconds, long step, double recoverySeconds, String note) {
+public record FaultOutcome(Fault fault, double startSeconds, long step, double recoverySeconds, String skipReason) {
     /**
      * Returns whether recovery met its time objective. Also true if the fault was skipped or no recovery was observed.
      */

@@ -11,10 +11,10 @@ import org.steelworks.ops.lab.drill.StepClock.ObservedStep;
  *
  * @param useful the time that its steps would take without faults, based on undisturbed steps with the same worker
  *     count
- * @param slower the extra time that the steps took
+ * @param slowdown the extra time that the steps took
  * @param stalled the remainder, spent detecting faults, forming generations and replaying steps
  */
-public record TimeBudget(double useful, double slower, double stalled) {
+public record TimeBudget(double useful, double slowdown, double stalled) {
     /**
      * How long steps count as disturbed after a fault. Restarted processes slow the others while they start up and
      * JIT-compile.
@@ -60,7 +60,7 @@ public record TimeBudget(double useful, double slower, double stalled) {
 
     /** Returns the total time. */
     public double seconds() {
-        return useful + slower + stalled;
+        return useful + slowdown + stalled;
     }
 
     /** Returns the effective training time ratio (goodput): useful time divided by total time. */
@@ -91,9 +91,9 @@ public record TimeBudget(double useful, double slower, double stalled) {
     }
 
     private static boolean disturbs(FaultOutcome fault, ObservedStep step) {
-        return fault.note().isEmpty()
-                && fault.beganSeconds() <= step.atSeconds()
-                && fault.beganSeconds() + DISTURBED_SECONDS > step.atSeconds() - step.seconds();
+        return fault.skipReason().isEmpty()
+                && fault.startSeconds() <= step.atSeconds()
+                && fault.startSeconds() + DISTURBED_SECONDS > step.atSeconds() - step.seconds();
     }
 
     /**

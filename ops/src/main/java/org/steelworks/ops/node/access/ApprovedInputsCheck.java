@@ -41,7 +41,7 @@ record ApprovedInputsCheck(JobInputs listed, ReadAccess links) implements InputC
         } else if (input instanceof Input.RunOutput output) {
             require(input, output.run(), isInside(listed.writes(), output.run()));
         } else {
-            List<String> command = ((Input.Program) input).command().resolved();
+            List<String> command = ((Input.Program) input).command().resolvedArguments();
             require(input, command, listed.programs().contains(command));
         }
     }

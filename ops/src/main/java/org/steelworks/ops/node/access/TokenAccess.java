@@ -116,10 +116,10 @@ public final class TokenAccess {
     }
 
     void requireProgram(RecipeResource.Program program) {
-        if (!settings.rewardCommands().contains(program.written())
-                || !settings.rewardCommands().contains(program.resolved())) {
+        if (!settings.rewardCommands().contains(program.rawArguments())
+                || !settings.rewardCommands().contains(program.resolvedArguments())) {
             ArrayNode words = JsonNodeFactory.instance.arrayNode();
-            program.written().forEach(words::add);
+            program.rawArguments().forEach(words::add);
             throw new AccessRefused(
                     Kind.FORBIDDEN,
                     program.key() + ": the token '" + tokenName + "' may not run " + words,

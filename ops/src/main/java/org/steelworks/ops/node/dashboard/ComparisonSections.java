@@ -102,7 +102,7 @@ record ComparisonSections(Html html, Words words) {
 
     private String setupDifferences(ComparedTask task) {
         List<String> parts = new ArrayList<>();
-        if (task.askedAlike()) {
+        if (task.isComparable()) {
             parts.add(Sections.text(words.translate("compare.alike")));
         } else {
             List<String> differences = new ArrayList<>(
@@ -187,8 +187,8 @@ record ComparisonSections(Html html, Words words) {
     private void answer(String id, String labelKey, Question question, Question.Answer answer, boolean correct) {
         html.open("div").open("dt").text(words.translate(labelKey)).raw(words.verdictBadge(correct));
         html.close("dt").open("dd");
-        text(id, option(question, answer.found()));
-        if (answer.drawn()) {
+        text(id, option(question, answer.extracted()));
+        if (answer.randomlyGuessed()) {
             html.element("p", words.translate("compare.drawn"), "class", "note");
         } else if (!answer.rule().isEmpty()) {
             boolean chinese = language(answer.rule()).equals(Language.ZH.tag());
@@ -196,8 +196,8 @@ record ComparisonSections(Html html, Words words) {
             html.raw(chinese ? Sections.text(answer.rule()) : words.name("rule", answer.rule()))
                     .close("p");
         }
-        if (!answer.said().isEmpty() && !answer.said().equals(answer.found())) {
-            text(id + "-said", answer.said());
+        if (!answer.response().isEmpty() && !answer.response().equals(answer.extracted())) {
+            text(id + "-said", answer.response());
         }
         html.close("dd").close("div");
     }

@@ -42,8 +42,9 @@ final class AsyncChangeTracker {
     private static final Pattern ASYNC = Pattern.compile("(^|[,;\\s])respond-async($|[,;\\s])");
     private static final Pattern WAIT = Pattern.compile("(^|[,;\\s])wait\\s*=\\s*\"?([0-9]{1,6})");
 
-    /** A tracked change. {@code end} completes with the response body, or fails with a {@link ProblemException}. */
-    private record Change(String id, JobId job, String kind, long beganNs, CompletableFuture<ObjectNode> end) {}
+    /** A tracked change. {@code resultFuture} completes with the response body, or fails with a {@link ProblemException}. */
+    private record Change(
+            String id, JobId job, String kind, long startNs, CompletableFuture<ObjectNode> resultFuture) {}
 
     private final Map<String, Change> changes = new LinkedHashMap<>();
     private long nextId = System.currentTimeMillis();
@@ -57,13 +58,13 @@ final class AsyncChangeTracker {
         long seconds = !async
                 ? KEEP_ALIVE_INTERVAL.toSeconds()
                 : wait.find() ? Math.min(MAX_WAIT_SECONDS, waitSeconds(wait)) : 0;
-        return completesWithin(change.end(), seconds).thenCompose(done -> {
+        return completesWithin(change.resultFuture(), seconds).thenCompose(done -> {
             if (done) {
-                return change.end().thenApply(value -> Responses.json(202, value));
+                return change.resultFuture().thenApply(value -> Responses.json(202, value));
             }
             HttpResponse pendingResponse = async
                     ? Responses.json(202, json(change))
-                    : keepAliveResponse(change.end()).withStatus(202);
+                    : keepAliveResponse(change.resultFuture()).withStatus(202);
             return CompletableFuture.completedFuture(
                     pendingResponse.addHeader(RawHeader.create("Location", location(change))));
         });
@@ -93,7 +94,7 @@ final class AsyncChangeTracker {
     private synchronized Change startAndTrack(JobId job, String kind, Supplier<CompletionStage<ObjectNode>> begin) {
         Iterator<Change> oldest = changes.values().iterator();
         while (changes.size() >= MAX_CHANGES && oldest.hasNext()) {
-            if (oldest.next().end().isDone()) {
+            if (oldest.next().resultFuture().isDone()) {
                 oldest.remove();
             }
         }
@@ -130,11 +131,11 @@ final class AsyncChangeTracker {
     private static ObjectNode json(Change change) {
         ObjectNode body = JsonNodeFactory.instance.objectNode();
         body.put("job", change.job().value()).put("change", change.id()).put("kind", change.kind());
-        if (!change.end().isDone()) {
-            long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - change.beganNs());
+        if (!change.resultFuture().isDone()) {
+            long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - change.startNs());
             return body.put("state", "working").put("seconds", seconds);
         }
-        return change.end()
+        return change.resultFuture()
                 .handle((value, failure) -> {
                     if (failure == null) {
                         body.put("state", "done").set("result", value);

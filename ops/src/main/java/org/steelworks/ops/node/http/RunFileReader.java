@@ -27,7 +27,7 @@ final class RunFileReader {
     private RunFileReader() {}
 
     /** A range of bytes, the offset after it, and the file's size. */
-    record Chunk(byte[] bytes, long next, long size) {}
+    record Chunk(byte[] bytes, long nextOffset, long size) {}
 
     /** A line without its terminator, and the offset of the next line. */
     record Line(String text, long nextOffset) {}
@@ -65,7 +65,7 @@ final class RunFileReader {
             }
         }
         if (lines.isEmpty() && chunk.bytes().length == limit) {
-            lines.add(new Line(text(chunk.bytes(), 0, limit), chunk.next()));
+            lines.add(new Line(text(chunk.bytes(), 0, limit), chunk.nextOffset()));
         }
         return lines;
     }

@@ -62,7 +62,7 @@ final class RunRoutes {
                             RunFileReader.Chunk part =
                                     RunFileReader.read(Path.of(job.dir(), RunFileReader.LOG), offset, limit);
                             return Responses.bytes(200, ContentTypes.TEXT_PLAIN_UTF8, part.bytes())
-                                    .addHeader(RawHeader.create("X-Next-Offset", Long.toString(part.next())))
+                                    .addHeader(RawHeader.create("X-Next-Offset", Long.toString(part.nextOffset())))
                                     .addHeader(RawHeader.create("X-Size", Long.toString(part.size())));
                         },
                         blockingExecutor);

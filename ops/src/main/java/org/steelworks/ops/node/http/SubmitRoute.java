@@ -37,7 +37,7 @@ record SubmitRoute(
     record Request(
             String key,
             String text,
-            String called,
+            String recipeName,
             Path folder,
             String dir,
             String name,
@@ -51,7 +51,7 @@ record SubmitRoute(
             return new JobScheduler.Submit(
                     key,
                     text,
-                    called,
+                    recipeName,
                     allowed.folder().toString(),
                     dir,
                     name,
@@ -117,7 +117,8 @@ record SubmitRoute(
     private CompletionStage<AllowedRecipe> authorize(Call call, Request request) {
         return confinement.check(call, request::unrestricted, access -> {
             confinement.requirePriority(call, request.priority());
-            return access.requireRecipe(request.text(), request.called(), request.folder(), jobFolder(request.dir()));
+            return access.requireRecipe(
+                    request.text(), request.recipeName(), request.folder(), jobFolder(request.dir()));
         });
     }
 
@@ -149,12 +150,15 @@ record SubmitRoute(
     private RecipeCheck.Result checkFiles(Request request, Path folder) {
         try {
             return check.check(
-                    request.text(), request.called(), folder, request.owner().confined());
+                    request.text(),
+                    request.recipeName(),
+                    folder,
+                    request.owner().confined());
         } catch (IOException e) {
             throw invalid(Futures.message(e));
         } catch (RuntimeException e) {
-            LoggerFactory.getLogger(SubmitRoute.class).warn("{} cannot be read", request.called(), e);
-            throw invalid(request.called() + " cannot be read: " + Futures.message(e));
+            LoggerFactory.getLogger(SubmitRoute.class).warn("{} cannot be read", request.recipeName(), e);
+            throw invalid(request.recipeName() + " cannot be read: " + Futures.message(e));
         }
     }
 

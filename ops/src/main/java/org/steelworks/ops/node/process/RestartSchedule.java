@@ -32,10 +32,10 @@ record RestartSchedule(long initialDelayMs, long maxDelayMs, long stableUptimeMs
     /**
      * The recent exits.
      *
-     * @param rapid the number of consecutive exits since the backoff was reset
-     * @param same the number of consecutive startup failures that equal {@code failure}
+     * @param rapidExits the number of consecutive exits since the backoff was reset
+     * @param identicalFailures the number of consecutive startup failures that equal {@code failure}
      */
-    record History(int rapid, int same, String failure) {
+    record History(int rapidExits, int identicalFailures, String failure) {
         static final History NONE = new History(0, 0, "");
     }
 
@@ -44,12 +44,12 @@ record RestartSchedule(long initialDelayMs, long maxDelayMs, long stableUptimeMs
      *
      * @param restart false to give up the slot, and retry it after the pause
      */
-    record Decision(boolean restart, long pauseMs, History history) {}
+    record Decision(boolean restart, long delayMs, History history) {}
 
     Decision decide(History history, Exit exit) {
-        int rapidExits = exit.uptimeMs() >= stableUptimeMs ? 1 : history.rapid() + 1;
+        int rapidExits = exit.uptimeMs() >= stableUptimeMs ? 1 : history.rapidExits() + 1;
         boolean repeated = !exit.wasUp() && exit.failure().equals(history.failure());
-        int identicalFailures = exit.wasUp() ? 0 : repeated ? history.same() + 1 : 1;
+        int identicalFailures = exit.wasUp() ? 0 : repeated ? history.identicalFailures() + 1 : 1;
         History next = new History(rapidExits, identicalFailures, exit.failure());
         if (identicalFailures >= giveUpAfter) {
             return new Decision(false, retryDelayMs, next);

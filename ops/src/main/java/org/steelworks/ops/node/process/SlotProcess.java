@@ -257,17 +257,17 @@ final class SlotProcess {
         RestartSchedule.Decision decision = schedule.decide(history, exit);
         history = decision.history();
         lastFailure = decision.restart()
-                ? reason.withDetail(ReasonCode.PROCESS_RESTARTS.of(decision.pauseMs()))
-                : ReasonCode.GIVEN_UP.of(history.same(), reason);
+                ? reason.withDetail(ReasonCode.PROCESS_RESTARTS.of(decision.delayMs()))
+                : ReasonCode.GIVEN_UP.of(history.identicalFailures(), reason);
         if (decision.restart()) {
             context.getLog().warn("worker {}: {}", worker, lastFailure);
-            timers.startSingleTimer(START_TIMER, new Start(), Duration.ofMillis(decision.pauseMs()));
+            timers.startSingleTimer(START_TIMER, new Start(), Duration.ofMillis(decision.delayMs()));
             transitionTo(givenUp ? SlotStatus.State.FAILED : SlotStatus.State.BACKOFF);
         } else {
             context.getLog().error("worker {}: {}", worker, lastFailure);
             givenUp = true;
             listener.givenUp(true);
-            timers.startSingleTimer(START_TIMER, new Start(), Duration.ofMillis(decision.pauseMs()));
+            timers.startSingleTimer(START_TIMER, new Start(), Duration.ofMillis(decision.delayMs()));
             transitionTo(SlotStatus.State.FAILED);
         }
     }

@@ -34,7 +34,7 @@ final class DownloadingRun extends AbstractBehavior<DownloadingRun.Message> {
 
     private record WrappedCommand(RunCommand command) implements Message {}
 
-    private record Progress(String sentence) implements Message {}
+    private record Progress(String message) implements Message {}
 
     /** @param failure the error message, or empty if all files are cached */
     private record Downloaded(String failure) implements Message {}
@@ -120,7 +120,7 @@ final class DownloadingRun extends AbstractBehavior<DownloadingRun.Message> {
 
     private Behavior<Message> onProgress(Progress progress) {
         if (!ended) {
-            request.replyTo().tell(new RunUpdate.Waiting(progress.sentence()));
+            request.replyTo().tell(new RunUpdate.Waiting(progress.message()));
         }
         return this;
     }

@@ -57,12 +57,12 @@ public final class LocalNode implements AutoCloseable {
      * @param slots the number of worker processes
      * @param threads the number of compute threads per worker
      * @param httpPort the port of the API and dashboard, or 0 for a free one
-     * @param holdsJobs whether jobs from before the restart wait until they are requested, because their folder or
+     * @param deferResume whether jobs from before the restart wait until they are requested, because their folder or
      *     workers may have changed. Otherwise they resume immediately.
      * @param settings {@code steel.*} and {@code pekko.*} settings that override all configuration files
      */
     public record Options(
-            Path dir, int slots, int threads, int httpPort, boolean holdsJobs, Map<String, Object> settings) {
+            Path dir, int slots, int threads, int httpPort, boolean deferResume, Map<String, Object> settings) {
         public Options {
             settings = Map.copyOf(settings);
         }
@@ -161,7 +161,7 @@ public final class LocalNode implements AutoCloseable {
                 new WorkerStreams(),
                 retainedWorkers,
                 slots,
-                new AtomicBoolean(options.holdsJobs()),
+                new AtomicBoolean(options.deferResume()),
                 ready,
                 started);
         Node node = Node.start(settings, guardian::behavior);
@@ -192,7 +192,7 @@ public final class LocalNode implements AutoCloseable {
         values.put("steel.node.port", 0);
         values.put("steel.node.roles", List.of("control", "data", "gpu"));
         values.put("steel.http.port", options.httpPort());
-        if (options.holdsJobs()) {
+        if (options.deferResume()) {
             // A single-command node runs no other jobs, so its tasks need no process isolation.
             values.put(TaskSettings.ISOLATED, false);
         }

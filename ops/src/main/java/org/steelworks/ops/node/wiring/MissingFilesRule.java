@@ -19,11 +19,11 @@ record MissingFilesRule(String node, boolean hasOtherNodes, boolean hasOtherCont
         List<String> unchecked = new ArrayList<>();
         for (RecipeFiles.Missing file : missingFiles) {
             RecipeProblem problem = file.problem();
-            String description = problem.key() + ": " + problem.what();
+            String description = problem.key() + ": " + problem.message();
             if (hasOtherControlNodes || (hasOtherNodes && file.readByDataNodes())) {
                 unchecked.add(description + " on " + node + "; another node must have it");
             } else {
-                missing.add(problem.place() + ": " + description + ". " + problem.hint());
+                missing.add(problem.location() + ": " + description + ". " + problem.hint());
             }
         }
         return new RecipeCheck.Result(missing, unchecked);

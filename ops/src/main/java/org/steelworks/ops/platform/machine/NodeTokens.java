@@ -2,7 +2,7 @@ package org.steelworks.ops.platform.machine;
 
 import java.util.Map;
 
-/** The tokens in a node's environment, which programs of a confined job must not inherit. */
+/** The access tokens in a node's environment, which programs of a confined job must not inherit. */
 public final class NodeTokens {
     private static final String CONFINED = "STEELWORKS_CONFINED";
 

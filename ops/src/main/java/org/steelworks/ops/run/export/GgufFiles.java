@@ -174,9 +174,9 @@ public record GgufFiles(Path file, Path modelfile, long bytes, List<String> note
     private static List<String> notes(ModelSpec spec, GgufTokenizer ggufTokenizer, GgufExport.Report report) {
         List<String> notes = new ArrayList<>();
         GgufVocabulary vocabulary = ggufTokenizer.vocabulary();
-        if (report.widened() > 0) {
+        if (report.f16FallbackCount() > 0) {
             notes.add("q8_0 needs rows whose length is a multiple of 32; matrices stored as f16 instead: "
-                    + report.widened());
+                    + report.f16FallbackCount());
         }
         if (spec.maxPositions() < spec.maxPositionEmbeddings()) {
             notes.add("the file's context length is the sliding_window of " + spec.maxPositions()

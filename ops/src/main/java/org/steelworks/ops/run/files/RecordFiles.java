@@ -59,7 +59,7 @@ final class RecordFiles implements Closeable {
     private long oldestUnsyncedNs;
     private Reason writeError = Reason.NONE;
     private RunProgress latestProgress;
-    private long reachedStep;
+    private long lastDurableStep;
     private long durableStep;
     /** The last metrics step that the current chapter supersedes, until a metrics line has recorded it; otherwise 0. */
     private long supersededTo;
@@ -168,13 +168,13 @@ final class RecordFiles implements Closeable {
     }
 
     /** The last durable step of the current execution. It is lower than {@link #lastRecordedStep} during a replay. */
-    long reachedStep() {
-        return unsynced == 0 ? reachedStep : Math.min(reachedStep, durableStep);
+    long lastDurableStep() {
+        return unsynced == 0 ? lastDurableStep : Math.min(lastDurableStep, durableStep);
     }
 
     /** Rewinds to {@code step}. Later steps in the ledger will be replayed. */
     void rewindTo(long step) {
-        reachedStep = step;
+        lastDurableStep = step;
         durableStep = step;
     }
 
@@ -225,7 +225,7 @@ final class RecordFiles implements Closeable {
             metrics.sync();
             events.sync();
             unsynced = 0;
-            durableStep = reachedStep;
+            durableStep = lastDurableStep;
         }
     }
 
@@ -265,7 +265,7 @@ final class RecordFiles implements Closeable {
                 && !decision.validationLoss().isNaN()) {
             addValidation(decision.step(), decision.validationLoss());
         }
-        reachedStep = decision.step();
+        lastDurableStep = decision.step();
         latestProgress = new RunProgress(
                 decision.step(),
                 decision.loss(),
@@ -281,7 +281,7 @@ final class RecordFiles implements Closeable {
         if (mismatch != null) {
             return new RunStorage.ReplayMismatch(mismatch);
         }
-        boolean durable = latestProgress != null && latestProgress.step() >= step && reachedStep() >= step;
+        boolean durable = latestProgress != null && latestProgress.step() >= step && lastDurableStep() >= step;
         return durable ? new RunStorage.Durable(latestProgress) : null;
     }
 

@@ -10,7 +10,7 @@ public interface Replication {
         }
 
         @Override
-        public boolean have(long version, boolean includeSubfolders) {
+        public boolean isReplicated(long version, boolean includeSubfolders) {
             return true;
         }
     };
@@ -23,5 +23,5 @@ public interface Replication {
      *
      * @param includeSubfolders whether to include checkpoints and the other subfolders of the run
      */
-    boolean have(long version, boolean includeSubfolders);
+    boolean isReplicated(long version, boolean includeSubfolders);
 }

@@ -10,7 +10,7 @@ import java.util.List;
  * files.
  */
 final class ReplicationBarrier {
-    private record PendingAction(long change, boolean all, Runnable then) {}
+    private record PendingAction(long version, boolean includeSubfolders, Runnable action) {}
 
     private final Replication replication;
     private final Deque<PendingAction> pending = new ArrayDeque<>();
@@ -28,7 +28,8 @@ final class ReplicationBarrier {
     /** Runs, in order, the actions whose version has been replicated. */
     void poll() {
         List<PendingAction> due = new ArrayList<>();
-        pending.removeIf(entry -> replication.have(entry.change(), entry.all()) && due.add(entry));
-        due.forEach(entry -> entry.then().run());
+        pending.removeIf(
+                entry -> replication.isReplicated(entry.version(), entry.includeSubfolders()) && due.add(entry));
+        due.forEach(entry -> entry.action().run());
     }
 }

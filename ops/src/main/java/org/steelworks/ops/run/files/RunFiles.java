@@ -418,7 +418,7 @@ public final class RunFiles implements RunStorage {
 
     private void flushNow() throws IOException {
         files.flush();
-        shardIntegrity.reached(files.reachedStep());
+        shardIntegrity.reached(files.lastDurableStep());
         reportWriteError();
         Outcome last = null;
         for (Iterator<Waiter> iterator = waiters.iterator(); iterator.hasNext(); ) {
@@ -435,9 +435,9 @@ public final class RunFiles implements RunStorage {
         }
         for (Iterator<DurabilityWaiter> iterator = durabilityWaiters.iterator(); iterator.hasNext(); ) {
             DurabilityWaiter gate = iterator.next();
-            if (files.reachedStep() >= gate.step()) {
+            if (files.lastDurableStep() >= gate.step()) {
                 iterator.remove();
-                gate.done().complete(files.reachedStep());
+                gate.done().complete(files.lastDurableStep());
             }
         }
     }
@@ -481,11 +481,11 @@ public final class RunFiles implements RunStorage {
         return submitReplicated(() -> {
             endChapter();
             if (replayedChapter != null) {
-                catalog.setAside(Math.max(trustedStep, replayedChapter.step()));
+                catalog.quarantineAfter(Math.max(trustedStep, replayedChapter.step()));
                 throw new IOException("the replay starts again from a checkpoint: " + reason);
             }
-            List<String> quarantined =
-                    catalog.setAside(Math.max(trustedStep, folder.retention().forkStep()));
+            List<String> quarantined = catalog.quarantineAfter(
+                    Math.max(trustedStep, folder.retention().forkStep()));
             CheckpointMetadata startCheckpoint = newestValid();
             String fullReason =
                     quarantined.isEmpty() ? reason : reason + "; set aside: " + String.join(", ", quarantined);
@@ -516,8 +516,8 @@ public final class RunFiles implements RunStorage {
         PendingRollback rollback = shardIntegrity.pendingRollback();
         if (rollback != null) {
             files.requireOwner();
-            List<String> quarantined = catalog.setAside(
-                    Math.max(rollback.trusted(), folder.retention().forkStep()));
+            List<String> quarantined = catalog.quarantineAfter(
+                    Math.max(rollback.lastGoodStep(), folder.retention().forkStep()));
             LOG.info("run {}: {}; checkpoints set aside: {}", folder.run(), rollback.reason(), quarantined);
         }
     }
@@ -575,7 +575,7 @@ public final class RunFiles implements RunStorage {
             if (files != null) {
                 if (fatalError == null) {
                     flushNow();
-                    completions.close(files.reachedStep());
+                    completions.close(files.lastDurableStep());
                     shardIntegrity.saveProgress();
                     if (runFailed) {
                         setAsideSuspectCheckpoints();

@@ -108,13 +108,15 @@ public final class CompletionScorer implements RewardFunction {
         boolean explicitAnswer = extracted.isPresent() && !extracted.get().guessed();
         Verdict fallbackVerdict = extracted.isPresent() ? Verdict.WRONG : Verdict.NO_ANSWER;
         return new ScoredAnswer(
-                text, 0, explicitAnswer ? Verdict.WRONG : completion.ended() ? fallbackVerdict : Verdict.CUT_OFF);
+                text,
+                0,
+                explicitAnswer ? Verdict.WRONG : completion.hasStopToken() ? fallbackVerdict : Verdict.CUT_OFF);
     }
 
     private ScoredAnswer scoreWithProgram(
             RewardRow row, String promptText, Answer completion, String text, Runnable heartbeat) {
         double reward = program.reward(row.line(promptText, text), heartbeat);
-        Verdict fallbackVerdict = completion.ended() ? Verdict.WRONG : Verdict.CUT_OFF;
+        Verdict fallbackVerdict = completion.hasStopToken() ? Verdict.WRONG : Verdict.CUT_OFF;
         return new ScoredAnswer(text, reward, reward > 0 ? Verdict.RIGHT : fallbackVerdict);
     }
 

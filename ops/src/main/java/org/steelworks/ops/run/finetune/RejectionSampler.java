@@ -33,7 +33,7 @@ public final class RejectionSampler {
     public static final String ANSWERS = "answers.jsonl";
 
     /** The generation and reward settings. Each completion's seed derives from the one in {@code sampling}. */
-    public record Settings(int completions, int newTokens, Sampling sampling, ObjectiveSpec.Grpo reward) {}
+    public record Settings(int completions, int maxNewTokens, Sampling sampling, ObjectiveSpec.Grpo reward) {}
 
     /** Called after each prompt. */
     public interface Listener {
@@ -49,7 +49,11 @@ public final class RejectionSampler {
 
     /** A prompt that has not been written yet, with its finished completions by index. */
     private record Pending(
-            int number, String row, String asked, int[] prompt, SortedMap<Integer, RewardFunction.Answer> answers) {}
+            int rowIndex,
+            String row,
+            String promptText,
+            int[] prompt,
+            SortedMap<Integer, RewardFunction.Answer> answers) {}
 
     private final LanguageModel model;
     private final Settings settings;
@@ -105,7 +109,7 @@ public final class RejectionSampler {
     private TextGenerator.Settings request(long rowIndex, int completionIndex, Set<Integer> stopTokenIds) {
         Sampling sampling = settings.sampling();
         long seed = (sampling.seed() * 0x9e3779b97f4a7c15L + rowIndex) * 0xbf58476d1ce4e5b9L + completionIndex;
-        return new TextGenerator.Settings(settings.newTokens(), sampling.withSeed(seed), stopTokenIds);
+        return new TextGenerator.Settings(settings.maxNewTokens(), sampling.withSeed(seed), stopTokenIds);
     }
 
     private void appendFinished(Deque<Pending> pending, CompletionScorer scorer, JsonLinesFile file, Listener listener)
@@ -113,9 +117,10 @@ public final class RejectionSampler {
         while (!pending.isEmpty() && pending.peek().answers.size() == settings.completions()) {
             Pending first = pending.remove();
             List<RewardFunction.Answer> answers = List.copyOf(first.answers.values());
-            ObjectNode line = line(first.number, first.asked, scorer.score(first.prompt, first.row, answers, () -> {}));
+            ObjectNode line =
+                    line(first.rowIndex, first.promptText, scorer.score(first.prompt, first.row, answers, () -> {}));
             file.append(line);
-            listener.onPromptDone(first.number + 1L, line);
+            listener.onPromptDone(first.rowIndex + 1L, line);
         }
     }
 

@@ -116,7 +116,7 @@ public final class StepSamples implements AutoCloseable {
                         .training()
                         .train()
                         .skips(number),
-                text(found.numbers(), i -> hasLossMask && MarkedToken.isTarget(found.numbers()[i]), "«", "»"));
+                text(found.tokens(), i -> hasLossMask && MarkedToken.isTarget(found.tokens()[i]), "«", "»"));
     }
 
     /** A sample's text with the tokens at some of its positions between ⟦ and ⟧. */

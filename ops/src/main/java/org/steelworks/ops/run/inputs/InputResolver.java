@@ -122,7 +122,7 @@ public final class InputResolver {
                                 Input.RunOutput.class, output -> output.run().toString()),
                         true),
                 inputsOfType(Input.HubModel.class, model -> model.name().repository()),
-                inputsOfType(Input.Program.class, program -> program.command().resolved()));
+                inputsOfType(Input.Program.class, program -> program.command().resolvedArguments()));
     }
 
     private List<String> withS3Urls(List<String> paths, boolean writes) {
@@ -346,7 +346,8 @@ public final class InputResolver {
                 parse(key, run.resolve(RunFolder.RECIPE), text -> uses(text, RunFolder.RECIPE, run))) {
             String nestedKey = key + ": " + use.key();
             if (use instanceof RecipeResource.Program program) {
-                add(new Input.Program(new RecipeResource.Program(nestedKey, program.written(), program.resolved())));
+                add(new Input.Program(
+                        new RecipeResource.Program(nestedKey, program.rawArguments(), program.resolvedArguments())));
             } else if (use instanceof RecipeResource.S3Location stored && !stored.writes()) {
                 add(new Input.S3Location(nestedKey, stored.url(), false));
             } else if (use instanceof RecipeResource.File file && file.purpose() != Purpose.FORKED_RUN) {

@@ -241,7 +241,7 @@ public final class LedgerReplay {
             String note =
                     fingerprintMismatch.map(mismatch -> ". Note: " + mismatch).orElse("");
             Reason difference =
-                    differs == null ? null : ReasonCode.STEP_DIFFERS.of(differs.step(), differs.what() + note);
+                    differs == null ? null : ReasonCode.STEP_DIFFERS.of(differs.step(), differs.differences() + note);
             return new Verdict(part.from(), part.to(), start.base().step(), difference);
         }
     }

@@ -59,7 +59,7 @@ final class MirrorRetentionRule {
                         step -> local.containsKey(step)
                                 || pinned.contains(step)
                                 || (keepEvery > 0 && step % keepEvery == 0))
-                .delete();
+                .stepsToDelete();
         return valid.stream()
                 .filter(checkpoint -> !expired.contains(checkpoint.step()))
                 .toList();

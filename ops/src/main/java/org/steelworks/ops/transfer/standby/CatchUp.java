@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param dir the jobs folder
  */
-public record CatchUp(ActorSystem<?> system, Path dir, StandbyTracker book) implements Consumer<Path> {
+public record CatchUp(ActorSystem<?> system, Path dir, StandbyTracker tracker) implements Consumer<Path> {
     private static final Logger LOG = LoggerFactory.getLogger(CatchUp.class);
 
     @Override
@@ -26,7 +26,7 @@ public record CatchUp(ActorSystem<?> system, Path dir, StandbyTracker book) impl
         }
         String run = dir.relativize(folder).toString();
         Cluster cluster = Cluster.get(system);
-        book.setCatchingUp(run, true);
+        tracker.setCatchingUp(run, true);
         try {
             for (Member other : cluster.state().getMembers()) {
                 if (other.hasRole("control")
@@ -36,7 +36,7 @@ public record CatchUp(ActorSystem<?> system, Path dir, StandbyTracker book) impl
                 }
             }
         } finally {
-            book.setCatchingUp(run, false);
+            tracker.setCatchingUp(run, false);
         }
     }
 

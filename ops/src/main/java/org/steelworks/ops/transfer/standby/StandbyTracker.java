@@ -42,7 +42,7 @@ public final class StandbyTracker {
             }
 
             @Override
-            public boolean have(long version, boolean includeSubfolders) {
+            public boolean isReplicated(long version, boolean includeSubfolders) {
                 return isCopied(name, version, false) && (!includeSubfolders || isCopied(name, version, true));
             }
         };

@@ -88,7 +88,7 @@ class ControlProbeTest {
             ControlProbeResult result = reach(server);
 
             assertThat(result)
-                    .isEqualTo(new ControlProbeResult(LOOPBACK, LOOPBACK, server.getLocalPort(), Outcome.LET_IN, ""));
+                    .isEqualTo(new ControlProbeResult(LOOPBACK, LOOPBACK, server.getLocalPort(), Outcome.ACCEPTED, ""));
         }
     }
 
@@ -96,10 +96,10 @@ class ControlProbeTest {
     void shouldDistinguishAWrongAuthorityFromAWrongHost() throws IOException {
         CertificateAuthority other = CertificateAuthority.create(dir.resolve("other"));
         try (ServerSocket server = startTlsServer(keys(other, LOOPBACK))) {
-            assertThat(reach(server).outcome()).isEqualTo(Outcome.OTHER_AUTHORITY);
+            assertThat(reach(server).outcome()).isEqualTo(Outcome.UNTRUSTED_CA);
         }
         try (ServerSocket server = startTlsServer(keys(authority, "192.0.2.7"))) {
-            assertThat(reach(server).outcome()).isEqualTo(Outcome.OTHER_HOST);
+            assertThat(reach(server).outcome()).isEqualTo(Outcome.HOSTNAME_MISMATCH);
         }
     }
 
@@ -127,7 +127,7 @@ class ControlProbeTest {
         for (int attempt = 0; attempt < 40; attempt++) {
             try (ServerSocket server = startTlsServer(nodeKeys)) {
                 ControlProbeResult result = probe(untrustedContext).probe(LOOPBACK, server.getLocalPort());
-                assertThat(result.outcome()).as(result.detail()).isEqualTo(Outcome.NOT_LET_IN);
+                assertThat(result.outcome()).as(result.detail()).isEqualTo(Outcome.CLIENT_CERTIFICATE_REJECTED);
             }
         }
     }
@@ -150,6 +150,6 @@ class ControlProbeTest {
         assertThat(probe(keys(authority, LOOPBACK).context())
                         .probe(LOOPBACK, port)
                         .outcome())
-                .isEqualTo(Outcome.NOTHING_LISTENS);
+                .isEqualTo(Outcome.CONNECTION_REFUSED);
     }
 }

@@ -25,7 +25,7 @@ class JoinRuleTest {
     private HostLocation location = HERE;
     private Optional<LoopbackRule.Problem> loopback = Optional.empty();
     private List<JoinFacts.Port> ports = FREE;
-    private List<ControlProbeResult> controls = List.of(probeResult(Outcome.LET_IN, ""));
+    private List<ControlProbeResult> controls = List.of(probeResult(Outcome.ACCEPTED, ""));
     private int mtu = 1500;
     private long sharedFree = 64L << 20;
     private int socketBuffer = 2 << 20;
@@ -133,28 +133,28 @@ class JoinRuleTest {
 
     @Test
     void shouldReportSourceDestinationAndPort() {
-        controls = List.of(probeResult(Outcome.SILENT, "waited 5 s"));
+        controls = List.of(probeResult(Outcome.TIMED_OUT, "waited 5 s"));
         assertThat(fault().description()).isEqualTo("no answer from 10.0.0.2 to 10.0.0.1, TCP port 7701: waited 5 s");
         assertThat(fault().advice())
                 .contains("allow TCP port 7701 through every firewall between 10.0.0.2 and 10.0.0.1");
 
-        controls = List.of(probeResult(Outcome.NOTHING_LISTENS, ""));
+        controls = List.of(probeResult(Outcome.CONNECTION_REFUSED, ""));
         assertThat(fault().description()).contains("from 10.0.0.2 to 10.0.0.1, TCP port 7701", "closed port");
 
-        controls = List.of(probeResult(Outcome.NO_WAY, "Network is unreachable"));
+        controls = List.of(probeResult(Outcome.NO_ROUTE, "Network is unreachable"));
         assertThat(fault().description()).contains("from 10.0.0.2 to 10.0.0.1", "Network is unreachable");
     }
 
     @Test
     void shouldExplainTlsFailures() {
-        controls = List.of(probeResult(Outcome.OTHER_AUTHORITY, "path validation"));
+        controls = List.of(probeResult(Outcome.UNTRUSTED_CA, "path validation"));
         assertThat(fault().item()).isEqualTo("TLS");
         assertThat(fault().description()).contains("10.0.0.1:7701 belongs to another cluster");
 
-        controls = List.of(probeResult(Outcome.OUT_OF_TIME, ""));
+        controls = List.of(probeResult(Outcome.CERTIFICATE_DATE_INVALID, ""));
         assertThat(fault().description()).contains("is not valid at 2026-03-01T12:10:00Z, the time here");
 
-        controls = List.of(probeResult(Outcome.NOT_LET_IN, "bad_certificate"));
+        controls = List.of(probeResult(Outcome.CLIENT_CERTIFICATE_REJECTED, "bad_certificate"));
         assertThat(fault().description()).contains("refuses this machine's certificate: bad_certificate");
     }
 

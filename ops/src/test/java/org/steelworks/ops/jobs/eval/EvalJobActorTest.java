@@ -173,7 +173,7 @@ class EvalJobActorTest {
         new DirectoryStore(run.resolve("checkpoints")).delete("step-00000001");
         kit.stop(first, WAIT);
         launch("run", all, true, 2);
-        while (await(RunUpdate.UnitProgress.class).sentence().isEmpty()) {}
+        while (await(RunUpdate.UnitProgress.class).message().isEmpty()) {}
         assertThat(run.resolve("scoring-eval-1")).doesNotExist();
         assertThat(samples(temp.resolve("job/results"))).isEqualTo(samples(temp.resolve("alone")));
         TinyModel.writeCheckpoints(run, 2);

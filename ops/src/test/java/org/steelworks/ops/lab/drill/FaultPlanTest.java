@@ -38,8 +38,8 @@ class FaultPlanTest {
             List<Integer> workerMachines = shared ? List.of(4, 5, 6) : List.of(2, 3, 4);
             // single faults last 10 s at most, and the faults of a burst end together
             Collection<List<Fault>> bursts = FaultPlan.of(3, 15, 20_000, workerMachines.get(2), 4, shared).stream()
-                    .filter(fault -> fault.lastsSeconds() > 14)
-                    .collect(Collectors.groupingBy(fault -> Math.round(fault.atSeconds() + fault.lastsSeconds())))
+                    .filter(fault -> fault.durationSeconds() > 14)
+                    .collect(Collectors.groupingBy(fault -> Math.round(fault.atSeconds() + fault.durationSeconds())))
                     .values();
 
             assertThat(bursts).allSatisfy(burst -> assertThat(burst)

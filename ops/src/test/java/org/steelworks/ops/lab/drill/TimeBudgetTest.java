@@ -7,7 +7,9 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.steelworks.ops.lab.drill.StepClock.ObservedStep;
 
-/** Times are whole or half seconds, so sums are exact. */
+/**
+ * Tests the split of wall time into useful, slowdown and stall seconds. Times are whole or half seconds, so sums are exact.
+ */
 class TimeBudgetTest {
     private final List<ObservedStep> steps = new ArrayList<>();
     private double now;
@@ -52,13 +54,13 @@ class TimeBudgetTest {
     @Test
     void shouldUseCalibrationStepsIfAllCampaignStepsAreDisturbed() {
         steps(10, 1, 2, 9);
-        double warm = now;
+        double warmupEnd = now;
         steps(3, 2, 2, 5);
         steps(10, 2, 2, 1);
-        double from = now;
+        double faultPhaseStart = now;
         steps(10, 3, 2, 4);
 
-        assertThat(TimeBudget.of(steps, warm, from, now, List.of(fault(from + 0.5, ""))))
+        assertThat(TimeBudget.of(steps, warmupEnd, faultPhaseStart, now, List.of(fault(faultPhaseStart + 0.5, ""))))
                 .isEqualTo(new TimeBudget(10, 30, 0));
     }
 

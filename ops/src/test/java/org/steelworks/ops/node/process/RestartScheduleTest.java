@@ -17,7 +17,7 @@ class RestartScheduleTest {
         for (long pause : expected) {
             Decision decision = schedule.decide(history, new Exit("killed", true, 1000));
             assertThat(decision.restart()).isTrue();
-            assertThat(decision.pauseMs()).isEqualTo(pause);
+            assertThat(decision.delayMs()).isEqualTo(pause);
             history = decision.history();
         }
     }
@@ -26,7 +26,7 @@ class RestartScheduleTest {
     void shouldNeverOverflowThePause() {
         History history = new History(1_000_000, 0, "");
 
-        assertThat(schedule.decide(history, new Exit("killed", true, 0)).pauseMs())
+        assertThat(schedule.decide(history, new Exit("killed", true, 0)).delayMs())
                 .isEqualTo(10_000);
     }
 
@@ -34,12 +34,12 @@ class RestartScheduleTest {
     void shouldResetTheBackoffAfterAStableUptime() {
         History history = new History(7, 0, "killed");
 
-        assertThat(schedule.decide(history, new Exit("killed", true, 29_999)).pauseMs())
+        assertThat(schedule.decide(history, new Exit("killed", true, 29_999)).delayMs())
                 .isEqualTo(10_000);
         Decision afterStableUptime = schedule.decide(history, new Exit("killed", true, 30_000));
-        assertThat(afterStableUptime.pauseMs()).isEqualTo(100);
+        assertThat(afterStableUptime.delayMs()).isEqualTo(100);
         assertThat(schedule.decide(afterStableUptime.history(), new Exit("killed", true, 0))
-                        .pauseMs())
+                        .delayMs())
                 .isEqualTo(200);
     }
 
@@ -55,7 +55,7 @@ class RestartScheduleTest {
         Decision last = schedule.decide(history, new Exit("code 3", false, 10));
 
         assertThat(last.restart()).isFalse();
-        assertThat(last.history().same()).isEqualTo(5);
+        assertThat(last.history().identicalFailures()).isEqualTo(5);
     }
 
     @Test
@@ -66,13 +66,13 @@ class RestartScheduleTest {
                 .isTrue();
         assertThat(schedule.decide(history, new Exit("code 4", false, 10))
                         .history()
-                        .same())
+                        .identicalFailures())
                 .isEqualTo(1);
         assertThat(schedule.decide(history, new Exit("code 3", true, 10)).restart())
                 .isTrue();
         assertThat(schedule.decide(history, new Exit("code 3", true, 10))
                         .history()
-                        .same())
+                        .identicalFailures())
                 .isZero();
     }
 }

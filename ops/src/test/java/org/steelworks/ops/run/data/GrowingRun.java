@@ -246,13 +246,13 @@ final class GrowingRun implements AutoCloseable {
                 Replication.NONE);
         RunStorage.History history = get(files.open());
         files.start(new Host());
-        decidedStep = Math.max(0, history.recorded() - random.nextInt(6));
-        if (history.recorded() > decidedStep) {
+        decidedStep = Math.max(0, history.lastRecordedStep() - random.nextInt(6));
+        if (history.lastRecordedStep() > decidedStep) {
             countEvent("steps computed again");
         }
         startGeneration(
                 decidedStep == 0 ? Base.initial() : Base.checkpoint(decidedStep, decidedStep, "step"),
-                history.dataWait(),
+                history.hasPendingDataChanges(),
                 new DataPlace(decidedStep, generation + 1));
     }
 

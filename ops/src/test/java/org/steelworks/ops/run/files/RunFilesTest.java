@@ -357,7 +357,7 @@ class RunFilesTest {
             }
 
             @Override
-            public boolean have(long change, boolean all) {
+            public boolean isReplicated(long change, boolean all) {
                 return copied.get();
             }
         };
@@ -606,12 +606,14 @@ class RunFilesTest {
         repaired = List.of(damage("b"));
         RunFiles reopened = files(1, FlushSchedule.DEFAULT);
         RunStorage.History history = get(reopened.open());
-        assertThat(get(reopened.rollBack(history.chapter(), history.doubt().trusted(), "damage"))
+        assertThat(get(reopened.rollBack(
+                                history.chapter(), history.requiredRollback().lastGoodStep(), "damage"))
                         .step())
                 .isEqualTo(6);
         begin(reopened, plan(2, Base.checkpoint(6, 6, "step-00000006")));
         get(reopened.close());
-        assertThat(get(files(1, FlushSchedule.DEFAULT).open()).doubt()).isNull();
+        assertThat(get(files(1, FlushSchedule.DEFAULT).open()).requiredRollback())
+                .isNull();
     }
 
     @Test
@@ -627,7 +629,9 @@ class RunFilesTest {
         get(files.close());
 
         repaired = List.of(damage("a"));
-        assertThat(get(files(1, FlushSchedule.DEFAULT).open()).doubt().trusted())
+        assertThat(get(files(1, FlushSchedule.DEFAULT).open())
+                        .requiredRollback()
+                        .lastGoodStep())
                 .isEqualTo(2);
     }
 

@@ -231,24 +231,25 @@ class FolderCopyTest {
     void shouldWaitOnlyForInSyncStandbys() {
         Replication run = tracker.of(remoteDir.resolve(RUN));
         long first = run.markChanged();
-        assertThat(run.have(first, true)).as("nobody copies").isTrue();
+        assertThat(run.isReplicated(first, true)).as("nobody copies").isTrue();
 
         tracker.onAck(new Copied("node-2", RUN, first, false));
         long second = run.markChanged();
-        assertThat(run.have(first, true)).isTrue();
-        assertThat(run.have(second, false)).isFalse();
+        assertThat(run.isReplicated(first, true)).isTrue();
+        assertThat(run.isReplicated(second, false)).isFalse();
         tracker.onAck(new Copied("node-2", RUN, second, false));
         tracker.onAck(new Copied("node-2", RUN, first, true));
-        assertThat(run.have(second, false)).isTrue();
-        assertThat(run.have(second, true))
+        assertThat(run.isReplicated(second, false)).isTrue();
+        assertThat(run.isReplicated(second, true))
                 .as("its checkpoints are on their way")
                 .isFalse();
 
         tracker.onAck(new Copied("node-2", RUN, -1, true));
-        assertThat(run.have(second, true)).as("it cannot take them").isTrue();
+        assertThat(run.isReplicated(second, true)).as("it cannot take them").isTrue();
         tracker.onAck(new Copied("node-2", RUN, first, false));
         nowNs.addAndGet(StandbyTracker.ACK_TIMEOUT_NS + 1);
-        assertThat(run.have(second, false)).as("it is silent").isTrue();
-        assertThat(tracker.of(folder.resolve("elsewhere")).have(9, true)).isTrue();
+        assertThat(run.isReplicated(second, false)).as("it is silent").isTrue();
+        assertThat(tracker.of(folder.resolve("elsewhere")).isReplicated(9, true))
+                .isTrue();
     }
 }

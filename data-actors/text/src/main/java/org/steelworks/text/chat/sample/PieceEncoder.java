@@ -27,10 +27,10 @@ public final class PieceEncoder {
     /**
      * A tokenized segment.
      *
-     * @param isJoined false if tokenizing the full text would merge a token across the segment's start, and so give
+     * @param isTokenAligned false if tokenizing the full text would merge a token across the segment's start, and so give
      *     different ids
      */
-    public record Piece(int[] ids, boolean isJoined) {}
+    public record Piece(int[] ids, boolean isTokenAligned) {}
 
     public PieceEncoder(Function<MarkedText, int[]> encoder, SpecialTokenMatcher specialTokens) {
         this.encoder = encoder;

@@ -34,7 +34,7 @@ record Loop(int line, Target target, Expression values, Expression condition, St
                 break;
             }
         }
-        return Flow.ON;
+        return Flow.NORMAL;
     }
 
     private List<?> filtered(List<?> list, Scope scope) {

@@ -10,8 +10,8 @@ interface Statement {
      * {@code BREAK} is {@code break}.
      */
     enum Flow {
-        ON,
-        NEXT_ROUND,
+        NORMAL,
+        CONTINUE,
         BREAK
     }
 
@@ -21,11 +21,11 @@ interface Statement {
         return (scope, out) -> {
             for (Statement statement : statements) {
                 Flow flow = statement.execute(scope, out);
-                if (flow != Flow.ON) {
+                if (flow != Flow.NORMAL) {
                     return flow;
                 }
             }
-            return Flow.ON;
+            return Flow.NORMAL;
         };
     }
 }

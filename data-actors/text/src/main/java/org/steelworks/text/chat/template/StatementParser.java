@@ -13,7 +13,7 @@ import org.steelworks.text.chat.template.value.Values;
 
 /** Parses literal text, output tags and statements. */
 record StatementParser(Cursor cursor, ExpressionParser expressions) {
-    private static final Statement NO_OP = (scope, out) -> Flow.ON;
+    private static final Statement NO_OP = (scope, out) -> Flow.NORMAL;
 
     Statement parseTemplate() {
         return body("", Set.of());
@@ -62,7 +62,7 @@ record StatementParser(Cursor cursor, ExpressionParser expressions) {
     private static Statement text(MarkedText text) {
         return (scope, out) -> {
             out.add(text);
-            return Flow.ON;
+            return Flow.NORMAL;
         };
     }
 
@@ -77,7 +77,7 @@ record StatementParser(Cursor cursor, ExpressionParser expressions) {
         return (scope, out) -> {
             scope.context().enterLine(line);
             out.add(PythonFormat.text(scope.context(), value.evaluate(scope)));
-            return Flow.ON;
+            return Flow.NORMAL;
         };
     }
 
@@ -106,7 +106,7 @@ record StatementParser(Cursor cursor, ExpressionParser expressions) {
                         yield output(line, captured);
                     }
                     case "break" -> (scope, out) -> Flow.BREAK;
-                    case "continue" -> (scope, out) -> Flow.NEXT_ROUND;
+                    case "continue" -> (scope, out) -> Flow.CONTINUE;
                     default -> throw new UnknownConstruct(line, "the statement {% " + keyword + " %}");
                 };
         cursor.expectTagEnd();
@@ -213,7 +213,7 @@ record StatementParser(Cursor cursor, ExpressionParser expressions) {
         return (scope, out) -> {
             scope.context().enterLine(line);
             target.set(scope, value.evaluate(scope));
-            return Flow.ON;
+            return Flow.NORMAL;
         };
     }
 
@@ -246,7 +246,7 @@ record StatementParser(Cursor cursor, ExpressionParser expressions) {
         return (scope, out) -> {
             scope.context().enterLine(line);
             scope.set(name, macro.bind(scope));
-            return Flow.ON;
+            return Flow.NORMAL;
         };
     }
 
@@ -273,7 +273,7 @@ record StatementParser(Cursor cursor, ExpressionParser expressions) {
             Scope inner = scope.child();
             inner.set(" caller", caller.bind(scope));
             out.add(PythonFormat.text(scope.context(), call.evaluate(inner)));
-            return Flow.ON;
+            return Flow.NORMAL;
         };
     }
 }
